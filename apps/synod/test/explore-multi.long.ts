@@ -1,4 +1,4 @@
 /** Explores small clusters of `multi` with known bugs. */
-import { testOtherBugs } from "./explored-bugs.ts";
+import { testKnownBugs } from "./explored-bugs.ts";
 
-testOtherBugs(true);
+testKnownBugs(true);

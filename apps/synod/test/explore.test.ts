@@ -6,7 +6,7 @@ import { explore, exploreCluster } from "../src/explore/task.ts";
 import { StateReader } from "../src/explore/state-text.ts";
 import { expect, onTestFinished, test } from "vitest";
 import type { ExploreReport } from "../src/explore/report.ts";
-import { firstBreach } from "./first-breach.ts";
+import { violationIn } from "./explored-bugs.ts";
 import { runHere } from "./run-here.ts";
 
 const nothing = (): void => undefined;
@@ -49,8 +49,8 @@ test.each([
   ["two-phase", {}, "decision-before-sync"],
 ] as const)("%s keeps the rules within %j, and breaks one with %s", (protocol, small, exhibit) => {
   const begins = "requests";
-  expect(firstBreach({ target: { kind: "protocol", name: protocol }, begins, ...small })).toBeUndefined();
-  expect(firstBreach({ target: { kind: "exhibit", name: exhibit }, begins })).toMatch(/^two values are chosen/);
+  expect(violationIn({ target: { kind: "protocol", name: protocol }, begins, ...small })).toBeUndefined();
+  expect(violationIn({ target: { kind: "exhibit", name: exhibit }, begins })?.rule).toMatch(/^two values are chosen/);
 });
 
 test("a link with impossible steps names the first of them", () => {

@@ -10,6 +10,7 @@ import type { Positions } from "../src/explore/positions.ts";
 import { inputOf, restart, withoutDisk, type Effect } from "../src/explore/role-table.ts";
 import { findBreach } from "../src/explore/search.ts";
 import { StateSpace } from "../src/explore/state-space.ts";
+import { Tables } from "../src/explore/tables.ts";
 import { isAnswering } from "../src/explore/verdicts.ts";
 import { PlainSearch } from "./plain-search.ts";
 
@@ -36,9 +37,9 @@ function spaceOf<Message extends AnyMessage, Entry extends Message, Delivery>(
   cluster: SmallCluster<Message, Entry, Delivery>,
   countsSteps = false,
 ): StateSpace<Message, Entry, Delivery> {
-  const space = new StateSpace(cluster, countsSteps);
-  onTestFinished(() => space.close());
-  return space;
+  const tables = new Tables(cluster);
+  onTestFinished(() => tables.close());
+  return new StateSpace(tables, countsSteps);
 }
 
 test.each([

@@ -4,10 +4,12 @@
  */
 import type { SmallRole } from "@synod/museum";
 import type { Address } from "@synod/protocol";
-import { far } from "./known-states.ts";
 import { noMessages, type AnyMessages } from "./messages.ts";
 import { PairMap, unknown } from "./pair-map.ts";
 import { inputOf, restart, tick, withoutDisk, type Effect, type Input } from "./role-table.ts";
+
+/** More steps than there ever are. */
+export const far = 2 ** 30;
 
 /** An input of a role, and its effect. */
 export interface Reaction {

@@ -2,7 +2,7 @@
  * Visits every state that a small cluster can reach, until a rule breaks. States with fewer steps come first. So where the
  * space counts steps, no shorter way breaks a rule.
  */
-import { KnownStates } from "./known-states.ts";
+import { KnownStates, type KnownState, type Reached } from "./known-states.ts";
 import type { StateSpace } from "./state-space.ts";
 import type { Breach } from "./verdicts.ts";
 
@@ -28,36 +28,47 @@ export function findBreach(
   onVisit: (positions: Int32Array) => void,
   before = Infinity,
 ): Finding | undefined {
-  const known = new KnownStates(space.roles.length, space);
-  /** States to visit, by their steps. */
-  const waiting: number[][] = [];
-  let found: { readonly breach: Breach; readonly steps: number; readonly state: number } | undefined;
-  const add = (positions: Int32Array, steps: number, from: number | undefined): void => {
-    if (steps >= before) return;
-    space.represent(positions);
-    const state = known.add(positions, steps, from);
-    if (state !== undefined) (waiting[steps] ??= []).push(state);
+  const known = new KnownStates(space);
+  /** States that were reached, and those of them that are to be visited, by their steps. */
+  const reached: Reached[][] = [];
+  const waiting: KnownState[][] = [];
+  let found: { readonly breach: Breach; readonly steps: number; readonly state: Reached } | undefined;
+  const admit = (state: Reached): void => {
+    space.represent(state.positions);
+    const added = known.add(state);
+    if (added !== undefined) (waiting[added.steps] ??= []).push(added);
   };
-  const meet = (breach: Breach | undefined, state: number): void => {
+  const meet = (breach: Breach | undefined, state: Reached): void => {
     if (breach === undefined) return;
-    const steps = known.stepsTo(state) + breach.steps;
+    const steps = state.steps + breach.steps;
     if (steps < (found?.steps ?? before)) found = { breach, steps, state };
   };
-  add(space.first(), 0, undefined);
+  const stepsLeft = ({ steps }: Reached): number => (found?.steps ?? before) - 1 - steps;
+  admit({ positions: space.first(), steps: 0, before: undefined });
   // The lists grow while they are walked.
-  for (let steps = 0; steps < waiting.length; steps++) {
+  for (let steps = 0; steps < Math.min(found?.steps ?? before, Math.max(reached.length, waiting.length)); steps++) {
+    for (const state of reached[steps] ?? []) admit(state);
+    reached[steps] = [];
     for (const state of waiting[steps] ?? []) {
-      if (found !== undefined && (!space.countsSteps || found.steps <= steps)) break;
-      if (known.isSuperfluous(state)) continue;
-      const positions = known.at(state).slice();
-      onVisit(positions);
-      meet(space.breachIn(positions), state);
-      for (const passage of space.passages(positions)) {
+      if (stepsLeft(state) < 0 || (found !== undefined && !space.countsSteps)) break;
+      if (state.isSuperfluous) continue;
+      onVisit(state.positions);
+      meet(space.breachIn(state, stepsLeft(state)), state);
+      for (const passage of space.passages(state, stepsLeft(state))) {
         if ("rule" in passage) meet(passage, state);
-        else add(passage.positions, steps + passage.steps, state);
+        else {
+          const next = { positions: passage.positions, steps: steps + passage.steps, before: state };
+          // Where steps count, no later state replaces an earlier one. So the comparison can wait, and is often never needed.
+          if (space.countsSteps && next.steps > steps) (reached[next.steps] ??= []).push(next);
+          else admit(next);
+        }
       }
     }
     waiting[steps] = [];
   }
-  return found && { ...found, states: known.wayTo(found.state) };
+  return found && { breach: found.breach, steps: found.steps, states: wayTo(found.state) };
+}
+
+function wayTo({ positions, before }: Reached): readonly Int32Array[] {
+  return before === undefined ? [positions] : [...wayTo(before), positions];
 }

@@ -2,15 +2,15 @@
  * The states that a small cluster can reach, and the transitions between them. A state consists of the positions of all
  * roles: see `Positions`. A way is the turn of a role: see `Turns`.
  */
-import { openingOf, type SmallCluster } from "@synod/museum";
+import { openingOf } from "@synod/museum";
 import { Judge } from "./judge.ts";
-import { far, type Comparison } from "./known-states.ts";
-import { Messages, noMessages } from "./messages.ts";
-import { Positions } from "./positions.ts";
-import { inputOf, RoleTable, tick } from "./role-table.ts";
-import { StateReader } from "./state-text.ts";
+import type { Comparison } from "./known-states.ts";
+import { noMessages, type Messages } from "./messages.ts";
+import { far, Positions } from "./positions.ts";
+import { inputOf, tick } from "./role-table.ts";
 import { Symmetry, type Names } from "./symmetry.ts";
-import { Turns, type Act, type Trail } from "./turns.ts";
+import type { Tables } from "./tables.ts";
+import { Turns, type Act, type Situation, type Trail } from "./turns.ts";
 import { ends, isAnswering, Verdicts, type Breach } from "./verdicts.ts";
 
 /** The turn of a role. */
@@ -39,19 +39,15 @@ export class StateSpace<
   readonly #opened: Int32Array;
   /** Whether no roles answer. */
   readonly #allAct: boolean;
-  readonly #reader: StateReader;
   readonly #symmetry: Symmetry;
   readonly #turns: Turns;
   readonly #verdicts: Verdicts;
 
   /** @param countsSteps the search looks for the fewest steps; otherwise it visits fewer states */
-  constructor(cluster: SmallCluster<Message, Entry, Delivery>, countsSteps: boolean) {
+  constructor({ cluster, messages, roles }: Tables<Message, Entry, Delivery>, countsSteps: boolean) {
     this.countsSteps = countsSteps;
-    this.#reader = new StateReader(cluster.unused);
-    this.messages = new Messages<Message>((posted) => cluster.votesIn(posted).length > 0);
-    const all = cluster.roles.map(
-      (role) => new Positions(new RoleTable(role, cluster, this.messages, this.#reader), this.messages, countsSteps),
-    );
+    this.messages = messages;
+    const all = roles.map((table) => new Positions(table, messages, countsSteps));
     this.roles = all.filter(({ table }) => table.role.part !== "learns");
     this.learners = all.filter(({ table }) => table.role.part === "learns");
     this.#allAct = !this.roles.some(isAnswering);
@@ -103,16 +99,21 @@ export class StateSpace<
     return positions;
   }
 
-  /** Every turn that a role can have in a state, and every way in which one stops for good. */
-  *passages(positions: Int32Array): Generator<Passage | Breach> {
-    const inboxes = this.roles.map((role) => this.#inbox(positions, role));
+  /** A state with the messages that each role may receive in it. */
+  situationOf(positions: Int32Array): Situation {
+    return { positions, inboxes: this.roles.map((role) => this.#inbox(positions, role)) };
+  }
+
+  /** Every turn of at most `mostSteps` that a role can have in a state, and every way in which one stops for good. */
+  *passages(situation: Situation, mostSteps = Infinity): Generator<Passage | Breach> {
+    const { positions, inboxes } = situation;
     for (const [index, role] of this.roles.entries()) {
       if (isAnswering(role)) continue;
       const position = positions[index] ?? 0;
       const before = role.sentBy(position);
       const found: (Passage | Breach)[] = [];
       const inbox = inboxes[index] ?? noMessages;
-      this.#turns.walk(role, position, { positions, inboxes }, inbox, (moment, { sent, failure }) => {
+      this.#turns.walk({ role, position, inbox, mostSteps }, situation, (moment, { sent, failure }) => {
         const { steps, trail } = moment;
         const after = this.messages.union(before, sent);
         if (failure !== undefined) found.push({ rule: ends(role, failure), steps, trail });
@@ -129,13 +130,14 @@ export class StateSpace<
     }
   }
 
-  /** The fewest steps that break a rule before a role that acts sends anything new. */
-  breachIn(positions: Int32Array): Breach | undefined {
-    const inboxes = this.roles.map((role) => this.#inbox(positions, role));
-    return this.#verdicts.on(
-      { positions, inboxes },
-      this.learners.map((learner) => this.#inbox(positions, learner)),
-    );
+  /**
+   * The fewest steps that break a rule before a role that acts sends anything new.
+   *
+   * @param mostSteps a breach with more steps may be overlooked; never higher than in the previous call
+   */
+  breachIn(situation: Situation, mostSteps = Infinity): Breach | undefined {
+    const heard = this.learners.map((learner) => this.#inbox(situation.positions, learner));
+    return this.#verdicts.on(situation, heard, mostSteps);
   }
 
   /**
@@ -166,7 +168,7 @@ export class StateSpace<
    * other state, or have sent more there: everything can happen that can happen in the other state. If no roles answer, those
    * that act can also go on, as long as they send nothing new.
    */
-  distance(positions: Int32Array, other: Int32Array): number {
+  distance({ positions, inboxes }: Situation, other: Int32Array): number {
     let distance = 0;
     for (const [index, role] of this.roles.entries()) {
       if (this.#allAct || isAnswering(role)) continue;
@@ -175,15 +177,12 @@ export class StateSpace<
     for (const [index, role] of this.roles.entries()) {
       const [from = 0, to = 0] = [positions[index], other[index]];
       if (from === to) continue;
-      if (this.#allAct) distance += role.quietDistance(from, this.#inbox(positions, role), to);
-      else if (isAnswering(role)) distance += role.distance(from, this.#inbox(positions, role), to);
+      const inbox = inboxes[index] ?? noMessages;
+      if (this.#allAct) distance += role.quietDistance(from, inbox, to);
+      else if (isAnswering(role)) distance += role.distance(from, inbox, to);
       if (distance >= far) return far;
     }
     return distance;
-  }
-
-  close(): void {
-    this.#reader.close();
   }
 
   /** All messages that a role may receive now. */

@@ -87,7 +87,7 @@ function passageTo<Message extends { readonly kind: string }, Entry extends Mess
   state: Int32Array,
 ): Passage & { readonly names: Names } {
   let shortest: (Passage & { readonly names: Names }) | undefined;
-  for (const passage of space.passages(positions)) {
+  for (const passage of space.passages(space.situationOf(positions))) {
     if ("rule" in passage || passage.steps >= (shortest?.steps ?? Infinity)) continue;
     const after = passage.positions.slice();
     const names = space.represent(after);

@@ -2,6 +2,7 @@
 import { withSmallCluster, type Exploration, type SmallCluster } from "@synod/museum";
 import { findBreach } from "./search.ts";
 import { StateSpace } from "./state-space.ts";
+import { Tables } from "./tables.ts";
 import { violationOf, type Violation } from "./steps.ts";
 
 export interface ExploreTask extends Exploration {
@@ -29,36 +30,22 @@ export function exploreCluster<Message extends { readonly kind: string }, Entry 
   cluster: SmallCluster<Message, Entry, Delivery>,
   onVisit: () => void,
 ): Explored {
-  let states = 0;
-  const first = search(cluster, false, () => {
-    states += 1;
-    onVisit();
-  });
-  const { messages, violation } = first;
-  // The way that was found first need not be the shortest.
-  const shorter = violation && search(cluster, true, onVisit, first.steps);
-  return { states, messages, bounds: cluster.bounds, violation: shorter?.violation ?? violation };
-}
-
-interface Searched {
-  readonly messages: number;
-  readonly steps: number;
-  readonly violation: Violation | undefined;
-}
-
-/** @param before only ways with fewer steps are of interest */
-function search<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
-  cluster: SmallCluster<Message, Entry, Delivery>,
-  countsSteps: boolean,
-  onVisit: () => void,
-  before?: number,
-): Searched {
-  const space = new StateSpace(cluster, countsSteps);
+  const tables = new Tables(cluster);
   try {
-    const found = findBreach(space, onVisit, before);
-    const violation = found && violationOf(cluster, space, found);
-    return { messages: space.messages.count, steps: found?.steps ?? 0, violation };
+    let states = 0;
+    const whole = new StateSpace(tables, false);
+    const first = findBreach(whole, () => {
+      states += 1;
+      onVisit();
+    });
+    const explored = { states, messages: tables.messages.count, bounds: cluster.bounds };
+    if (first === undefined) return { ...explored, violation: undefined };
+    // The way that was found first need not be the shortest.
+    const counted = new StateSpace(tables, true);
+    const shorter = findBreach(counted, onVisit, first.steps);
+    const violation = shorter ? violationOf(cluster, counted, shorter) : violationOf(cluster, whole, first);
+    return { ...explored, violation };
   } finally {
-    space.close();
+    tables.close();
   }
 }

@@ -32,6 +32,16 @@ export interface Trail {
   readonly took: Input | Stop;
 }
 
+/** The beginning of a turn. */
+export interface Turn {
+  readonly role: Positions;
+  readonly position: number;
+  /** The messages that the role may receive. */
+  readonly inbox: number;
+  /** Longer turns are of no interest. */
+  readonly mostSteps: number;
+}
+
 /** A moment in a turn. */
 export interface Moment {
   /** The state of the role whose turn it is. */
@@ -74,12 +84,8 @@ export class Turns {
     this.#messages = messages;
   }
 
-  /**
-   * Visits all steps that a role can take in its turn, in the order of their distance from the beginning.
-   *
-   * @param inbox the messages that the role may receive at the beginning
-   */
-  walk(role: Positions, position: number, { positions, inboxes }: Situation, inbox: number, visit: Visit): void {
+  /** Visits all steps that a role can take in its turn, in the order of their distance from the beginning. */
+  walk({ role, position, inbox, mostSteps }: Turn, { positions, inboxes }: Situation, visit: Visit): void {
     const { address } = role.table.role;
     const hopeful = this.#hopeful(role, position, this.heardBy(role, { positions, inboxes }, inbox));
     const state = role.stateOf(position);
@@ -94,6 +100,7 @@ export class Turns {
     const go = (from: Moment, { input, effect }: Reaction, offer?: Taken) => {
       const isStill = effect.next === from.state && effect.failure === undefined;
       const steps = from.steps + (offer?.stop.steps ?? 0) + (isStill ? 0 : 1);
+      if (steps > mostSteps) return;
       const learned = input === restart ? 0 : (effect.learned.at(-1)?.slot ?? from.learned);
       const scene = offer === undefined ? from.scene : scenes.after(from.scene, offer.index, offer.stop.position);
       const before = (known[learned] ??= new PairMap());

@@ -7,7 +7,7 @@ import { showAddress } from "@synod/protocol";
 import type { AnyJudge } from "./judge.ts";
 import { noMessages, type AnyMessages } from "./messages.ts";
 import type { Positions, Stop } from "./positions.ts";
-import type { Situation, Trail, Turns } from "./turns.ts";
+import type { Situation, Trail, Turn, Turns } from "./turns.ts";
 
 /** A way to break a rule. */
 export interface Breach {
@@ -51,8 +51,9 @@ export class Verdicts {
    * The fewest steps that break a rule; undefined when none can be broken.
    *
    * @param heard the messages that each learner may receive
+   * @param mostSteps a breach with more steps may be overlooked. Results are remembered, so this limit must never grow
    */
-  on(situation: Situation, heard: readonly number[]): Breach | undefined {
+  on(situation: Situation, heard: readonly number[], mostSteps: number): Breach | undefined {
     const { positions, inboxes } = situation;
     const parts = this.#roles.map((role, index) => {
       const position = positions[index] ?? 0;
@@ -61,13 +62,13 @@ export class Verdicts {
     const key = [...parts, ...heard].join();
     if (this.#known.has(key)) return this.#known.get(key);
     let first: Breach | undefined;
-    for (const breach of this.#breaches(situation, heard))
+    for (const breach of this.#breaches(situation, heard, mostSteps))
       if (breach.steps < (first?.steps ?? Infinity)) first = breach;
     this.#known.set(key, first);
     return first;
   }
 
-  *#breaches(situation: Situation, heard: readonly number[]): Generator<Breach> {
+  *#breaches(situation: Situation, heard: readonly number[], mostSteps: number): Generator<Breach> {
     const { positions, inboxes } = situation;
     const castBy: (readonly Cast[])[] = [];
     for (const [index, role] of this.#roles.entries()) {
@@ -80,7 +81,7 @@ export class Verdicts {
     }
     yield* this.#choices(castBy, this.#votesIn(positions));
     for (const [index, learner] of this.#learners.entries()) {
-      yield* this.#mistakes(learner, heard[index] ?? noMessages, situation);
+      yield* this.#mistakes({ role: learner, position: 0, inbox: heard[index] ?? noMessages, mostSteps }, situation);
     }
   }
 
@@ -118,12 +119,14 @@ export class Verdicts {
   }
 
   /** The fewest steps after which a learner learns a value that is not chosen, or slots in the wrong order, or stops. */
-  *#mistakes(learner: Positions, inbox: number, situation: Situation): Generator<Breach> {
+  *#mistakes(turn: Turn, situation: Situation): Generator<Breach> {
+    const learner = turn.role;
     const who = showAddress(learner.table.role.address);
     const found: Breach[] = [];
-    this.#turns.walk(learner, 0, situation, inbox, (moment, { learned, failure }, before) => {
-      if (found.length > 0) return "ends";
+    this.#turns.walk(turn, situation, (moment, { learned, failure }, before) => {
       const { steps, trail } = moment;
+      // One step of the learner can come with several steps of an acceptor, so a later mistake may take fewer steps.
+      if (steps >= (found.at(-1)?.steps ?? Infinity)) return "ends";
       if (failure !== undefined) found.push({ rule: ends(learner, failure), steps, trail });
       else if (learned.length > 0) {
         const votes = this.#votesIn(moment.positions);
@@ -131,7 +134,7 @@ export class Verdicts {
         const rule = wrong === undefined ? wrongOrder(who, before.learned, learned) : wronglyLearned(who, wrong);
         if (rule !== undefined) found.push({ rule, steps, trail });
       }
-      return found.length === 0 ? "goes on" : "ends";
+      return found.at(-1)?.steps === steps ? "ends" : "goes on";
     });
     yield* found;
   }

@@ -17,7 +17,7 @@ export const fastCases = {
   requests: "two clients ask all acceptors for different commands, and two nodes lead one after the other",
 } as const;
 
-/** How it begins when a known bug needs many steps. */
+/** Other beginnings, after which a known bug shows sooner. Links to steps may name them. */
 export const fastScenes = {
   "three-votes":
     "three of four acceptors have voted for one command, which is thereby chosen, and the fourth for the other",
