@@ -1,5 +1,5 @@
 /** The flags that describe a cluster in this process, for the commands that start one. */
-import { loadProtocol, protocols, usualPlacement } from "@synod/actors";
+import { loadProtocol, placements, protocols, usualPlacement } from "@synod/actors";
 import { maxAcceptors } from "@synod/protocol";
 import * as Effect from "effect/Effect";
 import * as Flag from "effect/cli/Flag";
@@ -16,9 +16,9 @@ export const nodes = wholeNumber("nodes", 1, maxAcceptors).pipe(
   ),
   Flag.optional,
 );
-export const placement = Flag.Literals("placement", ["role", "node"]).pipe(
+export const placement = Flag.Literals("placement", placements).pipe(
   Flag.withDescription(
-    "One thread for each role, or one for each node. Default: role, or node on a machine with one processor",
+    "One thread for each role, for each node, or for the whole cluster. Default: role, or node on a machine with one processor",
   ),
   Flag.withDefault(usualPlacement()),
 );

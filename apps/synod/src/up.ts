@@ -1,7 +1,7 @@
 /**
  * `synod up`: runs a cluster in this process, with a prompt. If the commands come from a pipe, it prints only replies.
  */
-import type { QuorumSizes } from "@synod/actors";
+import type { Placement, QuorumSizes } from "@synod/actors";
 import type { Place } from "@synod/transports/network";
 import { Cluster, type ClusterOptions, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
@@ -20,7 +20,7 @@ export interface UpSettings extends ReplyOptions {
   readonly recovery: Recovery | undefined;
   readonly reads: Reads | undefined;
   readonly data: string;
-  readonly placement: "role" | "node";
+  readonly placement: Placement;
   readonly signatures: "pool" | "inline";
   readonly volatile: boolean;
   /** The address for clients of etcd; undefined for none. */
@@ -65,10 +65,14 @@ export const up = Effect.fnUntraced(function* (
 });
 
 function showSettings({ protocol, nodes, data, placement, volatile, reads }: UpSettings): string {
-  const threads = placement === "role" ? "each role a worker thread" : "each a worker thread";
+  const threads = {
+    role: "each role a worker thread",
+    node: "each a worker thread",
+    cluster: "all in one worker thread",
+  };
   const kept = volatile ? "kept in memory" : `durable in ${data}`;
   const leased = reads === "leased" ? ", reads under a lease" : "";
-  return `${protocol}: ${nodes} ${nodes === 1 ? "node" : "nodes"}, ${threads}, ${kept}${leased}`;
+  return `${protocol}: ${nodes} ${nodes === 1 ? "node" : "nodes"}, ${threads[placement]}, ${kept}${leased}`;
 }
 
 /** Describes what the start has found, with a line for each node that had data. */

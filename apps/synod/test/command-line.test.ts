@@ -21,7 +21,7 @@ describe("an invalid command line gives one line:", () => {
     ["get k --stale soon", '(error) --stale: expected a whole number of at least 0, got "soon"; see synod get --help'],
     ["messages one", '(error) NODE: expected the number of a node, from 1, got "one"; see synod messages --help'],
     ["up --signatures z", '(error) --signatures: expected "pool" | "inline", got "z"; see synod up --help'],
-    ["up --placement z", '(error) --placement: expected "role" | "node", got "z"; see synod up --help'],
+    ["up --placement z", '(error) --placement: expected "role" | "node" | "cluster", got "z"; see synod up --help'],
     ["up --data=", "(error) --data: expected the name of a folder, got nothing; see synod up --help"],
     // A word after a flag without a value is a key, even if it looks like a value.
     [

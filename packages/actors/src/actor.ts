@@ -42,7 +42,7 @@ export interface ActorContext {
   /** The protocol that the settings name. */
   readonly protocol: RunnableProtocol;
   readonly host: Host<AnyMessage>;
-  readonly pulse: Pulse;
+  readonly pulse: Pick<Pulse, "later" | "expect">;
   readonly codec: Codec<AnyMessage>;
   readonly newMachine: () => StateMachine;
   readonly random: Random;

@@ -1,4 +1,4 @@
-/** The supervisor's record of one worker thread, whether it runs or not. */
+/** The supervisor's record of roles that start and stop together, whether they run or not. */
 import type { NodeRole } from "@synod/protocol";
 import { changeBuffers, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage";
 import * as Semaphore from "effect/Semaphore";

@@ -34,6 +34,7 @@ export interface MachineModule {
   readonly factory: string;
 }
 
+/** Roles of a node that a thread is to run. */
 export interface WorkerSettings {
   readonly node: number;
   readonly roles: readonly NodeRole[];
@@ -58,6 +59,12 @@ export interface WorkerSettings {
   readonly segmentBytes: number;
 }
 
+/** What a thread needs to know before it runs any role. */
+export interface ThreadSettings extends Pick<WorkerSettings, "node" | "placement" | "bell" | "protocol" | "network"> {
+  /** Whether the protocol uses signatures. */
+  readonly signs: boolean;
+}
+
 /** What a role found in its storage when it started. */
 export interface RoleRecovery {
   readonly role: NodeRole;
@@ -72,6 +79,7 @@ export interface RoleRecovery {
 
 export type { RoleReport };
 
+/** The report of a thread about the roles of one node. The other figures are those of the whole thread. */
 export interface ThreadReport {
   readonly roles: readonly RoleReport[];
   /** How busy the thread's event loop was since the last report, from 0 to 1. */
@@ -91,20 +99,23 @@ export interface ThreadReport {
 
 /** The calls of a supervisor to a worker thread. */
 export interface WorkerControl {
-  /** Opens the storage and restores the roles. They take part when this has returned. */
-  start(): Promise<readonly RoleRecovery[]>;
+  /** Opens the storage of a node and restores its roles. They take part when this has returned. */
+  start(settings: WorkerSettings): Promise<readonly RoleRecovery[]>;
   /** Opens, or replaces, the path to another thread or client. */
   connect(endpoint: Endpoint, path: PathEnd): void;
   disconnect(endpoint: Endpoint): void;
-  report(): ThreadReport;
-  /** Makes the learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
+  /** A report for each node in the thread. */
+  report(): readonly ThreadReport[];
+  /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
   snapshot(): Promise<void>;
   /** Sends the answer to a question of a client, over the network. */
   answer(client: Endpoint, text: string): void;
   /** Uses these keys for new connections. */
   renew(tls: TlsKeys): void;
-  /** Stops the roles and closes their storage. */
-  stop(): void;
+  /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
+  stop(node: number): Promise<void>;
+  /** Stops all roles, and closes their storage and the connections. */
+  close(): void;
 }
 
 /** Events that a worker reports to its supervisor. */
@@ -178,3 +189,9 @@ export interface LogBufferChange extends BufferChange {
 }
 
 export type WorkerMessage = WorkerNotice | NetworkNotice | Question | LogBufferChange;
+
+/** A message of a thread about one of its nodes. */
+export interface NodeMessage {
+  readonly node: number;
+  readonly message: WorkerMessage;
+}

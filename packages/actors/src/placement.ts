@@ -3,8 +3,10 @@ import { addressOf, rolesPerNode, type Address, type NodeRole } from "@synod/pro
 import type { Endpoint } from "@synod/transports";
 import { availableParallelism } from "node:os";
 
-/** One thread for each role, or one for all roles of a node. */
-export type Placement = "role" | "node";
+export const placements = ["role", "node", "cluster"] as const;
+
+/** One thread for each role, one for all roles of a node, or one for all nodes. */
+export type Placement = (typeof placements)[number];
 
 /**
  * The best placement for this machine. With one processor, more threads are no faster, and each needs about 20 MB.
@@ -15,11 +17,9 @@ export function usualPlacement(processors = availableParallelism()): Placement {
   return processors > 1 ? "role" : "node";
 }
 
-/** One worker thread and its roles. */
+/** Roles of a node that run in the same worker thread, and that start and stop together. */
 export interface ThreadPlan {
-  /**
-   * The endpoint of the thread: the address of its role, or of the first role if the roles of a node share the thread.
-   */
+  /** The endpoint of the thread. Plans with the same endpoint share a thread. */
   readonly endpoint: Endpoint;
   readonly node: number;
   readonly roles: readonly NodeRole[];
@@ -30,14 +30,15 @@ export function planThreads(
   placement: Placement,
 ): readonly ThreadPlan[] {
   return nodes.flatMap(({ node, roles }): readonly ThreadPlan[] =>
-    placement === "node"
-      ? [{ endpoint: addressOf("proposer", node), node, roles }]
-      : roles.map((role) => ({ endpoint: addressOf(role, node), node, roles: [role] })),
+    placement === "role"
+      ? roles.map((role) => ({ endpoint: addressOf(role, node), node, roles: [role] }))
+      : [{ endpoint: endpointOf(addressOf("proposer", node), placement), node, roles }],
   );
 }
 
 /**
- * If the roles of a node share a thread, its endpoint has the address of this role, even if the node has no such role.
+ * If the roles of a node share a thread, its endpoint has the address of this role, even if the node has no such role. If
+ * all nodes share a thread, its endpoint is this address, which belongs to no node.
  */
 const collapsedRole = addressOf("proposer", 0);
 
@@ -51,6 +52,7 @@ export const routes: Readonly<Record<Placement, (address: Address) => Endpoint>>
     const role = address % rolesPerNode;
     return role === 0 ? clientsEndpoint : address - role + collapsedRole;
   },
+  cluster: (address) => (address % rolesPerNode === 0 ? clientsEndpoint : collapsedRole),
 };
 
 export function endpointOf(address: Address, placement: Placement): Endpoint {

@@ -98,7 +98,9 @@ export class Pulse {
     };
   };
 
+  /** Lets time pass for the roles from now on. A second call does nothing. */
   start(): void {
+    if (this.#running) return;
     const { waiting } = this.#options;
     this.#running = true;
     this.#sleep.startsAt(performance.now() + tickMilliseconds);

@@ -8,10 +8,11 @@ import { pause } from "./real-time.ts";
 /** How long to wait for the report of a thread, in milliseconds. */
 const patienceMs = 5000;
 
-/** The report of a thread; empty when the thread ends meanwhile or does not answer in time. */
-export function reportInTime(report: Effect.Effect<ThreadReport, ActorError>): Effect.Effect<readonly ThreadReport[]> {
+/** The reports of a thread; empty when the thread ends meanwhile or does not answer in time. */
+export function reportInTime(
+  report: Effect.Effect<readonly ThreadReport[], ActorError>,
+): Effect.Effect<readonly ThreadReport[]> {
   return report.pipe(
-    Effect.map((one) => [one]),
     Effect.catchTag("ActorError", () => Effect.succeed([])),
     Effect.raceFirst(Effect.as(pause(patienceMs), [])),
   );

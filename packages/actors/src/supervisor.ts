@@ -21,8 +21,8 @@ import { reportInTime, rolesOfThread } from "./role-reports.ts";
 import { hasJustFailed, keepBuffers, newChild, newStorage, restartDelayMs, retryDelayMs } from "./child.ts";
 import type { ActorState, ClusterFolder, Child } from "./child.ts";
 import { Signers, type SigningSettings } from "./signing.ts";
-import { actorError, showActor, spawnThread, type ActorThread } from "./thread.ts";
-import { atOnce, wireParticipant, wirePair, type Participant, type PathOptions, type Wired } from "./wiring.ts";
+import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
+import { atOnce, wireParticipant, wireThread, type Participant, type PathOptions, type Wired } from "./wiring.ts";
 
 export interface SupervisorSettings {
   readonly plan: Plan;
@@ -57,7 +57,8 @@ export class Supervisor {
   readonly #scope: Scope.Scope;
   /** The current nodes: those of the plan and those that joined, without those that left. */
   readonly #nodes: Map<number, NodePlan>;
-  readonly #children = new Map<Endpoint, Child>();
+  readonly #children = new Set<Child>();
+  readonly #workers: Threads = new Map();
   readonly #participants = new Map<Endpoint, Participant>();
   readonly #signers: Signers | undefined;
   /** The keys for the network, if they were renewed. */
@@ -86,14 +87,14 @@ export class Supervisor {
         (opened) => Effect.promise(() => opened.close()),
       ));
     const supervisor = new Supervisor(settings, yield* Effect.scope, signers);
-    const failures = yield* supervisor.#spawnAll([...supervisor.#children.values()]);
+    const failures = yield* supervisor.#spawnAll([...supervisor.#children]);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);
     return failure === undefined ? supervisor : yield* failure;
   });
 
   /** All threads of the plan, running or not. */
   get actors(): readonly ActorState[] {
-    return Array.from(this.#children.values(), ({ plan, running, failed }) => ({
+    return Array.from(this.#children, ({ plan, running, failed }) => ({
       plan,
       running: running !== undefined,
       failed,
@@ -102,7 +103,7 @@ export class Supervisor {
 
   /** What each running role found in its storage at its last start. */
   get recoveries(): readonly { readonly node: number; readonly recovery: RoleRecovery }[] {
-    return [...this.#children.values()].flatMap(({ plan, running }) =>
+    return [...this.#children].flatMap(({ plan, running }) =>
       (running?.thread.recoveries ?? []).map((recovery) => ({ node: plan.node, recovery })),
     );
   }
@@ -185,10 +186,11 @@ export class Supervisor {
     yield* atOnce(this.#threads().map((thread) => wireParticipant(participant, thread, this.#settings.paths)));
   });
 
+  /** Each running thread once, even if several nodes share it. */
   #threads(): readonly Wired[] {
-    return [...this.#children].flatMap(([endpoint, { running }]) =>
-      running === undefined ? [] : [[endpoint, running.thread] as const],
-    );
+    const threads = new Map<Endpoint, ActorThread>();
+    for (const { plan, running } of this.#children) if (running) threads.set(plan.endpoint, running.thread);
+    return [...threads];
   }
 
   #select(node: number, role?: NodeRole): Effect.Effect<readonly Child[], UnknownActor> {
@@ -205,7 +207,7 @@ export class Supervisor {
   }
 
   #childrenOf(node: number, role?: NodeRole): readonly Child[] {
-    return [...this.#children.values()].filter(
+    return [...this.#children].filter(
       ({ plan }) => plan.node === node && (role === undefined || plan.roles.includes(role)),
     );
   }
@@ -213,7 +215,7 @@ export class Supervisor {
   #addChildren(node: NodePlan): void {
     const { placement, folder } = this.#settings;
     for (const thread of planThreads([node], placement)) {
-      this.#children.set(thread.endpoint, newChild(thread, newStorage(folder, thread.node, thread.roles)));
+      this.#children.add(newChild(thread, newStorage(folder, thread.node, thread.roles)));
     }
   }
 
@@ -225,9 +227,9 @@ export class Supervisor {
     const { onNotice, onRemoved } = this.#settings;
     onNotice(`node ${node} ${what}`, "removed");
     onRemoved?.(node);
-    for (const { plan } of children) {
-      this.#children.delete(plan.endpoint);
-      for (const [, thread] of this.#threads()) yield* Effect.ignore(thread.disconnect(plan.endpoint));
+    for (const child of children) {
+      this.#children.delete(child);
+      for (const [, thread] of this.#threads()) yield* Effect.ignore(thread.disconnect(child.plan.endpoint));
     }
   });
 
@@ -281,7 +283,7 @@ export class Supervisor {
       const tls = this.#tls;
       const network = this.#settings.network && { ...this.#settings.network, tls };
       const settings = { ...plan, ...ofAll, network, signing, storage };
-      const thread = yield* spawnThread(settings, (message) => this.#receive(child, message)).pipe(
+      const thread = yield* spawnThread(settings, this.#workers, (message) => this.#receive(child, message)).pipe(
         Scope.provide(scope),
         Effect.onExit((exit) => (Exit.isFailure(exit) ? Scope.close(scope, exit) : Effect.void)),
       );
@@ -292,12 +294,7 @@ export class Supervisor {
       yield* Effect.forkIn(this.#watch(child, thread), this.#scope);
       // The keys may have been renewed while the thread read its log.
       if (this.#tls !== undefined && this.#tls !== tls) yield* Effect.ignore(thread.renew(this.#tls));
-      yield* atOnce([
-        ...others.flatMap((other) => wirePair([plan.endpoint, thread], other, paths)),
-        ...Array.from(this.#participants.values(), (participant) =>
-          wireParticipant(participant, [plan.endpoint, thread], paths),
-        ),
-      ]);
+      yield* wireThread([plan.endpoint, thread], others, [...this.#participants.values()], paths);
     }).pipe(
       Effect.tapError(({ storageFailure }) =>
         Effect.sync(() => {
@@ -392,6 +389,7 @@ export class Supervisor {
   #forget(child: Child): void {
     child.running = undefined;
     child.failed = new Map();
+    if (this.#threads().some(([endpoint]) => endpoint === child.plan.endpoint)) return;
     for (const participant of this.#participants.values()) participant.disconnect(child.plan.endpoint);
   }
 }

@@ -17,7 +17,21 @@ export interface Participant {
   readonly disconnect: (endpoint: Endpoint) => void;
 }
 
-export function wirePair(
+/** Connects a thread in which a node has started. If another node runs in the same thread, it is connected already. */
+export function wireThread(
+  wired: Wired,
+  others: readonly Wired[],
+  participants: readonly Participant[],
+  options?: PathOptions,
+): Effect.Effect<void> {
+  if (others.some(([endpoint]) => endpoint === wired[0])) return Effect.void;
+  return atOnce([
+    ...others.flatMap((other) => wirePair(wired, other, options)),
+    ...participants.map((participant) => wireParticipant(participant, wired, options)),
+  ]);
+}
+
+function wirePair(
   [endpoint, thread]: Wired,
   [otherEndpoint, other]: Wired,
   options?: PathOptions,

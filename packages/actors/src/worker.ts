@@ -1,32 +1,26 @@
-/**
- * The script of a worker thread. It runs the actors that its settings name, and the supervisor controls it over
- * comlink.
- */
-import { addressOf, tickMilliseconds, type Address, type AnyMessage, type NodeRole } from "@synod/protocol";
+/** The script of a worker thread. The supervisor tells it over comlink which roles to run. */
+import { addressOf, type Address, type AnyMessage } from "@synod/protocol";
 import { AppliedValues, Host } from "@synod/driver";
-import type { StateMachine } from "@synod/machines";
-import { StorageError } from "@synod/storage";
+import type { StorageError } from "@synod/storage";
 import { MessagePortTransport } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import Comlink from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { performance } from "node:perf_hooks";
 import { parentPort, threadId, workerData } from "node:worker_threads";
-import { newActor, type Actor, type ActorContext } from "./actor.ts";
-import type { MachineModule, RoleRecovery, WorkerControl, WorkerMessage, WorkerSettings } from "./control.ts";
+import type { Actor } from "./actor.ts";
+import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
 import type { NodeLink } from "./network/node-link.ts";
-import { remedyFor } from "./network/remedy.ts";
 import type { NodeNetwork } from "./network/settings.ts";
-import { importMachine } from "./machine-module.ts";
+import { NodeActors, type ThreadParts } from "./node-actors.ts";
 import { routes } from "./placement.ts";
 import { loadProtocol } from "./protocols/index.ts";
 import { Pulse } from "./pulse.ts";
-import type { OpenSignatures, Signing } from "./signing.ts";
 
 const port = parentPort;
 if (port === null) throw new Error("this module runs only as a worker thread of a supervisor");
-const settings: WorkerSettings = workerData;
+const settings: ThreadSettings = workerData;
 
 const ports = new MessagePortTransport({ bell: settings.bell });
 /** Records the applied commands, to compare them with those of other nodes. */
@@ -36,7 +30,7 @@ const transport = link?.transport ?? ports;
 const protocol = await loadProtocol(settings.protocol);
 const codec = newCodec<AnyMessage>(protocol.layout);
 // Sockets and the threads that sign need the event loop.
-const restsApart = settings.network === undefined && settings.signing === undefined;
+const restsApart = settings.network === undefined && !settings.signs;
 const pulse = new Pulse({
   tick: (ticks) => host.tick(ticks),
   pass: (ticks) => host.pass(ticks),
@@ -57,9 +51,14 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
   later: pulse.soon,
 });
 
-const signatures = settings.signing && (await openSignatures(settings.signing));
+const parts: ThreadParts = {
+  ...{ protocol, host, pulse, codec },
+  applied: applied && ((slot, value) => applied.add(slot, value)),
+  members: (members) => link?.setMembers(members),
+};
 
-let actors: readonly Actor[] = [];
+/** The nodes that have roles in this thread. There is only one, unless all nodes of the cluster share the thread. */
+const nodes = new Map<number, NodeActors>();
 let utilization = performance.eventLoopUtilization();
 let restedMs = 0;
 
@@ -70,7 +69,7 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     ...network,
     node: settings.node,
     protocol: settings.protocol,
-    notify,
+    notify: (message) => notify(settings.node, message),
     ...(applied && { applied }),
     outdated: (failure) => stopRoles(failure, ({ role }) => !protocol.forgetful.includes(role)),
     differs: (failure) => stopRoles(failure, () => true),
@@ -79,99 +78,18 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
 
 /** Stops the roles for which `mustStop` returns true. */
 function stopRoles(failure: StorageError, mustStop: (actor: Actor) => boolean): void {
-  const stopped = actors.filter(mustStop);
-  actors = actors.filter((actor) => !stopped.includes(actor));
-  for (const actor of stopped) {
-    actor.stop();
-    tellFailure(actor.role, failure);
-  }
+  for (const node of nodes.values()) for (const { role } of node.actors.filter(mustStop)) node.fail(failure, role);
 }
 
-function notify(message: WorkerMessage): void {
-  port?.postMessage(message);
-}
-
-/** The code for signatures is loaded only if the protocol uses them. */
-async function openSignatures(signing: Signing): Promise<OpenSignatures> {
-  const { openSignatures } = await import("./signing.ts");
-  return openSignatures(signing, (failure) => {
-    // Without the pool, no message can be sent or accepted. So this thread ends, and the supervisor starts it again
-    // with a new pool.
-    throw failure;
-  });
-}
-
-async function loadMachine(machine: MachineModule): Promise<() => StateMachine> {
-  const make = (await importMachine(machine))[machine.factory];
-  if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
-  return () => make();
-}
-
-function tellFailure(role: NodeRole, { reason, message }: StorageError): void {
-  // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
-  const { network } = settings;
-  const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(network)}` : "";
-  const mayPass = reason === "full" || reason === "io";
-  notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass });
-}
-
-/** Starts the roles. If the storage of one fails, the others start anyway. @throws StorageError when all fail */
-function startActors(context: ActorContext): {
-  readonly started: readonly Actor[];
-  readonly recoveries: readonly RoleRecovery[];
-} {
-  const started: Actor[] = [];
-  const recoveries: RoleRecovery[] = [];
-  let failed: StorageError | undefined;
-  for (const role of settings.roles) {
-    try {
-      const actor = newActor(role, context);
-      recoveries.push(actor.start());
-      started.push(actor);
-    } catch (failure) {
-      if (!(failure instanceof StorageError)) throw failure;
-      tellFailure(role, failure);
-      failed = failure;
-    }
-  }
-  if (started.length === 0 && failed !== undefined) throw failed;
-  return { started, recoveries };
-}
-
-function showRemoval(fromSlot: number): string {
-  if (fromSlot === 0) return "has stopped: it is not a member, and its number is not used again";
-  return `was removed: the other members continue without it from slot ${fromSlot} on`;
-}
-
-function showClock(node: number): string {
-  return `the clock of node ${node} runs faster than leases allow, or one of the two clocks has jumped: leases are not used with this node`;
+function notify(node: number, message: WorkerMessage): void {
+  port?.postMessage({ node, message } satisfies NodeMessage);
 }
 
 const control: WorkerControl = {
-  async start() {
-    const newMachine = await loadMachine(settings.machine);
-    const context: ActorContext = {
-      settings,
-      protocol,
-      host,
-      pulse,
-      codec,
-      newMachine,
-      random: Math.random,
-      clock: () => performance.now() / tickMilliseconds,
-      signatures,
-      failed: tellFailure,
-      machineFailed: (role, { message }) => notify({ kind: "machine", role, message }),
-      refused: (role, { message }) => notify({ kind: "refused", role, message }),
-      damaged: (role, { message }) => notify({ kind: "damaged", role, message }),
-      applied: applied && ((slot, value) => applied.add(slot, value)),
-      members: (nodes) => link?.setMembers(nodes),
-      removed: (role, fromSlot) => notify({ kind: "removed", role, message: showRemoval(fromSlot) }),
-      clockApart: (role, node) => notify({ kind: "clock", role, message: showClock(node) }),
-      buffersChanged: (role, change) => notify({ kind: "buffers", role, ...change }),
-    };
-    const { started, recoveries } = startActors(context);
-    actors = started;
+  async start(roles) {
+    const node = new NodeActors(roles, parts, (message) => notify(roles.node, message));
+    nodes.set(roles.node, node);
+    const recoveries = await node.start();
     await link?.open();
     pulse.start();
     return recoveries;
@@ -189,12 +107,12 @@ const control: WorkerControl = {
     utilization = now;
     restedMs = pulse.restedMs;
     const memory = process.memoryUsage();
-    return {
+    return Array.from(nodes, ([node, { actors }]) => ({
       roles: actors.map((actor) => ({
-        node: settings.node,
+        node,
         role: actor.role,
         thread: threadId,
-        status: { address: addressOf(actor.role, settings.node), ...actor.status() },
+        status: { address: addressOf(actor.role, node), ...actor.status() },
       })),
       utilization: Math.max(0, busyMs) / Math.max(1, since.active + since.idle),
       busySeconds: (now.active - pulse.restedMs) / 1000,
@@ -203,12 +121,12 @@ const control: WorkerControl = {
       bufferBytes: memory.arrayBuffers,
       syncs: Object.fromEntries(actors.map(({ role, syncs }) => [role, syncs?.report()])),
       network: link?.report(),
-    };
+    }));
   },
   async snapshot() {
-    const learner = actors.find(({ role }) => role === "learner");
-    if (learner === undefined) throw new Error("the learner of this node does not run");
-    await freshSnapshot(learner);
+    const learners = [...nodes.values()].flatMap(({ actors }) => actors.filter(({ role }) => role === "learner"));
+    if (learners.length === 0) throw new Error("the learner of this node does not run");
+    await Promise.all(learners.map(freshSnapshot));
   },
   answer(client, text) {
     link?.answer(client, text);
@@ -216,11 +134,16 @@ const control: WorkerControl = {
   renew(tls) {
     link?.renew(tls);
   },
-  stop() {
+  async stop(node) {
+    const stopped = nodes.get(node)?.stop();
+    nodes.delete(node);
+    await stopped;
+  },
+  close() {
     pulse.stop();
-    for (const actor of actors) actor.stop();
-    actors = [];
-    signatures?.close();
+    // Syncs in the background end with the thread.
+    for (const node of nodes.values()) void node.stop();
+    nodes.clear();
     (link ?? transport).close();
   },
 };

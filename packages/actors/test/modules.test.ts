@@ -5,7 +5,7 @@ import Comlink from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
-import type { WorkerControl, WorkerSettings } from "../src/control.ts";
+import type { ThreadSettings, WorkerControl } from "../src/control.ts";
 import { protocols } from "../src/index.ts";
 
 test("each protocol is registered under its own name", async () => {
@@ -13,19 +13,12 @@ test("each protocol is registered under its own name", async () => {
 });
 
 test("a thread loads only the protocol that it runs, and no code for signatures or supervision", async () => {
-  const settings: WorkerSettings = {
+  const settings: ThreadSettings = {
     node: 1,
-    roles: ["acceptor"],
     placement: "role",
-    endpoint: 1,
     bell: new SharedArrayBuffer(8),
     protocol: "multi",
-    configuration: undefined,
-    machine: { url: "", factory: "" },
-    signing: undefined,
-    storage: {},
-    snapshotBytes: 1,
-    segmentBytes: 1,
+    signs: false,
   };
   const worker = new Worker(new URL("../src/worker.ts", import.meta.url), {
     workerData: settings,

@@ -1,14 +1,14 @@
 import { addressOf, type NodeRole } from "@synod/protocol";
 import { expect, test } from "vitest";
-import { clientsEndpoint, endpointOf, planThreads, usualPlacement } from "../src/index.ts";
+import { clientsEndpoint, endpointOf, placements, planThreads, usualPlacement } from "../src/index.ts";
 
 const roles: readonly NodeRole[] = ["proposer", "acceptor", "learner"];
 const nodes = [1, 2, 3].map((node) => ({ node, roles }));
 
-test.each(["role", "node"] as const)("every role has one thread, with the endpoint of its address: %s", (placement) => {
+test.each(placements)("every role has one thread, with the endpoint of its address: %s", (placement) => {
   const plans = planThreads(nodes, placement);
   expect(plans).toHaveLength(placement === "role" ? 9 : 3);
-  expect(new Set(plans.map(({ endpoint }) => endpoint)).size).toBe(plans.length);
+  expect(new Set(plans.map(({ endpoint }) => endpoint)).size).toBe({ role: 9, node: 3, cluster: 1 }[placement]);
   for (const { node } of nodes) {
     for (const role of roles) {
       const homes = plans.filter((plan) => plan.node === node && plan.roles.includes(role));
@@ -17,7 +17,7 @@ test.each(["role", "node"] as const)("every role has one thread, with the endpoi
   }
 });
 
-test.each(["role", "node"] as const)("all clients are at one endpoint, apart from the roles: %s", (placement) => {
+test.each(placements)("all clients are at one endpoint, apart from the roles: %s", (placement) => {
   const homes = [1, 2, 5000].map((client) => endpointOf(addressOf("client", client), placement));
   expect(homes).toEqual([clientsEndpoint, clientsEndpoint, clientsEndpoint]);
   expect(planThreads(nodes, placement).map(({ endpoint }) => endpoint)).not.toContain(clientsEndpoint);

@@ -26,11 +26,14 @@ export interface RoleState {
 }
 
 /** @param clientMessages the known number of messages from clients */
-export function clusterStatusOf(roles: readonly RoleState[], clientMessages = 0): ClusterStatus {
+export function clusterStatusOf(roles: readonly RoleState[], clientMessages = 0, isOneProcess = false): ClusterStatus {
   const reports = roles.flatMap(({ report }) => (report === undefined ? [] : [report]));
-  // Roles that share a thread report the same count.
+  // Roles that share a thread report the same count. Threads of different processes may have the same number.
   const ofThreads = new Map(
-    reports.map(({ node, thread, status }) => [`${node}/${thread}`, Number(status.sentMessages ?? 0)]),
+    reports.map(({ node, thread, status }) => [
+      isOneProcess ? thread : `${node}/${thread}`,
+      Number(status.sentMessages ?? 0),
+    ]),
   );
   const sentMessages = [...ofThreads.values()].reduce((sum, count) => sum + count, clientMessages);
   return { leader: leaderOf(reports), roles: roles.toSorted(inOrder), sentMessages };

@@ -209,7 +209,7 @@ export class Cluster implements AsyncDisposable {
   async status(): Promise<ClusterStatus> {
     const reports = await runPromise(this.#supervisor.report);
     const roles = rolesOf(this.#supervisor.actors, reports);
-    return clusterStatusOf(roles, this.#clients.sentMessages);
+    return clusterStatusOf(roles, this.#clients.sentMessages, true);
   }
 
   /** Ends a node, or one of its roles, immediately, as a crash would. Rejects with UnknownActor. */

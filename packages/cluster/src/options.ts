@@ -2,7 +2,7 @@
  * The options of a cluster, and their validation.
  */
 import { maxAcceptors } from "@synod/protocol";
-import { loadProtocol, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
+import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
@@ -27,7 +27,10 @@ export interface ClusterOptions {
   readonly nodes?: number;
   /** The data folder. Without one, all data is in memory and ends with the process. */
   readonly data?: string;
-  /** One thread for each role (the default), or one for each node (the default on machines with one processor). */
+  /**
+   * One thread for each role (the default), one for each node (the default on machines with one processor), or one for the
+   * whole cluster, which needs the least processor time and memory.
+   */
   readonly placement?: Placement;
   /** How frames travel between threads: through shared memory (the default), or through a message port. */
   readonly paths?: PathKind;
@@ -83,7 +86,7 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   protocol: text,
   nodes: [`a whole number from 1 to ${maxAcceptors}`, (value) => size[1](value) && Number(value) <= maxAcceptors],
   data: text,
-  placement: oneOf("role", "node"),
+  placement: oneOf(...placements),
   paths: oneOf("memory", "port"),
   // The protocol checks the names and the sizes.
   quorums: ["whole numbers by name", (value) => isObject(value) && Object.values(value).every(Number.isSafeInteger)],

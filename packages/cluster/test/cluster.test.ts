@@ -90,14 +90,17 @@ describe("three nodes with a thread for each role", () => {
   });
 });
 
-describe("three nodes with a thread each", () => {
+describe.each([
+  { placement: "node", threads: 3 },
+  { placement: "cluster", threads: 1 },
+] as const)("three nodes with a thread for each $placement", ({ placement, threads }) => {
   let cluster: Cluster;
   beforeAll(async () => {
-    cluster = await Cluster.start({ placement: "node" });
+    cluster = await Cluster.start({ placement });
   });
   afterAll(() => cluster.close());
 
-  test("start and serve", () => serves(cluster, 3, 3));
+  test("start and serve", () => serves(cluster, 3, threads));
 
   test("have another leader when the leader's node is killed", () => replacesLeader(cluster));
 
@@ -127,6 +130,17 @@ describe("three nodes with a thread each", () => {
     for (const [index, value] of values.entries()) expect(await client.get(`long-${index}`, patient)).toBe(value);
   });
 
+  test("count each message once", async () => {
+    const client = cluster.client();
+    await client.put("a", "0", patient);
+    // A put takes 11 messages. On a busy machine, heartbeats and elections may add many more.
+    await vi.waitFor(async () => {
+      const before = (await cluster.status()).sentMessages;
+      for (let put = 0; put < 100; put++) await client.put("a", "1", patient);
+      expect(Math.round(((await cluster.status()).sentMessages - before) / 1000)).toBe(1);
+    }, soon);
+  });
+
   test("an unknown node or role is refused", async () => {
     await expect(cluster.kill(4)).rejects.toBeInstanceOf(UnknownActor);
     await expect(cluster.restart(0)).rejects.toBeInstanceOf(UnknownActor);
@@ -139,7 +153,7 @@ describe("three nodes with a thread each", () => {
     await cluster.restart(1);
     await cluster.restart(1);
     const { roles } = await cluster.status();
-    expect(new Set(roles.map(({ report }) => report?.thread)).size).toBe(3);
+    expect(new Set(roles.map(({ report }) => report?.thread)).size).toBe(threads);
   });
 
   test("of simultaneous kills and restarts, the last one counts", async () => {

@@ -26,7 +26,7 @@ export const newCounterAgain = (): StateMachine =>
 
 /** A counter that makes mistakes on request. */
 export const newCounter = (): StateMachine =>
-  jsonMachine<{ sum: number; total?: Total }, CounterCommand, number, null, number>({
+  jsonMachine<{ sum: number; total?: Total }, CounterCommand, number, "exit" | null, number>({
     name: "counter/1",
     initial: () => ({ sum: 0 }),
     apply(state, command) {
@@ -47,7 +47,7 @@ export const newCounter = (): StateMachine =>
           return (state.sum += command);
       }
     },
-    query: ({ sum }) => sum,
+    query: ({ sum }, query) => (query === "exit" ? process.exit() : sum),
   });
 
 export const throwing = (): StateMachine => {

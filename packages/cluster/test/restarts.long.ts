@@ -25,6 +25,7 @@ async function addUp(client: KeyValueClient, stopped: () => boolean): Promise<{ 
 test.each([
   { placement: "role" as const, durable: true },
   { placement: "node" as const, durable: false },
+  { placement: "cluster" as const, durable: true },
 ])("restarting everything one by one under load loses nothing: %j", async ({ placement, durable }) => {
   await using cluster = await Cluster.start({
     nodes: 3,

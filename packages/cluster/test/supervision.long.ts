@@ -75,7 +75,7 @@ test("a role whose storage fails stops with a report, and runs again after a res
   expect(await client.get("a", patient)).toBe(`${before}!`);
 });
 
-test.each(["role", "node"] as const)(
+test.each(["role", "node", "cluster"] as const)(
   "a cluster whose disk is full stops, and continues when there is room (%s)",
   async (placement) => {
     const data = newFolder();

@@ -2,7 +2,7 @@
  * `synod bench`: measures a cluster under load. The same work without a protocol, measured in the same run, shows the
  * lower bound of this machine (the "floor").
  */
-import type { QuorumSizes } from "@synod/actors";
+import type { Placement, QuorumSizes } from "@synod/actors";
 import { Cluster, type ClusterOptions, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -25,7 +25,7 @@ export interface ClusterSettings {
   readonly quorums: QuorumSizes | undefined;
   readonly recovery: Recovery | undefined;
   readonly reads: Reads | undefined;
-  readonly placement: "role" | "node";
+  readonly placement: Placement;
   readonly paths: "memory" | "port";
   readonly signatures: "pool" | "inline";
 }
@@ -42,7 +42,7 @@ export interface BenchSettings extends ClusterWork, ClusterSettings {
 export interface BenchReport extends Measurement, Costs {
   readonly protocol: string;
   readonly nodes: number;
-  readonly placement: "role" | "node";
+  readonly placement: Placement;
   /** Where nodes sign and verify; undefined for protocols without signatures. */
   readonly signatures: "pool" | "inline" | undefined;
   readonly durable: boolean;

@@ -3,7 +3,8 @@
  * that apply, client), through plain message ports and as many threads, without a protocol. Acceptors only call
  * fdatasync, if the cluster is durable. The results of a cluster are compared with this.
  */
-import type { Placement } from "@synod/actors";
+import { routes, type Placement } from "@synod/actors";
+import { addressOf, type Address } from "@synod/protocol";
 import { encodePut } from "@synod/machines";
 import { ByteWriter } from "@synod/wire";
 import { once } from "node:events";
@@ -14,7 +15,7 @@ import type { Connect, Load } from "./measure.ts";
 
 /** The stages of the route that one thread runs, and the ports between them. */
 export interface FloorSettings {
-  /** The stages in their order: one for each thread, or all of a node in the same thread. */
+  /** The stages in their order: one, all of a node, or all of the cluster. */
   readonly stages: readonly FloorStage[];
 }
 
@@ -32,6 +33,8 @@ export type FloorStage =
 
 /** A port to another thread, or the number of a stage in the same one. */
 export type FloorLink = MessagePort | number;
+
+const roles = ["proposer", "acceptor", "learner"] as const;
 
 /** How many batches a client has under way at the same time. */
 const batchesUnderWay = 4;
@@ -122,36 +125,29 @@ function newFloorClient(options: FloorOptions, request: MessagePort, response: M
 }
 
 /** Divides the stages among threads: as many threads as the cluster has. */
-function plan(options: FloorOptions, request: MessagePort, response: MessagePort): FloorStage[][] {
-  const nodes = Array.from({ length: options.nodes }, (_, index) => index + 1);
-  const toAcceptor = nodes.map(() => new MessageChannel());
-  const collapsed = options.placement === "node";
-  return nodes.flatMap((node, index) => {
-    const leads = node === 1;
-    const toLearner = new MessageChannel();
-    const stages: FloorStage[] = (["proposer", "acceptor", "learner"] as const).map((role) => {
-      switch (role) {
-        case "proposer":
-          return leads
-            ? {
-                kind: role,
-                input: request,
-                outputs: toAcceptor.map(({ port1 }, each) => (collapsed && each === 0 ? 1 : port1)),
-              }
-            : { kind: "idle" };
-        case "acceptor":
-          return {
-            kind: role,
-            input: collapsed && leads ? 1 : (toAcceptor[index]?.port2 ?? 1),
-            file: options.folder === undefined ? undefined : `${options.folder}/floor-${node}`,
-            output: collapsed ? 2 : toLearner.port1,
-          };
-        case "learner":
-          return { kind: role, input: collapsed ? 2 : toLearner.port2, output: leads ? response : undefined };
-      }
-    });
-    return collapsed ? [stages] : stages.map((stage) => [stage]);
-  });
+function plan({ nodes, placement, folder }: FloorOptions, request: MessagePort, response: MessagePort): FloorStage[][] {
+  const numbers = Array.from({ length: nodes }, (_, index) => index + 1);
+  const addresses = numbers.flatMap((node) => roles.map((role) => addressOf(role, node)));
+  const threads = Map.groupBy(addresses, routes[placement]);
+  /** The two ends of a link: for the sender, and for the receiver. */
+  const link = (from: Address, to: Address): readonly [FloorLink, FloorLink] => {
+    const place = threads.get(routes[placement](from))?.indexOf(to) ?? -1;
+    if (place >= 0) return [place, place];
+    const { port1, port2 } = new MessageChannel();
+    return [port1, port2];
+  };
+  const leader = addressOf("proposer", 1);
+  const outputs: FloorLink[] = [];
+  const stages = new Map<Address, FloorStage>([[leader, { kind: "proposer", input: request, outputs }]]);
+  for (const node of numbers) {
+    const [acceptor, learner] = [addressOf("acceptor", node), addressOf("learner", node)];
+    const [toAcceptor, input] = link(leader, acceptor);
+    const [output, fromAcceptor] = link(acceptor, learner);
+    outputs.push(toAcceptor);
+    stages.set(acceptor, { kind: "acceptor", input, output, file: folder && `${folder}/floor-${node}` });
+    stages.set(learner, { kind: "learner", input: fromAcceptor, output: node === 1 ? response : undefined });
+  }
+  return Array.from(threads.values(), (each) => each.map((address) => stages.get(address) ?? { kind: "idle" }));
 }
 
 function* portsOf(stages: readonly FloorStage[]): Iterable<MessagePort> {

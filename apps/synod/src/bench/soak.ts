@@ -2,6 +2,7 @@
  * `synod bench --commands N`: sends many commands through one durable cluster, to show that memory, disk use, speed and
  * restart time do not depend on the length of the history.
  */
+import type { Placement } from "@synod/actors";
 import { Cluster, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -35,7 +36,7 @@ export interface SoakSample {
 export interface SoakReport {
   readonly protocol: string;
   readonly nodes: number;
-  readonly placement: "role" | "node";
+  readonly placement: Placement;
   readonly durable: true;
   readonly clients: number;
   readonly payloadBytes: number;

@@ -2,6 +2,7 @@
  * `synod bench --operation send`: members send plain messages as fast as all members can receive them. The same work
  * without a protocol is measured for comparison.
  */
+import type { Placement } from "@synod/actors";
 import { Cluster, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -37,7 +38,7 @@ export interface StreamReport extends StreamMeasurement, Costs {
   readonly protocol: string;
   readonly operation: "send";
   readonly nodes: number;
-  readonly placement: "role" | "node";
+  readonly placement: Placement;
   readonly senders: number;
   /** One client for each member that sends. */
   readonly clients: number;

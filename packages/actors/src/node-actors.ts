@@ -1,0 +1,139 @@
+/** The actors of one node in a worker thread: starts and stops them, and tells the supervisor about their events. */
+import { tickMilliseconds, type NodeRole } from "@synod/protocol";
+import type { StateMachine } from "@synod/machines";
+import { StorageError } from "@synod/storage";
+import { performance } from "node:perf_hooks";
+import { newActor, type Actor, type ActorContext } from "./actor.ts";
+import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
+import { importMachine } from "./machine-module.ts";
+import { remedyFor } from "./network/remedy.ts";
+import type { OpenSignatures, Signing } from "./signing.ts";
+
+/** The parts of a thread that all its nodes use. */
+export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "codec" | "applied" | "members">;
+
+export class NodeActors {
+  readonly #settings: WorkerSettings;
+  readonly #thread: ThreadParts;
+  readonly #notify: (message: WorkerMessage) => void;
+  #actors: readonly Actor[] = [];
+  #isStopped = false;
+  #signatures: OpenSignatures | undefined;
+  /** The syncs that run in the background. */
+  readonly #syncs = new Set<Promise<void>>();
+
+  constructor(settings: WorkerSettings, thread: ThreadParts, notify: (message: WorkerMessage) => void) {
+    this.#settings = settings;
+    this.#thread = thread;
+    this.#notify = notify;
+  }
+
+  /** The actors that have started, and were not stopped. */
+  get actors(): readonly Actor[] {
+    return this.#actors;
+  }
+
+  /** Starts the roles. If the storage of one fails, the others start anyway. @throws StorageError when all fail */
+  async start(): Promise<readonly RoleRecovery[]> {
+    const { roles, machine, signing } = this.#settings;
+    this.#signatures = signing && (await openSignatures(signing));
+    const context = this.#contextWith(await loadMachine(machine));
+    if (this.#isStopped) throw new Error("it was stopped while it started");
+    const recoveries: RoleRecovery[] = [];
+    let failed: StorageError | undefined;
+    for (const role of roles) {
+      try {
+        const actor = newActor(role, context);
+        this.#actors = [...this.#actors, actor];
+        recoveries.push(actor.start());
+      } catch (failure) {
+        if (!(failure instanceof StorageError)) throw failure;
+        this.fail(failure, role);
+        failed = failure;
+      }
+    }
+    if (recoveries.length === 0 && failed !== undefined) throw failed;
+    return recoveries;
+  }
+
+  /** Stops a role, and reports why. */
+  fail(failure: StorageError, role: NodeRole): void {
+    this.#actors.find((actor) => actor.role === role)?.stop();
+    this.#actors = this.#actors.filter((actor) => actor.role !== role);
+    this.#tellFailure(role, failure);
+  }
+
+  /** Stops all roles at once. Resolves when nothing uses their files any more, so that the node can start again. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const actor of this.#actors) actor.stop();
+    this.#actors = [];
+    this.#signatures?.close();
+    await Promise.all(this.#syncs);
+  }
+
+  #contextWith(newMachine: () => StateMachine): ActorContext {
+    const notify = this.#notify;
+    return {
+      ...this.#thread,
+      settings: this.#settings,
+      pulse: { later: this.#thread.pulse.later, expect: () => this.#expectSync() },
+      newMachine,
+      random: Math.random,
+      clock: () => performance.now() / tickMilliseconds,
+      signatures: this.#signatures,
+      failed: (role, failure) => this.#tellFailure(role, failure),
+      machineFailed: (role, { message }) => notify({ kind: "machine", role, message }),
+      refused: (role, { message }) => notify({ kind: "refused", role, message }),
+      damaged: (role, { message }) => notify({ kind: "damaged", role, message }),
+      removed: (role, fromSlot) => notify({ kind: "removed", role, message: showRemoval(fromSlot) }),
+      clockApart: (role, node) => notify({ kind: "clock", role, message: showClock(node) }),
+      buffersChanged: (role, change) => notify({ kind: "buffers", role, ...change }),
+    };
+  }
+
+  /** A sync begins in the background. Returns the function to call when it has ended. */
+  #expectSync(): () => void {
+    const arrived = this.#thread.pulse.expect();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#syncs.add(promise);
+    return () => {
+      this.#syncs.delete(promise);
+      resolve();
+      arrived();
+    };
+  }
+
+  #tellFailure(role: NodeRole, { reason, message }: StorageError): void {
+    // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
+    const { network } = this.#settings;
+    const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(network)}` : "";
+    const mayPass = reason === "full" || reason === "io";
+    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass });
+  }
+}
+
+/** The code for signatures is loaded only if the protocol uses them. */
+async function openSignatures(signing: Signing): Promise<OpenSignatures> {
+  const { openSignatures } = await import("./signing.ts");
+  return openSignatures(signing, (failure) => {
+    // Without the pool, no message can be sent or accepted. So this thread ends, and the supervisor starts it again
+    // with a new pool.
+    throw failure;
+  });
+}
+
+async function loadMachine(machine: MachineModule): Promise<() => StateMachine> {
+  const make = (await importMachine(machine))[machine.factory];
+  if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
+  return () => make();
+}
+
+function showRemoval(fromSlot: number): string {
+  if (fromSlot === 0) return "has stopped: it is not a member, and its number is not used again";
+  return `was removed: the other members continue without it from slot ${fromSlot} on`;
+}
+
+function showClock(node: number): string {
+  return `the clock of node ${node} runs faster than leases allow, or one of the two clocks has jumped: leases are not used with this node`;
+}
