@@ -12,7 +12,8 @@ import { isStoreCommand, isStoreQuery, Store, storeTouches } from "./store.ts";
 import { StoreError } from "./store-error.ts";
 import { writeStoreError } from "./store-replies.ts";
 import { newStoreSlots } from "./changes-for-watches.ts";
-import { overwrittenPart, ownPart, plainParts, readSnapshot, revisedParts } from "./store-snapshot.ts";
+import { overwrittenPart, ownPart } from "./parts.ts";
+import { plainParts, readSnapshot, revisedParts } from "./store-snapshot.ts";
 
 /** Used by a machine without a replica, which remembers no recent commands. */
 const nothingRecent: Recent = { slot: 0, visit: () => undefined, written: () => undefined, wait: () => undefined };

@@ -1,10 +1,42 @@
 /**
- * Reads the bytes of a snapshot from its parts. The machine, the storage and the network may divide them differently.
+ * Writes and reads the bytes of a snapshot in parts. The machine, the storage and the network may divide them differently.
  */
-import { byteString, DecodeError, joined, u32 } from "@synod/wire";
+import { byteString, ByteWriter, DecodeError, joined, u32 } from "@synod/wire";
 
 /** A part of a snapshot ends when it has at least this many bytes. */
 export const partBytes = 128 * 1024;
+
+/** The writers of finished snapshots. A replica and its machine use one each, and several replicas may share a thread. */
+const spareWriters: ByteWriter[] = [];
+const mostSpareWriters = 6;
+
+/**
+ * Writes parts with the memory of an earlier snapshot. A small state is saved many times a second under load, and new
+ * memory for each snapshot would make V8 collect garbage three times as often.
+ */
+export function* withSpareWriter(
+  write: (writer: ByteWriter) => Iterable<Uint8Array>,
+): Generator<Uint8Array, undefined> {
+  const writer = spareWriters.pop() ?? new ByteWriter();
+  yield* write(writer);
+  writer.clear();
+  if (spareWriters.length < mostSpareWriters) spareWriters.push(writer);
+  return undefined;
+}
+
+/** Returns the written bytes as a part of a snapshot. */
+export type NextPart = (writer: ByteWriter) => Generator<Uint8Array, void>;
+
+/** Returns a part that is never overwritten. */
+export function* ownPart(writer: ByteWriter): Generator<Uint8Array, void> {
+  yield writer.take();
+}
+
+/** Returns a part that the next one overwrites, so the caller must copy it before it asks for more. */
+export function* overwrittenPart(writer: ByteWriter): Generator<Uint8Array, void> {
+  yield writer.view();
+  writer.clear();
+}
 
 /**
  * An iterator over parts that are produced on demand from the state captured at the call. A generator alone would not

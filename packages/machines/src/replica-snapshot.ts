@@ -8,7 +8,7 @@
  */
 import { ByteWriter } from "@synod/wire";
 import type { StateMachine } from "./machine.ts";
-import { PartsReader } from "./parts.ts";
+import { overwrittenPart, ownPart, PartsReader, withSpareWriter } from "./parts.ts";
 import { Sessions } from "./sessions.ts";
 import { utf8Bytes, utf8Text } from "./utf8.ts";
 
@@ -45,19 +45,17 @@ export function* replicaParts(
   machine: Iterator<Uint8Array>,
   mayOverwrite = false,
 ): Generator<Uint8Array, undefined> {
-  const writer = new ByteWriter();
-  yield* startParts(writer, format === undefined ? name : `${name}${withFormat}${format}`, slot, sessions);
-  for (let part = machine.next(); part.done !== true; part = machine.next()) {
-    // An empty part means that the machine has none ready yet. Other work can run meanwhile.
-    if (part.value.length > 0) writer.bytes(part.value);
-    if (mayOverwrite) {
-      yield writer.view();
-      writer.clear();
-    } else yield writer.take();
-  }
-  writer.u32(0);
-  yield writer.take();
-  return undefined;
+  yield* startParts(new ByteWriter(), format === undefined ? name : `${name}${withFormat}${format}`, slot, sessions);
+  const nextPart = mayOverwrite ? overwrittenPart : ownPart;
+  return yield* withSpareWriter(function* (writer) {
+    for (let part = machine.next(); part.done !== true; part = machine.next()) {
+      // An empty part means that the machine has none ready yet. Other work can run meanwhile.
+      if (part.value.length > 0) writer.bytes(part.value);
+      yield* nextPart(writer);
+    }
+    writer.u32(0);
+    yield* nextPart(writer);
+  });
 }
 
 export function* startParts(

@@ -21,7 +21,7 @@ import { ByteWriter } from "@synod/wire";
 import { none, type ChangesLog } from "./changes-log.ts";
 import { absent } from "./key-table.ts";
 import { KeyValueState } from "./key-value-state.ts";
-import { partBytes, PartsReader, partsOf } from "./parts.ts";
+import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from "./parts.ts";
 import { Revisions } from "./revisions.ts";
 import { SnapshotOrder, type Captured } from "./snapshot-order.ts";
 import { numberOf } from "./store-format.ts";
@@ -36,37 +36,28 @@ const formatVersion = 1;
 /** How many entries are sorted at a time for a snapshot. */
 const stepKeys = 16 * 1024;
 
-/** Returns the written bytes as a part of the snapshot. */
-type NextPart = (writer: ByteWriter) => Generator<Uint8Array, void>;
-
-/** Returns a part that is never overwritten. */
-export function* ownPart(writer: ByteWriter): Generator<Uint8Array, void> {
-  yield writer.take(partBytes);
-}
-
-/**
- * Returns a part that the next one overwrites. With new memory for each part, V8 would collect garbage during every
- * snapshot.
- */
-export function* overwrittenPart(writer: ByteWriter): Generator<Uint8Array, void> {
-  yield writer.view();
-  writer.clear();
-}
-
 /** A snapshot of the present entries, without revisions. */
 export function plainParts(state: KeyValueState, nextPart: NextPart): IterableIterator<Uint8Array> {
   const captured = state.capture();
-  return partsOf(entryParts(captured, nextPart), () => state.release(captured));
+  return partsOf(
+    withSpareWriter((writer) => entryParts(writer, captured, nextPart)),
+    () => state.release(captured),
+  );
 }
 
 /** A snapshot of the present store, with its revisions. */
 export function revisedParts(revisions: Revisions, nextPart: NextPart): IterableIterator<Uint8Array> {
   const { state } = revisions;
   const captured = state.capture();
-  const writer = new ByteWriter();
-  writeStart(revisions, writer);
+  // The start is written now, because the store goes on changing.
+  const start = new ByteWriter();
+  writeStart(revisions, start);
   const versions = new Versions(revisions, captured);
-  return partsOf(versionParts(writer, captured, versions, nextPart), () => state.release(captured));
+  const parts = withSpareWriter((writer) => {
+    writer.raw(start.view());
+    return versionParts(writer, captured, versions, nextPart);
+  });
+  return partsOf(parts, () => state.release(captured));
 }
 
 /** Reads a snapshot. `revisions` is undefined when it has none. @throws DecodeError */
@@ -81,16 +72,15 @@ export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueStat
 }
 
 /** While the entries are being sorted, the parts are empty, so that commands can run in between. */
-function* entryParts(captured: Captured, nextPart: NextPart): Generator<Uint8Array, undefined> {
+function* entryParts(writer: ByteWriter, captured: Captured, nextPart: NextPart): Generator<Uint8Array, undefined> {
   const order = new SnapshotOrder(captured);
   while (!order.advance(stepKeys)) yield new Uint8Array(0);
-  const writer = new ByteWriter();
   for (const place of order.places) {
     writeEntry(captured.chunks, place, writer);
     if (writer.length >= partBytes) yield* nextPart(writer);
   }
   writer.u32(lastEntry);
-  yield writer.take();
+  yield* nextPart(writer);
   return undefined;
 }
 
@@ -171,7 +161,7 @@ function* versionParts(
     if (before !== none) versions.write(before, writer);
     if (writer.length >= partBytes) yield* nextPart(writer);
   }
-  yield writer.take();
+  yield* nextPart(writer);
   return undefined;
 }
 
