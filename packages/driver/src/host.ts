@@ -2,7 +2,7 @@
  * Runs the drivers of one thread, browser page or simulated process. A host opens the frames that arrive, lets each
  * driver take a turn, and sends the messages of a turn as one frame for each destination.
  */
-import type { Address } from "@synod/protocol";
+import { empty, type Address } from "@synod/protocol";
 import type { Endpoint, Transport } from "@synod/transports";
 import { DecodeError, FrameReader, FrameWriter, type Codec, type Reference, type Slab } from "@synod/wire";
 
@@ -67,11 +67,17 @@ const keptTicks = 1000;
 /** How often actors of one host may answer each other within a turn before other hosts take theirs. */
 const maxRounds = 16;
 
+interface Attached<Message> {
+  readonly actor: HostedActor<Message>;
+  /** Whether the actor may have something to do. Otherwise it is skipped. */
+  isCalled: boolean;
+}
+
 export class Host<Message> {
   readonly #options: HostOptions<Message>;
-  readonly #actors = new Map<Address, HostedActor<Message>>();
-  /** The actors that may have something to do. The others are skipped. */
-  readonly #called = new Set<Address>();
+  readonly #actors = new Map<Address, Attached<Message>>();
+  /** Whether an actor was called since the last round began. */
+  #hasCalls = false;
   readonly #reader: FrameReader<Message>;
   readonly #outgoing = new Map<Endpoint, FrameWriter<Message>>();
   /** The endpoints for which a frame was begun in this turn. */
@@ -94,13 +100,12 @@ export class Host<Message> {
   }
 
   attach(address: Address, actor: HostedActor<Message>): void {
-    this.#actors.set(address, actor);
-    this.#called.add(address);
+    this.#actors.set(address, { actor, isCalled: true });
+    this.#hasCalls = true;
   }
 
   detach(address: Address): void {
     this.#actors.delete(address);
-    this.#called.delete(address);
   }
 
   /**
@@ -110,10 +115,10 @@ export class Host<Message> {
    */
   send(from: Address, to: Address, message: Message, mayWait = false): void {
     this.counters.sentMessages += 1;
-    const actor = this.#actors.get(to);
-    if (actor !== undefined) {
-      actor.post(from, message);
-      this.#called.add(to);
+    const here = this.#actors.get(to);
+    if (here !== undefined) {
+      here.actor.post(from, message);
+      this.#hasCalls = here.isCalled = true;
     } else {
       this.#options.leaves?.(to, message);
       const endpoint = this.#options.route(to);
@@ -140,38 +145,42 @@ export class Host<Message> {
   /** Schedules a turn of the actor with this address; without one, of all that are busy. */
   wake(address?: Address): void {
     if (address === undefined) {
-      for (const [each, actor] of this.#actors) if (actor.busy) this.#called.add(each);
-    } else if (this.#actors.has(address)) this.#called.add(address);
-    if (this.#called.size > 0 && !this.#scheduled) this.#schedule();
+      for (const each of this.#actors.values()) if (each.actor.busy) this.#hasCalls = each.isCalled = true;
+    } else {
+      const here = this.#actors.get(address);
+      if (here !== undefined) this.#hasCalls = here.isCalled = true;
+    }
+    if (this.#hasCalls && !this.#scheduled) this.#schedule();
   }
 
   /** Sends the frames collected so far, so that receivers need not wait while this thread is busy. */
   flush(): void {
-    for (let endpoint = this.#begun.shift(); endpoint !== undefined; endpoint = this.#begun.shift()) {
+    for (const endpoint of this.#begun) {
       const writer = this.#outgoing.get(endpoint);
       if (writer === undefined || writer.count === 0) continue;
       // The endpoint cannot be reached, so its buffer is freed. It may be a client that has left.
       if (!this.#leave(endpoint, writer)) this.#outgoing.delete(endpoint);
     }
+    empty(this.#begun);
   }
 
   /** The number of the next ticks in which no actor has anything to do unless a message arrives. */
   get quietTicks(): number {
     let quiet = Infinity;
-    for (const actor of this.#actors.values()) quiet = Math.min(quiet, actor.quietTicks ?? 0);
+    for (const { actor } of this.#actors.values()) quiet = Math.min(quiet, actor.quietTicks ?? 0);
     return quiet;
   }
 
   /** Whether an actor needs an answer soon. */
   get isAwaiting(): boolean {
-    for (const actor of this.#actors.values()) if (actor.isAwaiting === true) return true;
+    for (const { actor } of this.#actors.values()) if (actor.isAwaiting === true) return true;
     return false;
   }
 
   /** Passes ticks to every actor: the first one, and those later ones in which an actor may have something to do. */
   tick(ticks = 1): void {
     for (let left = ticks; left > 0;) {
-      for (const actor of this.#actors.values()) actor.tick();
+      for (const { actor } of this.#actors.values()) actor.tick();
       this.#count(1);
       left -= 1;
       const quiet = left === 0 ? 0 : Math.min(left, this.quietTicks);
@@ -182,7 +191,7 @@ export class Host<Message> {
 
   /** Passes at most `quietTicks` ticks at once. */
   pass(ticks: number): void {
-    for (const actor of this.#actors.values()) actor.pass?.(ticks);
+    for (const { actor } of this.#actors.values()) actor.pass?.(ticks);
     this.#count(ticks);
   }
 
@@ -226,12 +235,12 @@ export class Host<Message> {
   };
 
   readonly #take = (from: Address, to: Address, message: Message): void => {
-    const actor = this.#actors.get(to);
+    const here = this.#actors.get(to);
     if (this.#options.admits?.(from, message) === false) this.counters.refusedMessages += 1;
-    else if (actor === undefined) this.counters.strayMessages += 1;
+    else if (here === undefined) this.counters.strayMessages += 1;
     else {
-      actor.post(from, message);
-      this.#called.add(to);
+      here.actor.post(from, message);
+      this.#hasCalls = here.isCalled = true;
     }
   };
 
@@ -246,13 +255,18 @@ export class Host<Message> {
    */
   readonly #turn = (): void => {
     try {
-      for (let round = 0; this.#called.size > 0 && round < maxRounds; round++) {
-        for (const [address, actor] of this.#actors) if (this.#called.delete(address)) actor.turn();
+      for (let round = 0; this.#hasCalls && round < maxRounds; round++) {
+        this.#hasCalls = false;
+        for (const each of this.#actors.values()) {
+          if (!each.isCalled) continue;
+          each.isCalled = false;
+          each.actor.turn();
+        }
       }
       this.flush();
     } finally {
       this.#scheduled = false;
-      if (this.#called.size > 0) this.#schedule();
+      if (this.#hasCalls) this.#schedule();
     }
   };
 }

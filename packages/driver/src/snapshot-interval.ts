@@ -4,8 +4,8 @@
 const largeBytes = 1024 * 1024;
 const shortLogBytes = 32 * 1024 * 1024;
 /**
- * A snapshot is written after this many values, whatever its size. Acceptors have each value in a `Map`, which can hold
- * 2^24.
+ * A snapshot is written after this many values, whatever its size. Some protocols have each value in a `Map`, which can
+ * hold 2^24.
  */
 export const mostValues = 4 * 1024 * 1024;
 /**

@@ -22,19 +22,12 @@ export function largeValueData(value: Data, field?: string): Uint8Array {
   return valueData(value, field, limits.largeStoredBytes);
 }
 
-/**
- * Writes a kind, a key after its length, and a value. Throws the errors of `keyData` and `largeValueData`, and has then
- * written nothing.
- */
-export function writeKeyAndLargeValue(writer: ByteWriter, kind: number, key: Data, value: Data): void {
-  const keyBytes = keyData(key);
-  if (typeof value === "string") checkText(value);
-  else largeValueData(value);
-  writer.u8(kind);
-  writer.bytes(keyBytes);
+/** Writes a value without its length. @throws the errors of `largeValueData` */
+export function writeLargeValue(writer: ByteWriter, value: Data): void {
+  if (typeof value !== "string") return writer.raw(largeValueData(value));
+  checkText(value);
   // The text is encoded directly into the command, because a separate buffer would take longer than everything else.
-  if (typeof value === "string") writeText(writer, value);
-  else writer.raw(value);
+  writeText(writer, value);
 }
 
 /** The most bytes of UTF-8 for each unit of a text. */

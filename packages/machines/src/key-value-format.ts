@@ -26,7 +26,7 @@
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { tooLargeToStore } from "./limit-error.ts";
-import { keyData, valueData, writeKeyAndLargeValue } from "./key-value-data.ts";
+import { keyData, valueData, writeLargeValue } from "./key-value-data.ts";
 import { exactText, shortLength } from "./utf8.ts";
 
 export const commandKind = {
@@ -229,15 +229,15 @@ function writeKeyAndValue(
   key: string | Uint8Array,
   value: string | Uint8Array,
 ): void {
-  if (typeof key === "string" && typeof value === "string") {
-    const at = command.length;
-    command.u8(kind);
-    command.u32(key.length);
-    if (command.ascii(key, shortLength) && command.ascii(value, shortLength)) return;
+  const at = command.length;
+  try {
+    writeKey(command, kind, key);
+    // A store without revisions refuses large values itself.
+    if (typeof value !== "string" || !command.ascii(value, shortLength)) writeLargeValue(command, value);
+  } catch (failure) {
     command.truncate(at);
+    throw failure;
   }
-  // A store without revisions refuses large values itself.
-  writeKeyAndLargeValue(command, kind, key, value);
 }
 
 /** @throws DecodeError */

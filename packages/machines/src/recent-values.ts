@@ -1,6 +1,6 @@
 /** The most recently applied values, up to a limit in bytes. Queries use them to report changes. */
 import { keptBytes, type Value } from "@synod/protocol";
-import { ByteReader, DecodeError, isShared, referredBytes, Slab } from "@synod/wire";
+import { ByteReader, DecodeError, isShared, referredBytes } from "@synod/wire";
 import { DueCommands } from "./due-commands.ts";
 import { EntryHeader, entryEnd } from "./entries.ts";
 import { LastWrites } from "./last-writes.ts";
@@ -13,21 +13,18 @@ const recentBytes = 8 * 1024 * 1024;
  * each of its queries.
  */
 const visitedBytes = 1024 * 1024;
-/** The memory for a value in addition to its bytes. */
+/** A value counts for this many bytes in addition to its own, so that the number of values is limited, too. */
 const placeBytes = 128;
-/** Shorter values share buffers, because a buffer for each would need more memory than the value. */
-const sharedBytes = 4096;
 const nothing = new Uint8Array(0);
 
 export class RecentValues implements Recent {
   readonly #mostBytes: number;
   readonly #touches: StateMachine["touches"];
-  readonly #values = new Map<number, Value>();
+  #values = new ValueQueue(1);
   /**
    * For each slot, the positions of commands that were not run, for example those of a request that was chosen twice.
    */
   readonly #notRun = new Map<number, ReadonlySet<number>>();
-  readonly #slab = new Slab();
   #sizeBytes = 0;
   #last = 0;
   /**
@@ -82,27 +79,19 @@ export class RecentValues implements Recent {
     this.#last = slot;
     if (this.#mostBytes === 0) return;
     if (notRun.length > 0) this.#notRun.set(slot, new Set(notRun));
-    this.#values.set(slot, this.#kept(value));
+    this.#values.push(value);
     this.#sizeBytes += placeBytes + value.length;
     while (this.#sizeBytes > this.#mostBytes) {
-      const oldest = slot + 1 - this.#values.size;
-      const forgotten = this.#values.get(oldest) ?? nothing;
-      this.#sizeBytes -= placeBytes + forgotten.length;
-      this.#values.delete(oldest);
-      this.#forgetWrites(oldest, forgotten);
-      this.#notRun.delete(oldest);
+      const oldest = this.#values.first;
+      if (oldest >= this.#firstAdded) this.#forgetWrites(oldest);
+      this.#sizeBytes -= placeBytes + this.#values.shift();
+      if (this.#notRun.size > 0) this.#notRun.delete(oldest);
     }
-  }
-
-  #kept(value: Value): Value {
-    // Values in memory that threads share lie one after the other, and are forgotten together.
-    if (value.length >= referredBytes && isShared(value)) return value;
-    return value.length < sharedBytes ? this.#slab.copy(value) : keptBytes(value);
   }
 
   /** A snapshot has replaced the state. */
   restart(slot: number): void {
-    this.#values.clear();
+    this.#values = new ValueQueue(slot + 1);
     this.#notRun.clear();
     this.#sizeBytes = 0;
     this.#last = slot;
@@ -114,7 +103,7 @@ export class RecentValues implements Recent {
     if (from > this.#last) return { writes: [], next: from };
     if (!this.#values.has(from)) return undefined;
     if (this.#lastAdded < this.#firstAdded) this.#beginAdding(from);
-    else if (from < this.#firstAdded) this.#beginAdding(this.#last + 1 - this.#values.size);
+    else if (from < this.#firstAdded) this.#beginAdding(this.#values.first);
     while (this.#lastAdded < this.#last && this.#visitedBytes < visitedBytes) this.#addNext();
     if (this.#lastAdded < from) return { writes: [], next: from };
     return { writes: this.#writes.find(beginning, from), next: this.#lastAdded + 1 };
@@ -129,18 +118,17 @@ export class RecentValues implements Recent {
   #addNext(): void {
     this.#lastAdded += 1;
     const slot = this.#lastAdded;
-    const value = this.#values.get(slot) ?? nothing;
+    const value = this.#values.at(slot) ?? nothing;
     this.#visitedBytes += placeBytes + value.length;
     this.visitWrites(slot, value, (part, index) => {
       if (part !== undefined) this.#writes.add(part, slot, index);
     });
   }
 
-  #forgetWrites(slot: number, value: Value): void {
-    if (slot < this.#firstAdded) return;
+  #forgetWrites(slot: number): void {
     if (slot > this.#lastAdded) return this.#beginAdding(slot + 1);
     this.#firstAdded = slot + 1;
-    this.visitWrites(slot, value, (part) => {
+    this.visitWrites(slot, this.#values.at(slot) ?? nothing, (part) => {
       if (part !== undefined) this.#writes.forget(part, slot);
     });
   }
@@ -149,7 +137,7 @@ export class RecentValues implements Recent {
     let next = Math.max(from, (this.knownThrough ?? 0) + 1);
     if (next <= this.#last && !this.#values.has(next)) return undefined;
     for (; next <= this.#last; next++) {
-      const value = this.#values.get(next) ?? nothing;
+      const value = this.#values.at(next) ?? nothing;
       const slot = next;
       this.#visitCommands(slot, value, (index, command) => take(slot, index, command));
       this.#visitedBytes += placeBytes + value.length;
@@ -188,7 +176,7 @@ export class RecentValues implements Recent {
         const length = entry.u32("command length");
         const start = entry.offset;
         entry.skip(length, "command");
-        command.reset(value, start, start + length);
+        command.resetWithin(entry, start, start + length);
         // Invalid commands were refused and have changed nothing.
         if (notRun?.has(index) !== true) isRead(() => take(index, command));
         index += 1;
@@ -205,4 +193,106 @@ function isRead(read: () => void): boolean {
     if (!(failure instanceof DecodeError)) throw failure;
     return false;
   }
+}
+
+/** Values of at least this size are referred to instead of copied. */
+const aloneBytes = 4096;
+const bufferBytes = 64 * 1024;
+
+/** A long value, or several short ones. */
+interface Run {
+  readonly bytes: Uint8Array;
+  readonly firstSlot: number;
+  /** Where each of the values ends. */
+  readonly ends: number[];
+}
+
+/**
+ * The values of consecutive slots. Short values are copied into common buffers, and need no object each: tens of thousands of
+ * such objects would outlive several garbage collections, and each collection would copy them.
+ */
+class ValueQueue {
+  /** The slot of the oldest value, and the slot of the next one to be added. */
+  first: number;
+  next: number;
+  /** The runs from `#oldest` on contain the values. */
+  #runs: (Run | undefined)[] = [];
+  #oldest = 0;
+  /** The free part of the last buffer, which short values continue to use after a long one. */
+  #free: Uint8Array = new Uint8Array(0);
+  /** The last run, if it accepts short values. */
+  #open: Run | undefined;
+
+  constructor(first: number) {
+    this.first = first;
+    this.next = first;
+  }
+
+  push(value: Value): void {
+    const firstSlot = this.next;
+    this.next += 1;
+    // Values in memory that threads share lie one after the other, and are forgotten together.
+    const isReferred = value.length >= referredBytes && isShared(value);
+    if (isReferred || value.length >= aloneBytes) {
+      this.#close();
+      this.#runs.push({ bytes: isReferred ? value : keptBytes(value), firstSlot, ends: [value.length] });
+      return;
+    }
+    let run = this.#open;
+    let at = run?.ends.at(-1) ?? 0;
+    if (run === undefined || at + value.length > run.bytes.length) {
+      this.#close();
+      if (value.length > this.#free.length) this.#free = new Uint8Array(bufferBytes);
+      run = this.#open = { bytes: this.#free, firstSlot, ends: [] };
+      this.#runs.push(run);
+      at = 0;
+    }
+    run.bytes.set(value, at);
+    run.ends.push(at + value.length);
+  }
+
+  /** Removes the oldest value, and returns its size. */
+  shift(): number {
+    const run = this.#runs[this.#oldest];
+    if (run === undefined) throw new RangeError("the queue has no values");
+    const index = this.first - run.firstSlot;
+    this.first += 1;
+    if (index === run.ends.length - 1) this.#dropOldest();
+    return (run.ends[index] ?? 0) - startOf(run, index);
+  }
+
+  has(slot: number): boolean {
+    return slot >= this.first && slot < this.next;
+  }
+
+  /** The value of a slot; undefined if it was removed or not added yet. */
+  at(slot: number): Value | undefined {
+    if (!this.has(slot)) return undefined;
+    let [low, high] = [this.#oldest, this.#runs.length - 1];
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if ((this.#runs[middle]?.firstSlot ?? 0) <= slot) low = middle;
+      else high = middle - 1;
+    }
+    const run = this.#runs[low];
+    return run?.bytes.subarray(startOf(run, slot - run.firstSlot), run.ends[slot - run.firstSlot]);
+  }
+
+  #close(): void {
+    if (this.#open !== undefined) this.#free = this.#open.bytes.subarray(this.#open.ends.at(-1));
+    this.#open = undefined;
+  }
+
+  #dropOldest(): void {
+    if (this.#runs[this.#oldest] === this.#open) this.#close();
+    this.#runs[this.#oldest] = undefined;
+    this.#oldest += 1;
+    if (2 * this.#oldest < this.#runs.length) return;
+    this.#runs = this.#runs.slice(this.#oldest);
+    this.#oldest = 0;
+  }
+}
+
+function startOf({ ends }: Run, index: number): number {
+  return index === 0 ? 0 : (ends[index - 1] ?? 0);
 }

@@ -223,7 +223,7 @@ export class Replica {
         return replies.encodeOpened(nonce, id);
       }
       case "request":
-        return this.#request(value);
+        return this.#request();
       case "read":
         return this.#answer(
           client,
@@ -234,7 +234,7 @@ export class Replica {
         this.#sessions.close(session);
         return replies.encodeClosed(session);
       case "due":
-        return this.#runDue(value);
+        return this.#runDue();
     }
   }
 
@@ -255,7 +255,7 @@ export class Replica {
     const before = due ?? (this.#waiting.size === 0 ? undefined : this.#waiting.take({ client, sequence }));
     this.#recent.begin(before && through);
     replies.beginRead(this.#replies, sequence, count);
-    this.#run(query, queryStartBytes, count, true);
+    this.#run(queryStartBytes, count, true);
     const { awaited: parts } = this.#recent;
     if (count === 0 || parts.length < count || isUrgent) return this.#reasons.tell(this.#replies.copy());
     this.#waiting.add({ client, sequence, query: new Uint8Array(query), parts });
@@ -288,16 +288,16 @@ export class Replica {
   }
 
   /** Runs due commands, except while the machine has its original format: then some replicas may not know them. */
-  #runDue(value: Value): undefined {
+  #runDue(): undefined {
     const { count, commandsStart } = this.#header;
     if (this.#machine.format === undefined) return void this.#passOver(count);
     this.#replies.clear();
-    this.#run(value, commandsStart, count, false);
+    this.#run(commandsStart, count, false);
     this.#reasons.tell(this.#replies.copy());
   }
 
   /** Runs a request if it is the next one of its session. */
-  #request(value: Value): Uint8Array | undefined {
+  #request(): Uint8Array | undefined {
     const { session: id, sequence, acknowledged, count, commandsStart } = this.#header;
     const session = this.#sessions.use(id, acknowledged);
     if (session?.next !== sequence) this.#passOver(count);
@@ -312,7 +312,7 @@ export class Replica {
     }
     const writer = this.#replies;
     replies.beginDone(writer, id, sequence, count);
-    this.#run(value, commandsStart, count, false);
+    this.#run(commandsStart, count, false);
     const reply = writer.copy();
     this.#sessions.remember(session, reply);
     // Sessions are forgotten in the order of their use. Replicas that may differ in this order wait for a no-op.
@@ -334,17 +334,16 @@ export class Replica {
     return replies.encodeExpired(session.id, sequence);
   }
 
-  /** Runs the commands or queries from `from` on, one by one. `skipAll` has checked that they are complete. */
-  #run(bytes: Uint8Array, from: number, count: number, asQueries: boolean): void {
+  /** Runs the commands or queries of the present entry from `from` on. `skipAll` has checked that they are complete. */
+  #run(from: number, count: number, asQueries: boolean): void {
     const machine = this.#machine;
     const command = this.#command;
     const writer = this.#replies;
-    command.reset(bytes);
-    const { numbers } = command;
+    const entry = this.#entry;
     this.#counters.commands += count;
     for (let i = 0, end = from; i < count; i++) {
       const start = end + 4;
-      end = start + numbers.getUint32(end, true);
+      end = start + entry.numbers.getUint32(end, true);
       const at = replies.beginReply(writer);
       if (at >= replyBytes) {
         if (!asQueries) this.#notRun.push(this.#commandsBefore + i);
@@ -352,7 +351,7 @@ export class Replica {
         replies.refuse(writer, at, "not-run", "no room for its reply");
         continue;
       }
-      command.reset(bytes, start, end);
+      command.resetWithin(entry, start, end);
       try {
         if (asQueries) machine.query(command, writer, this.#recent);
         else machine.apply(command, writer, this.#unordered ? undefined : this.#appliedSlot);

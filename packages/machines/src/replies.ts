@@ -98,14 +98,14 @@ export class ReplyReader {
   /** Visits the replies of the `done` or `read` that was read last. */
   visit(visitor: ReplyVisitor): void {
     // `read` has already checked these bytes.
-    const { source, numbers } = this.#reader;
+    const { numbers } = this.#reader;
     const reply = this.#reply;
     let at = this.#repliesAt;
     for (let i = 0; i < this.#count; i++) {
       const outcome = outcomes[numbers.getUint8(at)] ?? "done";
       const start = at + replyStartBytes;
       at = start + numbers.getUint32(at + 1, true);
-      reply.reset(source, start, at);
+      reply.resetWithin(this.#reader, start, at);
       if (outcome === "done") visitor.reply(i, reply);
       else visitor.refused(i, utf8Text(reply.rawText(at - start, "reason")), outcome);
     }

@@ -191,7 +191,7 @@ export class MessagePortTransport implements Transport {
       if (path.closed || path.keep(arrival)) return;
       if (arrival instanceof Uint8Array) {
         // Frames sent before this message are in the ring.
-        this.#drainPath(path);
+        this.#drain([path]);
         path.take(arrival.length);
         this.#arrive(path, arrival);
       } else if (arrival === wake && path.hasRings) this.#look();
@@ -238,22 +238,17 @@ export class MessagePortTransport implements Transport {
     return false;
   }
 
-  /** @returns whether there were any frames */
-  #drain(): boolean {
-    let some = false;
-    // Usually only one path has frames.
-    for (const path of this.#paths.values()) if (path.reader?.isEmpty === false) some = this.#drainPath(path) || some;
-    return some;
-  }
-
-  #drainPath(path: Path): boolean {
+  /** Takes the frames in the rings of some paths. @returns whether there were any */
+  #drain(paths: Iterable<Path> = this.#paths.values()): boolean {
     if (this.#take === undefined) return false;
     let some = false;
-    // The receiver of a frame may close the path, so the reader is looked up again for each frame.
-    for (let next = path.reader?.read(); next !== undefined; next = path.reader?.read()) {
-      some = true;
-      if (path.reader?.mark === 0) this.#arrive(path, next);
-      else this.#arriveReferring(path, next);
+    for (const path of paths) {
+      // The receiver of a frame may close the path, so the reader is looked up again for each frame.
+      for (let next = path.reader?.read(); next !== undefined; next = path.reader?.read()) {
+        some = true;
+        if (path.reader?.mark === 0) this.#arrive(path, next);
+        else this.#arriveReferring(path, next);
+      }
     }
     return some;
   }
@@ -341,7 +336,8 @@ class Path {
     const inRing = this.#writer?.waitingBytes ?? 0;
     if (inPort + referredTo + inRing + sizeBytes > mostBytes) return false;
     // If the port still contains a frame, this frame must follow it through the port, so that they arrive in order.
-    if (this.#writer !== undefined && inPort === 0 && this.#write(this.#writer, parts, sizeBytes)) {
+    const ring = inPort === 0 ? this.#writer : undefined;
+    if (ring && (sizeBytes < referredBytes ? ring.write(parts, sizeBytes) : this.#refer(ring, parts, sizeBytes))) {
       const canWait = mayWait && inRing + referredTo < sleptThroughBytes;
       if (this.#bell?.ring(canWait) !== false) this.port.postMessage(wake);
       return true;
@@ -352,9 +348,8 @@ class Path {
     return true;
   }
 
-  /** @returns false when the frame does not fit into the ring */
-  #write(writer: RingWriter, parts: readonly Uint8Array[], sizeBytes: number): boolean {
-    if (sizeBytes < referredBytes) return writer.write(parts, sizeBytes);
+  /** Writes a long frame with references in place of its shared parts. @returns false when it does not fit into the ring */
+  #refer(writer: RingWriter, parts: readonly Uint8Array[], sizeBytes: number): boolean {
     const shortened = this.#sender.shorten(parts, sizeBytes);
     if (!writer.write(shortened.parts, shortened.sizeBytes, shortened.references)) return false;
     this.#referredBytes = (this.#referredBytes + shortened.referredBytes) >>> 0;

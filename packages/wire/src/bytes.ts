@@ -94,6 +94,7 @@ export class ByteWriter {
 
   /** All bytes in order: views of the written bytes, and between them the bytes that were referred to. */
   parts(): readonly Uint8Array[] {
+    if (this.referredBytes === 0 && this.length > 0) return [this.memory.subarray(0, this.length)];
     const parts: Uint8Array[] = [];
     let end = 0;
     for (const { at, bytes } of this.#references) {
@@ -239,6 +240,14 @@ export class ByteReader {
   reset(bytes: Uint8Array, start = 0, end = bytes.length): void {
     if (bytes !== this.source) this.numbers = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.source = bytes;
+    this.offset = start;
+    this.endOffset = end;
+  }
+
+  /** Continues with a part of the bytes of another reader. This is faster than `reset` with these bytes. */
+  resetWithin({ source, numbers }: ByteReader, start: number, end: number): void {
+    this.source = source;
+    this.numbers = numbers;
     this.offset = start;
     this.endOffset = end;
   }

@@ -161,6 +161,15 @@ export interface ReadFrameOptions {
 }
 
 const nothing = new Uint8Array(0);
+const noReferences: readonly Reference[] = [];
+
+/** The envelopes of a frame that have been read so far, as a linked list: most frames have only one. */
+interface ReadEnvelope<Message> {
+  readonly from: Address;
+  readonly to: Address;
+  readonly message: Message;
+  next: ReadEnvelope<Message> | undefined;
+}
 
 /** Reads frames, one after the other. */
 export class FrameReader<Message> {
@@ -185,7 +194,7 @@ export class FrameReader<Message> {
     frame: Uint8Array,
     visit: (from: Address, to: Address, message: Message) => void,
     path = 0,
-    references: readonly Reference[] = [],
+    references = noReferences,
   ): void {
     const reader = this.#reader;
     reader.reset(frame, headerBytes);
@@ -195,8 +204,8 @@ export class FrameReader<Message> {
     for (const { bytes } of references) wholeEnd += bytes.length;
     const { numbers } = reader;
     const count = readHeader(frame, numbers, this.#options, wholeEnd);
-    const addresses: Address[] = [];
-    const messages: Message[] = [];
+    let first: ReadEnvelope<Message> | undefined;
+    let last: ReadEnvelope<Message> | undefined;
     for (let i = 0; i < count; i++) {
       const at = reader.offset;
       const start = at + envelopeBytes;
@@ -214,15 +223,17 @@ export class FrameReader<Message> {
       if (end > wholeEnd) throw new DecodeError("message", start, `${end - start} bytes, got ${wholeEnd - start}`);
       reader.offset = start;
       reader.endOffset = end;
-      addresses.push(from, to);
-      messages.push(this.#codec.decode(reader));
+      const envelope = { from, to, message: this.#codec.decode(reader), next: undefined };
+      if (last === undefined) first = envelope;
+      else last.next = envelope;
+      last = envelope;
       reader.end("message");
       wholeEnd -= end - reader.offset;
     }
     const at = reader.offset;
     if (at < wholeEnd) throw new DecodeError("frame", at, `the end, got ${wholeEnd - at} more bytes`);
     if (reader.referencesLeft > 0) throw new DecodeError("frame", at, "a field for each reference");
-    for (const [i, message] of messages.entries()) visit(addresses[2 * i] ?? 0, addresses[2 * i + 1] ?? 0, message);
+    for (let each = first; each !== undefined; each = each.next) visit(each.from, each.to, each.message);
   }
 }
 

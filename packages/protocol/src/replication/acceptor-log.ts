@@ -17,11 +17,7 @@ export function lastSlot({ from, values }: Chosen): Slot {
 
 export class AcceptorLog {
   readonly #limits: Bounds;
-  readonly #accepted = new Map<Slot, AcceptedProposal>();
-  /** Bytes of the stored values. */
-  #sizeBytes = 0;
-  /** The highest slot accepted. */
-  #highest: Slot = 0;
+  readonly #accepted = new Proposals();
   /**
    * The log has dropped all slots up to here, because a snapshot of this node's learner or of other nodes contains
    * them.
@@ -37,7 +33,7 @@ export class AcceptorLog {
   }
 
   get highest(): Slot {
-    return this.#highest;
+    return Math.max(this.#accepted.highest, this.trimmedThrough);
   }
 
   /** All slots up to here are chosen, as reported by the leader with the highest ballot. */
@@ -50,7 +46,7 @@ export class AcceptorLog {
   }
 
   get sizeBytes(): number {
-    return this.#sizeBytes;
+    return this.#accepted.sizeBytes;
   }
 
   /** The ballot in which a slot was accepted last. */
@@ -73,7 +69,7 @@ export class AcceptorLog {
   keep({ ballot, slot, value }: SlotProposal): boolean {
     const held = this.#accepted.get(slot);
     if (slot <= this.trimmedThrough || held?.ballot === ballot) return false;
-    this.#put(slot, ballot, held !== undefined && slot <= this.chosenThrough ? held.value : value);
+    this.#accepted.put(slot, ballot, held !== undefined && slot <= this.chosenThrough ? held.value : value);
     return true;
   }
 
@@ -86,7 +82,7 @@ export class AcceptorLog {
     for (const [index, { value }] of message.values.entries()) {
       const slot = message.from + index;
       if (slot !== this.chosenThrough + 1) continue;
-      this.#put(slot, this.ballotOf(slot), value);
+      this.#accepted.put(slot, this.ballotOf(slot), value);
       this.chosenThrough = slot;
     }
     this.#advance();
@@ -99,14 +95,9 @@ export class AcceptorLog {
 
   /** Drops all slots up to `through`. */
   forget(through: Slot): void {
-    for (const [slot, { value }] of this.#accepted) {
-      if (slot > through) continue;
-      this.#accepted.delete(slot);
-      this.#sizeBytes -= value.length;
-    }
+    this.#accepted.dropThrough(through);
     this.trimmedThrough = Math.max(this.trimmedThrough, through);
     this.chosenThrough = Math.max(this.chosenThrough, through);
-    this.#highest = Math.max(this.#highest, through);
     this.#advance();
   }
 
@@ -126,8 +117,7 @@ export class AcceptorLog {
     const accepted: SlotProposal[] = [];
     let sizeBytes = 0;
     let next: Slot = 0;
-    const reported = [...this.#accepted].filter(([slot]) => slot >= from && slot > this.chosenThrough);
-    for (const [slot, proposal] of reported.sort(([one], [other]) => one - other)) {
+    for (const [slot, proposal] of this.#accepted.from(Math.max(from, this.chosenThrough + 1))) {
       if (sizeBytes >= this.#limits.answerBytes || accepted.length >= this.#limits.answerValues) {
         next = slot;
         break;
@@ -152,16 +142,66 @@ export class AcceptorLog {
     return { kind: "Chosen", from, values, trimmedThrough: this.trimmedThrough };
   }
 
-  #put(slot: Slot, ballot: Ballot, value: Value): void {
-    this.#sizeBytes += value.length - (this.#accepted.get(slot)?.value.length ?? 0);
-    this.#accepted.set(slot, { ballot, value });
-    if (slot > this.#highest) this.#highest = slot;
-  }
-
   #advance(): void {
     const { ballot, through } = this.#commit;
     while (this.chosenThrough < through && this.#accepted.get(this.chosenThrough + 1)?.ballot === ballot) {
       this.chosenThrough += 1;
+    }
+  }
+}
+
+const pageSlots = 1024;
+
+/**
+ * The accepted proposal of each slot. Neighbouring slots lie side by side in an array. A `Map` would spread them over its whole memory, and in
+ * a long log each access would miss the processor's caches.
+ */
+class Proposals {
+  /** The pages that have proposals, by their numbers. Slots may be far apart. */
+  readonly #pages = new Map<number, (AcceptedProposal | undefined)[]>();
+  /** The number of proposals, and the bytes of their values. */
+  size = 0;
+  sizeBytes = 0;
+  /** The highest slot that has had a proposal. */
+  highest: Slot = 0;
+
+  get(slot: Slot): AcceptedProposal | undefined {
+    return this.#pages.get(Math.floor(slot / pageSlots))?.[slot % pageSlots];
+  }
+
+  put(slot: Slot, ballot: Ballot, value: Value): void {
+    const number = Math.floor(slot / pageSlots);
+    let page = this.#pages.get(number);
+    if (page === undefined) this.#pages.set(number, (page = []));
+    const replaced = page[slot % pageSlots];
+    page[slot % pageSlots] = { ballot, value };
+    if (replaced === undefined) this.size += 1;
+    this.sizeBytes += value.length - (replaced?.value.length ?? 0);
+    if (slot > this.highest) this.highest = slot;
+  }
+
+  dropThrough(through: Slot): void {
+    for (const [number, page] of this.#pages) {
+      const count = Math.min(page.length, through + 1 - number * pageSlots);
+      for (let index = 0; index < count; index++) {
+        const dropped = page[index];
+        if (dropped === undefined) continue;
+        page[index] = undefined;
+        this.size -= 1;
+        this.sizeBytes -= dropped.value.length;
+      }
+      if (count === page.length) this.#pages.delete(number);
+    }
+  }
+
+  /** The slots from `first` on that have proposals, in order. */
+  *from(first: Slot): Generator<readonly [Slot, AcceptedProposal]> {
+    const pages = [...this.#pages].filter(([number]) => (number + 1) * pageSlots > first);
+    for (const [number, page] of pages.sort(([one], [other]) => one - other)) {
+      for (const [index, proposal] of page.entries()) {
+        const slot = number * pageSlots + index;
+        if (proposal !== undefined && slot >= first) yield [slot, proposal];
+      }
     }
   }
 }
