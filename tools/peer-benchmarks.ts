@@ -1,7 +1,7 @@
 /**
  * Compares Synod with other consensus libraries, and writes the table in docs/benchmarks.md:
- * `npm run benchmarks:peers`. It takes 15 minutes on an idle machine with Go and Rust. `npm run benchmarks:peers:short`
- * measures only etcd-io/raft, in 6 minutes, and needs no Rust.
+ * `npm run benchmarks:peers`. It takes 20 minutes on an idle machine with Go and Rust. `npm run benchmarks:peers:short`
+ * measures only etcd-io/raft, in 10 minutes, and needs no Rust.
  */
 import type { BenchReport } from "../apps/synod/src/bench/bench.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
@@ -9,7 +9,8 @@ import { buildPeers, type PeerLoad, type PeerReport } from "./peers.ts";
 
 const seconds = 4;
 const peers = buildPeers(process.argv.includes("--short"));
-const names = ["Synod", ...peers.map(({ name }) => name)];
+const placements = { node: "Synod, a thread each", cluster: "Synod, one thread" };
+const names = [...Object.values(placements), ...peers.map(({ name }) => name)];
 
 interface Row extends Omit<PeerLoad, "durable" | "seconds"> {
   readonly load: string;
@@ -25,11 +26,11 @@ const rowsOfTable: readonly Row[] = [
   { load: "64 clients, 64 KiB", clients: 64, payloadBytes: 64 * 1024 },
 ];
 
-function measureSynod({ clients, payloadBytes, first, durable }: PeerLoad): PeerReport {
+function measureSynod({ clients, payloadBytes, first, durable }: PeerLoad, placement: string): PeerReport {
   const kept = durable ? [] : ["--volatile"];
   const size = ["--clients", String(clients), "--payload", String(payloadBytes)];
   const report: BenchReport = JSON.parse(
-    bench(["--placement", "node", "--seconds", String(seconds), ...size, ...kept]),
+    bench(["--placement", placement, "--seconds", String(seconds), ...size, ...kept]),
   );
   const { opsPerCoreSecond, p50Ms } = first === undefined ? report : report.first;
   return { opsPerCpuSecond: opsPerCoreSecond, p50Ms };
@@ -43,7 +44,7 @@ const rows = rowsOfTable.flatMap(({ load: name, ...size }) =>
       process.stderr.write(`${peer.name} ${JSON.stringify(load)}\n`);
       return peer.run(load);
     });
-    return { name, durable, reports: [measureSynod(load), ...others] };
+    return { name, durable, own: Object.keys(placements).map((placement) => measureSynod(load, placement)), others };
   }),
 );
 
@@ -51,14 +52,15 @@ function cell({ opsPerCpuSecond, p50Ms }: PeerReport): string {
   return `${grouped(Math.round(opsPerCpuSecond))} (${p50Ms})`;
 }
 
-/** The number of rows in which each library runs more commands per core-second than Synod. */
-const ahead = peers.map(({ name }, index) => {
-  const wins = rows.filter(({ reports: [own, ...others] }) => {
-    const other = others[index];
-    return own !== undefined && other !== undefined && other.opsPerCpuSecond > own.opsPerCpuSecond;
+/** The number of rows in which each library runs more commands per core-second than a column of Synod. */
+function aheadOf(column: number): readonly string[] {
+  return peers.map(({ name }, index) => {
+    const wins = rows.filter(
+      ({ own, others }) => (others[index]?.opsPerCpuSecond ?? 0) > (own[column]?.opsPerCpuSecond ?? 0),
+    );
+    return `${name} in ${wins.length} of ${rows.length} rows`;
   });
-  return `${name} in ${wins.length} of ${rows.length}`;
-});
+}
 
 /** etcd-io/raft has two columns, but its version should appear once. */
 const versions = [...new Map(peers.map(({ name, version }) => [name.replace(/,.*/, ""), version]))].map((one) =>
@@ -69,8 +71,11 @@ writeFigures("peer-benchmarks.ts", [
   `| load | kept | ${names.join(" | ")} |`,
   `| --- | --- | ${names.map(() => "---:").join(" | ")} |`,
   ...rows.map(
-    ({ name, durable, reports }) => `| ${[name, durable ? "durable" : "volatile", ...reports.map(cell)].join(" | ")} |`,
+    ({ name, durable, own, others }) =>
+      `| ${[name, durable ? "durable" : "volatile", ...[...own, ...others].map(cell)].join(" | ")} |`,
   ),
   "",
-  `Ahead of Synod are: ${ahead.join(", ")}. Versions: ${versions.join(", ")}.`,
+  ...Object.values(placements).map((name, column) => `- Ahead of "${name}" are: ${aheadOf(column).join("; ")}.`),
+  "",
+  `Versions: ${versions.join(", ")}.`,
 ]);

@@ -77,7 +77,7 @@ describe("bench", () => {
     ["low load", ["firstPercent", "idleMegabytes", "idlePercent", "laterPercent"]],
     ["1 client", ["firstToLater"]],
   ] as const)("--goals measures %s in a process of its own", async (name, wanted) => {
-    const figures = await Effect.runPromise(measure({ name, data: undefined, seconds: 1 }));
+    const figures = await Effect.runPromise(measure({ name, placement: "cluster", data: undefined, seconds: 1 }));
     expect(Object.keys(figures).sort()).toEqual(wanted);
     expect(Object.values(figures).every((measured) => measured > 0)).toBe(true);
   });

@@ -21,13 +21,13 @@ test("bench --goals shows each figure beside its goal, and the goals that other 
   const report: GoalsReport = {
     seconds: 5,
     figures: [
-      { ...idle, measured: 150, reached: false },
-      { ...idle, kept: "volatile", measured: 119, reached: true },
+      { ...idle, measured: 150, reached: false, oneThread: { measured: 110, reached: true } },
+      { ...idle, kept: "volatile", measured: 119, reached: true, oneThread: { measured: 121, reached: false } },
     ],
   };
   const shown = showGoals(report).replaceAll(/ {2,}/g, " | ");
-  expect(shown).toContain("no client: MB of memory | durable | 150 | at most 120 | no\n");
-  expect(shown).toContain("no client: MB of memory | volatile | 119 | at most 120 | yes\n");
+  expect(shown).toContain("no client: MB of memory | durable | at most 120 | 150 | missed | 110 reached\n");
+  expect(shown).toContain("no client: MB of memory | volatile | at most 120 | 119 reached | 121 | missed\n");
   expect(shown).toMatch(/npm run put-path.*\nfunction calls of a put \| at most 1000/);
 });
 

@@ -81,7 +81,7 @@ export const benchCommand = Command.make(
     ),
     goals: Flag.Boolean("goals").pipe(
       Flag.withDescription(
-        "Measure the figures for which the project has goals, and show which goals are reached. Takes two minutes, or longer with more --seconds",
+        "Measure the figures for which the project has goals, and show which goals are reached. Takes four minutes, or longer with more --seconds",
       ),
       Flag.withDefault(false),
     ),

@@ -9,7 +9,7 @@ import { makeFolder } from "../bench.ts";
 import { copyGoals, costGoals, isReached, putPathGoals, type Figures, type Goal, type GoalsByKept } from "./goals.ts";
 import type { Trial } from "./measured-program.ts";
 
-/** A measured figure beside its goal. */
+/** A figure, measured with a thread for each node, beside its goal. */
 export interface GoalFigure {
   readonly figure: string;
   readonly kept: keyof GoalsByKept;
@@ -17,6 +17,8 @@ export interface GoalFigure {
   readonly bound: Goal["bound"];
   readonly goal: number;
   readonly reached: boolean;
+  /** The same with one thread for all nodes. */
+  readonly oneThread: { readonly measured: number; readonly reached: boolean };
 }
 
 /** The output of `--goals --json`. */
@@ -44,8 +46,11 @@ export const measureGoals = Effect.fnUntraced(function* ({
   const show = yield* openLine("");
   const figures = yield* Effect.forEach(trials, ({ name, kept }, index) => {
     show(`measuring ${index + 1} of ${trials.length}: ${name}, ${kept}`);
-    const data = kept === "durable" ? join(folder, `trial-${index}`) : undefined;
-    return Effect.map(measure({ name, data, seconds }), (measured) => beside(measured, kept));
+    const measureWith = (placement: Trial["placement"]): Effect.Effect<Figures, ProgramError> => {
+      const data = kept === "durable" ? join(folder, `trial-${index}-${placement}`) : undefined;
+      return measure({ name, placement, data, seconds });
+    };
+    return Effect.zipWith(measureWith("node"), measureWith("cluster"), (each, one) => beside(each, one, kept));
   });
   return { seconds, figures: figures.flat() };
 });
@@ -64,28 +69,31 @@ export function measure(trial: Trial): Effect.Effect<Figures, ProgramError> {
   });
 }
 
-function beside(measured: Figures, kept: keyof GoalsByKept): readonly GoalFigure[] {
-  const values: ReadonlyMap<string, number> = new Map(Object.entries(measured));
+function beside(threadEach: Figures, oneThread: Figures, kept: keyof GoalsByKept): readonly GoalFigure[] {
+  const [ofEach, ofOne] = [new Map(Object.entries(threadEach)), new Map(Object.entries(oneThread))];
   return Object.entries(costGoals).flatMap(([name, goals]) => {
-    const value = values.get(name);
-    if (value === undefined) return [];
+    const [each, one] = [ofEach.get(name), ofOne.get(name)];
+    if (each === undefined || one === undefined) return [];
     const { figure, bound, value: goal } = goals[kept];
-    return [{ figure, kept, measured: value, bound, goal, reached: isReached(goals[kept], value) }];
+    const judged = (measured: number) => ({ measured, reached: isReached(goals[kept], measured) });
+    return [{ figure, kept, ...judged(each), bound, goal, oneThread: judged(one) }];
   });
 }
 
 export function showGoals({ figures }: GoalsReport): string {
   const widest = Math.max(...figures.map(({ figure }) => figure.length));
-  const row = (figure: string, kept: string, measured: string, goal: string, reached: string): string =>
-    `${figure.padEnd(widest)}  ${kept.padEnd(8)}${measured.padStart(10)}  ${goal.padEnd(16)}${reached}`.trimEnd();
+  const row = (figure: string, kept: string, goal: string, ...results: readonly string[]): string =>
+    `${figure.padEnd(widest)}  ${kept.padEnd(10)}${goal.padEnd(16)}${results.map((each) => each.padStart(18)).join("")}`.trimEnd();
+  const result = ({ measured, reached }: GoalFigure["oneThread"]): string =>
+    `${measured} ${reached ? "reached" : " missed"}`;
   const counted = [...Object.values(putPathGoals), copyGoals.durable, copyGoals.volatile];
   return [
-    "three nodes in one process, with a thread each",
-    row("", "kept", "measured", "goal", "reached"),
-    ...figures.map(({ figure, kept, measured, bound, goal, reached }) =>
-      row(figure, kept, String(measured), `${bound} ${goal}`, reached ? "yes" : "no"),
+    "three nodes in one process",
+    row("", "kept", "goal", "a thread each", "one thread"),
+    ...figures.map((each) =>
+      row(each.figure, each.kept, `${each.bound} ${each.goal}`, result(each), result(each.oneThread)),
     ),
     "In a clone of the repository, `npm run put-path` and `npm run copies` count these, which do not depend on the machine:",
-    ...counted.map(({ figure, bound, value }) => row(figure, "", "", `${bound} ${value}`, "")),
+    ...counted.map(({ figure, bound, value }) => row(figure, "", `${bound} ${value}`)),
   ].join("\n");
 }

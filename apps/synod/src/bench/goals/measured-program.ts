@@ -14,6 +14,7 @@ import type { Figures } from "./goals.ts";
 /** What a process measures. */
 export interface Trial {
   readonly name: keyof typeof measurements;
+  readonly placement: "node" | "cluster";
   /** The data folder; undefined for a cluster in memory. */
   readonly data: string | undefined;
   /** The duration of each measurement. */
@@ -98,8 +99,8 @@ async function percentOf(during: () => Promise<unknown>): Promise<number> {
 
 // If the command ends early, this process ends as well.
 process.on("disconnect", () => process.exit());
-const { name, data, seconds }: Trial = JSON.parse(process.argv[2] ?? "");
-const cluster = await Cluster.start({ nodes: 3, placement: "node", ...(data === undefined ? {} : { data }) });
+const { name, placement, data, seconds }: Trial = JSON.parse(process.argv[2] ?? "");
+const cluster = await Cluster.start({ nodes: 3, placement, ...(data === undefined ? {} : { data }) });
 const figures = await measurements[name](cluster, seconds);
 await cluster.close();
 process.send?.(figures, () => process.exit());
