@@ -9,6 +9,12 @@ import { Session, type Debugger } from "node:inspector";
 
 type Read = (object: object) => readonly unknown[];
 
+/** A scope around a function, as the debugger shows it. */
+interface Scope {
+  readonly description: string;
+  readonly object: object;
+}
+
 /** A global variable through which this module and the debugger's expressions exchange objects. */
 const exchange = "synodExchange";
 
@@ -35,22 +41,21 @@ export class PrivateFields {
     return reads.length === 1 ? only(object) : reads.flatMap((read) => read(object));
   }
 
-  /** The variables that a function can access from the functions around it. This takes half a millisecond. */
+  /** The variables that a function can access from the functions around it. Each call of the debugger is slow. */
   variablesOf(kept: Method): readonly object[] {
-    const variables: object[] = [];
-    const ownProperties = true;
-    this.#session.post("Runtime.getProperties", { objectId: this.#idOf(kept), ownProperties }, (_failure, found) => {
-      const scopes = found.internalProperties?.find(({ name }) => name === "[[Scopes]]")?.value?.objectId ?? "";
-      this.#session.post("Runtime.getProperties", { objectId: scopes, ownProperties }, (_, { result }) => {
-        for (const { value } of result) {
-          if (value?.objectId === undefined || !/^(Closure|Block)\b/.test(value.description ?? "")) continue;
-          const functionDeclaration = `function () { ${exchange} = this.object; }`;
-          this.#session.post("Runtime.callFunctionOn", { objectId: value.objectId, functionDeclaration });
-          variables.push({ ...(Reflect.get(globalThis, exchange) as object) });
-        }
-      });
-    });
-    return variables;
+    this.#session.post(
+      "Runtime.getProperties",
+      { objectId: this.#idOf(kept), ownProperties: true },
+      (_failure, found) => {
+        const objectId = found.internalProperties?.find(({ name }) => name === "[[Scopes]]")?.value?.objectId ?? "";
+        const functionDeclaration = `function () { ${exchange} = this; }`;
+        this.#session.post("Runtime.callFunctionOn", { objectId, functionDeclaration });
+      },
+    );
+    const scopes = Array.from(Reflect.get(globalThis, exchange) as ArrayLike<Scope>);
+    return scopes
+      .filter(({ description }) => /^(Closure|Block)\b/.test(description))
+      .map(({ object }) => ({ ...object }));
   }
 
   close(): void {

@@ -7,9 +7,15 @@
 import { PatchedRole } from "@synod/stage";
 import { PrivateFields, type Method } from "./private-fields.ts";
 
+/** Stands for all fields of a class. */
+const wholeClass = "*";
+
 export class StateReader {
   readonly #fields: PrivateFields;
-  readonly #leftOut: ReadonlySet<string>;
+  /** The fields that make no difference, by the name of their class. */
+  readonly #leftOut = new Map<string, Set<string>>();
+  /** The objects that contain the one whose text is being written. */
+  readonly #outer: object[] = [];
   /**
    * Objects that exist longer than a role, such as its configuration. They never change, so a number is enough for
    * each.
@@ -21,8 +27,10 @@ export class StateReader {
 
   /** @param leftOut classes, and fields as `Class.field`, that make no difference: see `SmallCluster` */
   constructor(leftOut: readonly string[]) {
-    this.#leftOut = new Set(leftOut);
-    this.#fields = new PrivateFields((className, field) => this.#leftOut.has(`${className}.${field}`));
+    for (const [className = "", field = wholeClass] of leftOut.map((name) => name.split("."))) {
+      this.#leftOut.set(className, (this.#leftOut.get(className) ?? new Set<string>()).add(field));
+    }
+    this.#fields = new PrivateFields((className, field) => this.#leftOut.get(className)?.has(field) === true);
   }
 
   /** Finds the objects that two new roles share. */
@@ -34,7 +42,7 @@ export class StateReader {
   }
 
   textOf(object: object): string {
-    return this.#text(object, []);
+    return this.#text(object);
   }
 
   close(): void {
@@ -93,8 +101,7 @@ export class StateReader {
     return typeof value === "function" || (isObject(value) && this.#lasting.has(value));
   }
 
-  /** @param outer the objects that contain the value */
-  #text(value: unknown, outer: readonly object[]): string {
+  readonly #text = (value: unknown): string => {
     if (typeof value === "string") return JSON.stringify(value);
     if (typeof value === "function") return "f";
     if (typeof value !== "object" || value === null) return String(value);
@@ -103,23 +110,31 @@ export class StateReader {
     if (lasting !== undefined) return `#${lasting}`;
     // A module that the code of a bug imports: it has no prototype, and no state of the role.
     if (Object.getPrototypeOf(value) === null) return "module";
-    const { name: className } = value.constructor;
-    if (this.#leftOut.has(className)) return "-";
-    const depth = outer.indexOf(value);
+    const leftOut = this.#leftOut.get(value.constructor.name);
+    if (leftOut?.has(wholeClass) === true) return "-";
+    const depth = this.#outer.indexOf(value);
     if (depth >= 0) return `^${depth}`;
-    const within = [...outer, value];
-    const text = (part: unknown): string => this.#text(part, within);
+    this.#outer.push(value);
+    const text = this.#contentOf(value, leftOut);
+    this.#outer.pop();
+    return text;
+  };
+
+  #contentOf(value: object, leftOut: ReadonlySet<string> | undefined): string {
+    const text = this.#text;
     if (Array.isArray(value)) return `[${value.map(text).join()}]`;
-    if (value instanceof Set) return `{${[...value].map(text).sort().join()}}`;
-    if (value instanceof Map) {
-      const pairs = [...value].map(([key, part]) => `${text(key)}:${text(part)}`);
-      return `{${pairs.sort().join()}}`;
-    }
+    if (value instanceof Set) return `{${Array.from(value, text).sort().join()}}`;
+    if (value instanceof Map)
+      return `{${Array.from(value, ([key, part]) => `${text(key)}:${text(part)}`)
+        .sort()
+        .join()}}`;
     if (value instanceof PatchedRole) return `(${this.#partsOfPatched(value).map(text).join()})`;
-    const named = Object.entries(value)
-      .filter(([name]) => !this.#leftOut.has(`${className}.${name}`))
-      .map(([name, part]) => `${name}:${text(part)}`);
-    return `(${[...named, ...this.#fields.of(value).map(text)].join()})`;
+    let content = "";
+    for (const name of Object.keys(value)) {
+      if (leftOut?.has(name) !== true) content += `${name}:${text(Reflect.get(value, name))},`;
+    }
+    for (const field of this.#fields.of(value)) content += `${text(field)},`;
+    return `(${content})`;
   }
 }
 
