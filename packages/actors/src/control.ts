@@ -79,7 +79,7 @@ export interface RoleRecovery {
 
 export type { RoleReport };
 
-/** The report of a thread about the roles of one node. The other figures are those of the whole thread. */
+/** The report of a thread about one of its nodes. Except for `roles` and `syncs`, the figures are those of the whole thread. */
 export interface ThreadReport {
   readonly roles: readonly RoleReport[];
   /** How busy the thread's event loop was since the last report, from 0 to 1. */

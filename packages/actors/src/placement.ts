@@ -37,8 +37,8 @@ export function planThreads(
 }
 
 /**
- * If the roles of a node share a thread, its endpoint has the address of this role, even if the node has no such role. If
- * all nodes share a thread, its endpoint is this address, which belongs to no node.
+ * The thread of a node has the address of the node's proposer as its endpoint, even if the node has no proposer. The
+ * thread of a whole cluster has that of node 0, which does not exist.
  */
 const collapsedRole = addressOf("proposer", 0);
 

@@ -26,10 +26,10 @@ export interface ActorThread {
   readonly renew: (tls: TlsKeys) => Effect.Effect<void, ActorError>;
   /**
    * Ends the thread immediately, at any instruction, as a crash would. If other nodes share the thread, only these roles
-   * stop, between two turns.
+   * stop, when the thread has finished its present work.
    */
   readonly kill: Effect.Effect<void>;
-  /** Completes when the thread has ended, with the reason. */
+  /** Completes when the roles or their thread have ended, with the reason. */
   readonly ended: Effect.Effect<string>;
 }
 
@@ -46,12 +46,15 @@ export const spawnThread = Effect.fnUntraced(function* (
   onMessage: (message: WorkerMessage) => void,
 ): Effect.fn.Return<ActorThread, ActorError, Scope.Scope> {
   const actor = showActor(plan);
-  const thread = yield* Effect.acquireRelease(
+  const { thread, leave, ended } = yield* Effect.acquireRelease(
     Effect.try({
-      try: () => join(threads, plan, onMessage),
+      try: () => {
+        const found = threadFor(plan, threads);
+        return { thread: found, ...found.join(plan.node, onMessage) };
+      },
       catch: (cause) => new ActorError({ actor, message: `${actor} did not start: ${String(cause)}`, cause }),
     }),
-    (joined) => joined.leave(plan.node, "stop"),
+    (joined) => joined.leave("stop"),
   );
   const whenEnded = Effect.flatMap(
     thread.ended,
@@ -78,8 +81,8 @@ export const spawnThread = Effect.fnUntraced(function* (
     snapshot: ask((remote) => remote.snapshot()),
     answer: (client, text) => ask((remote) => remote.answer(client, text)),
     renew: (tls) => ask((remote) => remote.renew(tls)),
-    kill: thread.leave(plan.node, "kill"),
-    ended: thread.ended,
+    kill: leave("kill"),
+    ended,
   };
 });
 
@@ -87,19 +90,13 @@ export function actorError(actor: string, cause: unknown): ActorError {
   return new ActorError({ actor, message: `${actor}: ${messageOf(cause)}`, cause });
 }
 
-/** Adds a node to the thread at its endpoint, and starts that thread if it does not run. */
-function join(
-  threads: Threads,
-  plan: Omit<WorkerSettings, "bell">,
-  onMessage: (message: WorkerMessage) => void,
-): WorkerHandle {
+/** The thread at the endpoint of a plan. It is started if it does not run. */
+function threadFor(plan: Omit<WorkerSettings, "bell">, threads: Threads): WorkerHandle {
   const { endpoint, node, placement, protocol, network, signing } = plan;
-  let thread = threads.get(endpoint);
-  if (thread?.takesNodes !== true) {
-    const name = placement === "cluster" ? "all nodes" : showActor(plan);
-    thread = new WorkerHandle(name, { node, placement, protocol, network, signs: signing !== undefined });
-    threads.set(endpoint, thread);
-  }
-  thread.join(node, onMessage);
+  for (const [each, { takesNodes }] of threads) if (!takesNodes) threads.delete(each);
+  const name = placement === "cluster" ? "all nodes" : showActor(plan);
+  const settings = { node, placement, protocol, network, signs: signing !== undefined };
+  const thread = threads.get(endpoint) ?? new WorkerHandle(name, settings);
+  threads.set(endpoint, thread);
   return thread;
 }

@@ -9,7 +9,7 @@ import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "
 import { pause } from "./real-time.ts";
 import { workerScript } from "./worker-script.ts";
 
-/** How long a thread may take to close the storage of a node. The last node is killed after that. */
+/** How long a thread may take to close the storage of a node before it is killed. */
 const stopTimeoutMs = 2000;
 
 /**
@@ -18,17 +18,33 @@ const stopTimeoutMs = 2000;
  */
 const youngMegabytes = 12;
 
+/** A node that has roles in a thread. */
+export interface NodeInThread {
+  /**
+   * Stops its roles, unless they have stopped. The thread ends with its last node.
+   *
+   * @param how "kill" gives the last node no time to close its storage
+   */
+  readonly leave: (how: "kill" | "stop") => Effect.Effect<void>;
+  /** Completes when the node has left or the thread has ended, with the reason. */
+  readonly ended: Effect.Effect<string>;
+}
+
+interface Joined {
+  readonly onMessage: (message: WorkerMessage) => void;
+  readonly ended: Deferred.Deferred<string>;
+  isLeaving: boolean;
+}
+
 export class WorkerHandle {
   readonly bell = new Bell();
   readonly control: Remote<WorkerControl>;
-  /** The nodes that have roles in the thread. */
-  readonly #nodes = new Set<number>();
-  /** A receiver stays when its node has left, because the last messages of the node may still arrive. */
-  readonly #receivers = new Map<number, (message: WorkerMessage) => void>();
+  readonly #nodes = new Map<number, Joined>();
   readonly #worker: Worker;
   readonly #ended = Deferred.makeUnsafe<string>();
   /** Completes when the thread has ended, with the reason. */
   readonly ended = Deferred.await(this.#ended);
+  #reason: string | undefined;
   #takesNodes = true;
 
   /** @throws Error when the thread cannot be started */
@@ -41,16 +57,16 @@ export class WorkerHandle {
       resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes },
       ...(isTyped ? { execArgv: [] } : {}),
     });
-    let reason = "the thread was stopped";
     worker.on("message", (message: unknown) => {
-      if (isOurs(message)) this.#receivers.get(message.node)?.(message.message);
+      if (isOurs(message)) this.#nodes.get(message.node)?.onMessage(message.message);
     });
     worker.on("error", (error: unknown) => {
-      reason = messageOf(error);
+      this.#reason = messageOf(error);
     });
     worker.on("exit", () => {
       this.#takesNodes = false;
-      Deferred.doneUnsafe(this.#ended, Effect.succeed(reason));
+      const reason = Effect.succeed(this.#reason ?? "the thread was stopped");
+      for (const { ended } of [{ ended: this.#ended }, ...this.#nodes.values()]) Deferred.doneUnsafe(ended, reason);
     });
     this.#worker = worker;
     this.control = Comlink.wrap<WorkerControl>(endpointOf(worker, this.bell));
@@ -62,34 +78,47 @@ export class WorkerHandle {
   }
 
   /** A node will run roles in the thread. */
-  join(node: number, onMessage: (message: WorkerMessage) => void): void {
-    this.#nodes.add(node);
-    this.#receivers.set(node, onMessage);
+  join(node: number, onMessage: (message: WorkerMessage) => void): NodeInThread {
+    const joined: Joined = { onMessage, ended: Deferred.makeUnsafe(), isLeaving: false };
+    this.#nodes.set(node, joined);
+    const leave = (how: "kill" | "stop"): Effect.Effect<void> =>
+      Effect.suspend(() => {
+        if (joined.isLeaving) return Effect.void;
+        joined.isLeaving = true;
+        // The node is forgotten only afterwards, because its last messages may still arrive.
+        return Effect.map(this.#stop(node, how), () => {
+          this.#nodes.delete(node);
+          Deferred.doneUnsafe(joined.ended, Effect.succeed("its roles were stopped"));
+        });
+      });
+    return { leave, ended: Deferred.await(joined.ended) };
   }
 
-  /**
-   * Stops the roles of a node, unless they have stopped. The thread ends with its last node.
-   *
-   * @param how "kill" gives the last node no time to close its storage
-   */
-  leave(node: number, how: "kill" | "stop"): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      if (!this.#nodes.delete(node)) return Effect.void;
-      if (this.#nodes.size > 0) return this.#inTime(() => this.control.stop(node));
+  #stop(node: number, how: "kill" | "stop"): Effect.Effect<void> {
+    if ([...this.#nodes.values()].some(({ isLeaving }) => !isLeaving)) {
+      // The node must never run twice. So if it does not stop, the thread ends, and the other nodes start again.
+      return this.#answersInTime(() => this.control.stop(node)).pipe(
+        Effect.flatMap((hasStopped) =>
+          hasStopped ? Effect.void : this.#terminate(`node ${node} did not stop in time`),
+        ),
+      );
+    }
+    this.#takesNodes = false;
+    const closed = how === "kill" ? Effect.void : this.#answersInTime(() => this.control.close());
+    return Effect.andThen(closed, this.#terminate());
+  }
+
+  #answersInTime(call: () => Promise<void>): Effect.Effect<boolean> {
+    const givenUp = Effect.as(Effect.raceFirst(this.ended, pause(stopTimeoutMs)), false);
+    return Effect.raceFirst(Effect.isSuccess(Effect.tryPromise(call)), givenUp);
+  }
+
+  #terminate(reason?: string): Effect.Effect<void> {
+    return Effect.promise(async () => {
       this.#takesNodes = false;
-      const terminate = Effect.promise(() => this.#worker.terminate());
-      return how === "kill"
-        ? terminate
-        : Effect.andThen(
-            this.#inTime(() => this.control.close()),
-            terminate,
-          );
+      this.#reason ??= reason;
+      await this.#worker.terminate();
     });
-  }
-
-  /** Waits for a call until it has an answer, the thread has ended, or the time is over. */
-  #inTime(call: () => Promise<void>): Effect.Effect<unknown> {
-    return Effect.raceAllFirst([Effect.ignore(Effect.tryPromise(call)), this.ended, pause(stopTimeoutMs)]);
   }
 }
 

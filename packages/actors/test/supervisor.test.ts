@@ -2,6 +2,7 @@ import * as Effect from "effect/Effect";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { queryObjects } from "node:v8";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ActorError, loadProtocol, Supervisor, UnknownActor, type SupervisorSettings } from "../src/index.ts";
 
@@ -117,3 +118,25 @@ test("a separate node whose storage fails at the start reports this once, and tr
   const told = /^storageFailed: node 1 acceptor stopped: .*ENOTDIR.*; it is tried again until its disk works$/;
   expect(notices.filter((notice) => notice.includes("acceptor"))).toEqual([expect.stringMatching(told)]);
 });
+
+test.each(["node", "cluster"] as const)(
+  "the data of a removed node is freed: a thread for each %s",
+  async (placement) => {
+    const plan = (await loadProtocol("multi")).plan({ nodes: 2, quorums: undefined, learning: undefined });
+    const program = Effect.gen(function* () {
+      const supervisor = yield* Supervisor.start({ ...settings, plan, placement });
+      // The supervisor has this object in the same record as the log and the snapshots of the node.
+      const ofNode = new WeakRef(supervisor.actors[1]?.plan ?? {});
+      yield* supervisor.kill(2);
+      yield* supervisor.leaves(2);
+      const isFreed = (): boolean => {
+        // Counting objects collects all garbage first.
+        queryObjects(WeakRef);
+        return ofNode.deref() === undefined;
+      };
+      yield* Effect.promise(() => vi.waitUntil(isFreed, { timeout: 60_000, interval: 100 }));
+      expect(supervisor.actors).toHaveLength(1);
+    });
+    await Effect.runPromise(Effect.scoped(program));
+  },
+);

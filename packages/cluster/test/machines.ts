@@ -1,7 +1,9 @@
 // State machines for the tests of clusters. Worker threads import this module.
 import { jsonMachine, type StateMachine } from "@synod/machines";
+import { writeFileSync } from "node:fs";
 
 export type CounterCommand = number | "add half" | "recurse" | "exit" | "keep an instance";
+export type CounterQuery = null | "exit" | { readonly hangsAfterWriting: string };
 
 class Total {
   readonly #sum: number;
@@ -26,7 +28,7 @@ export const newCounterAgain = (): StateMachine =>
 
 /** A counter that makes mistakes on request. */
 export const newCounter = (): StateMachine =>
-  jsonMachine<{ sum: number; total?: Total }, CounterCommand, number, "exit" | null, number>({
+  jsonMachine<{ sum: number; total?: Total }, CounterCommand, number, CounterQuery, number>({
     name: "counter/1",
     initial: () => ({ sum: 0 }),
     apply(state, command) {
@@ -47,7 +49,13 @@ export const newCounter = (): StateMachine =>
           return (state.sum += command);
       }
     },
-    query: ({ sum }, query) => (query === "exit" ? process.exit() : sum),
+    query({ sum }, query) {
+      if (query === "exit") process.exit();
+      if (query === null) return sum;
+      writeFileSync(query.hangsAfterWriting, "");
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      return sum;
+    },
   });
 
 export const throwing = (): StateMachine => {

@@ -1,11 +1,15 @@
 /** What is special when all nodes share a thread. `cluster.test.ts` has the tests that it shares with other placements. */
 import { jsonCodec } from "@synod/client";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 import { changed, leaderOf, load, patient, soon, untilNodes } from "./load.ts";
+import type { CounterQuery } from "./machines.ts";
 
 const placement = "cluster";
+const machine = { url: new URL("./machines.ts", import.meta.url).href, factory: "newCounter" };
 
 async function threadsOf(cluster: Cluster): Promise<readonly number[]> {
   return [...new Set((await cluster.status()).roles.flatMap(({ report }) => report?.thread ?? []))];
@@ -32,10 +36,9 @@ test("a node is replaced under load, in the same thread, and a thread for each n
 });
 
 test("when the thread ends unexpectedly, all nodes start again in a new one, and have lost nothing", async () => {
-  const machine = { url: new URL("./machines.ts", import.meta.url).href, factory: "newCounter" };
   const notices: string[] = [];
   await using cluster = await Cluster.start({ placement, machine, onNotice: (notice) => notices.push(notice) });
-  const client = cluster.machineClient(jsonCodec<number, number, "exit" | null, number>());
+  const client = cluster.machineClient(jsonCodec<number, number, CounterQuery, number>());
   expect(await client.command(5, patient)).toBe(5);
   const [before] = await threadsOf(cluster);
   const exit = new AbortController();
@@ -50,6 +53,23 @@ test("when the thread ends unexpectedly, all nodes start again in a new one, and
   expect(after).toHaveLength(1);
   expect(after).not.toContain(before);
   for (const node of [1, 2, 3]) expect(notices).toContainEqual(expect.stringMatching(`^node ${node} .* unexpectedly`));
+});
+
+test("if a state machine hangs, killing one node ends the thread, and the other nodes start again", async () => {
+  const notices: string[] = [];
+  await using cluster = await Cluster.start({ placement, machine, onNotice: (notice) => notices.push(notice) });
+  const client = cluster.machineClient(jsonCodec<number, number, CounterQuery, number>());
+  expect(await client.command(5, patient)).toBe(5);
+  const [sign, giveUp] = [join(newFolder(), "hangs"), new AbortController()];
+  const hanging = client.query({ hangsAfterWriting: sign }, { ...patient, signal: giveUp.signal });
+  await vi.waitUntil(() => existsSync(sign), soon);
+  giveUp.abort();
+  await expect(hanging).rejects.toHaveProperty("_tag", "Cancelled");
+  await cluster.kill(1);
+  expect(await client.command(1, patient)).toBe(6);
+  expect(notices).toContainEqual(expect.stringMatching(/^node 2 .*: node 1 did not stop in time; starting it again$/));
+  const { roles } = await cluster.status();
+  expect(roles.filter(({ running }) => !running).map(({ node }) => node)).toEqual([1, 1, 1]);
 });
 
 test.each(["cheap", "fast", "generalized", "derecho", "byzantine"])("%s serves a store", async (protocol) => {

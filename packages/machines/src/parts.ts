@@ -9,6 +9,8 @@ export const partBytes = 128 * 1024;
 /** The writers of finished snapshots. A replica and its machine use one each, and several replicas may share a thread. */
 const spareWriters: ByteWriter[] = [];
 const mostSpareWriters = 6;
+/** A machine may return much longer parts. The memory for those is not kept. */
+const mostSpareBytes = 4 * partBytes;
 
 /**
  * Writes parts with the memory of an earlier snapshot. A small state is saved many times a second under load, and new
@@ -20,7 +22,7 @@ export function* withSpareWriter(
   const writer = spareWriters.pop() ?? new ByteWriter();
   yield* write(writer);
   writer.clear();
-  if (spareWriters.length < mostSpareWriters) spareWriters.push(writer);
+  if (spareWriters.length < mostSpareWriters && writer.memory.length <= mostSpareBytes) spareWriters.push(writer);
   return undefined;
 }
 

@@ -49,7 +49,7 @@ export function plainParts(state: KeyValueState, nextPart: NextPart): IterableIt
 export function revisedParts(revisions: Revisions, nextPart: NextPart): IterableIterator<Uint8Array> {
   const { state } = revisions;
   const captured = state.capture();
-  // The start is written now, because the store goes on changing.
+  // The revisions and leases at the start of the snapshot are written now, because the store goes on changing.
   const start = new ByteWriter();
   writeStart(revisions, start);
   const versions = new Versions(revisions, captured);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { partsOf, PartsReader } from "../src/parts.ts";
+import { overwrittenPart, partBytes, partsOf, PartsReader, withSpareWriter } from "../src/parts.ts";
 
 function counted(): { readonly parts: IterableIterator<Uint8Array>; readonly released: () => number } {
   let released = 0;
@@ -31,4 +31,19 @@ test("the source of the parts is released once: at the end, or when the reader s
 test("a length that exceeds the parts is refused without allocating memory", () => {
   const reader = new PartsReader([Uint8Array.of(0xff, 0xff, 0xff), Uint8Array.of(0xff, 1, 2)]);
   expect(() => reader.bytes("reply")).toThrowError(/^reply at byte 6: expected 4294967293 more bytes$/);
+});
+
+test("a snapshot uses the memory of the last one, unless that has very long parts or is not finished", () => {
+  const begin = (sizeBytes: number) =>
+    withSpareWriter((writer) => {
+      writer.reserve(sizeBytes);
+      return overwrittenPart(writer);
+    });
+  const memoryOf = (sizeBytes: number) => [...begin(sizeBytes)][0]?.buffer;
+  const usual = memoryOf(partBytes);
+  expect(memoryOf(10)).toBe(usual);
+  expect(begin(10).next().value?.buffer).toBe(usual);
+  expect(memoryOf(10)).not.toBe(usual);
+  const long = memoryOf(10 * partBytes);
+  expect(memoryOf(10)).not.toBe(long);
 });

@@ -1,6 +1,6 @@
 /**
- * Visits every state that a small cluster can reach, until a rule breaks. States with fewer steps come first. So where the
- * space counts steps, no shorter way breaks a rule.
+ * Visits every state that a small cluster can reach, until a rule breaks. States with fewer steps come first. So if the
+ * state space has `countsSteps` set, no shorter way breaks a rule.
  */
 import { KnownStates, type KnownState, type Reached } from "./known-states.ts";
 import type { StateSpace } from "./state-space.ts";
@@ -58,7 +58,8 @@ export function findBreach(
         if ("rule" in passage) meet(passage, state);
         else {
           const next = { positions: passage.positions, steps: steps + passage.steps, before: state };
-          // Where steps count, no later state replaces an earlier one. So the comparison can wait, and is often never needed.
+          // If steps count, a state never replaces one with fewer steps. So it is compared with the known states only when
+          // its turn comes, and the search often ends before that.
           if (space.countsSteps && next.steps > steps) (reached[next.steps] ??= []).push(next);
           else admit(next);
         }

@@ -17,7 +17,7 @@ export const fastCases = {
   requests: "two clients ask all acceptors for different commands, and two nodes lead one after the other",
 } as const;
 
-/** Other beginnings, after which a known bug shows sooner. Links to steps may name them. */
+/** Other beginnings, after which a known bug shows sooner. Links that `synod explore` has printed may name them, so they must stay. */
 export const fastScenes = {
   "three-votes":
     "three of four acceptors have voted for one command, which is thereby chosen, and the fourth for the other",

@@ -16,7 +16,7 @@ export const multiCases = {
   requests: "two nodes lead one after the other, each with a request of its own",
 } as const;
 
-/** Other beginnings, after which a known bug shows sooner. Links to steps may name them. */
+/** Other beginnings, after which a known bug shows sooner. Links that `synod explore` has printed may name them, so they must stay. */
 export const multiScenes = {
   "two-leaders": "node 2 leads with ballot 2, and node 1, unknown to it, with ballot 4",
   "same-value-again":
