@@ -7,6 +7,7 @@ import { Gateway } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "./server/http.ts";
 import { Listener } from "./server/listener.ts";
+import { after } from "./server/method.ts";
 import { Backing, type ClusterSource } from "./services/backing.ts";
 import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
@@ -72,7 +73,7 @@ export class EtcdServer implements AsyncDisposable {
       ...clusterMethods(backing),
       ...maintenanceMethods(backing),
       ...authMethods(backing),
-    ];
+    ].map((method) => after(() => backing.term.renew(), method));
     const byPath = new Map(methods.map((method) => [method.path, method]));
     const gateway = new Gateway(methods, healthPages(backing));
     const listener = await Listener.open({

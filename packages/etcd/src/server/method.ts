@@ -86,6 +86,18 @@ export function stream<Request, Answer>(
   };
 }
 
+/** Makes each call of a method wait first, if `wait` returns a promise. */
+export function after(wait: () => Promise<void> | undefined, method: Method): Method {
+  const delayed =
+    <Given extends unknown[], Result>(call: (...given: Given) => Promise<Result>) =>
+    (...given: Given): Promise<Result> =>
+      wait()?.then(() => call(...given)) ?? call(...given);
+  // The two branches differ only in their types.
+  return method.kind === "unary"
+    ? { ...method, callBinary: delayed(method.callBinary), callJson: delayed(method.callJson) }
+    : { ...method, callBinary: delayed(method.callBinary), callJson: delayed(method.callJson) };
+}
+
 /** The only request of a call whose answer is a stream. */
 export async function firstOf<Request>(requests: AsyncIterable<Request>): Promise<Request> {
   for await (const request of requests) return request;

@@ -1,11 +1,11 @@
 /** The data that all services use: the store with the permissions of each caller, and the state of the cluster. */
-import { performance } from "node:perf_hooks";
 import type { Access } from "../auth/access.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
+import { Term } from "./term.ts";
 
 export interface MemberView {
   readonly id: bigint;
@@ -54,16 +54,12 @@ export interface ClusterSource {
   readonly administration?: Administration | undefined;
 }
 
-/** How old the term in a header may be, in milliseconds: to learn it, all nodes are asked for a report. */
-const termMs = 10_000;
-
 export class Backing {
   /** The store without restrictions, for the server's own calls. */
   readonly store: EtcdStore;
   readonly cluster: ClusterSource;
   readonly access: Access;
-  #term = 1;
-  #termAt = Number.NEGATIVE_INFINITY;
+  readonly term = new Term(async () => (await this.cluster.view()).term);
 
   constructor(store: EtcdStore, cluster: ClusterSource, access: Access) {
     this.store = store;
@@ -78,14 +74,10 @@ export class Backing {
 
   /** The header of an answer. Some answers have no revision. */
   header(revision?: number): Draft<typeof ResponseHeader> {
-    const now = performance.now();
-    if (now - this.#termAt > termMs) {
-      this.#termAt = now;
-      // This updates the term for the next headers. The present answer does not wait for it.
-      this.view().catch(() => undefined);
-    }
+    // A stream may last long. This renews the term for its next answers.
+    void this.term.renew();
     const { clusterId, memberId } = this.cluster;
-    return { cluster_id: clusterId, member_id: memberId, revision, raft_term: this.#term };
+    return { cluster_id: clusterId, member_id: memberId, revision, raft_term: this.term.value };
   }
 
   /** The header of an answer for which the store was not read. */
@@ -109,8 +101,8 @@ export class Backing {
 
   async view(): Promise<ClusterView> {
     const view = await this.cluster.view();
-    this.#term = view.term;
-    return view;
+    this.term.learn(view.term);
+    return { ...view, term: this.term.value };
   }
 }
 

@@ -1,0 +1,59 @@
+/**
+ * The term for the headers of answers. Clients such as Patroni refuse a member whose term is lower than one that they
+ * have seen before. So the term never decreases, and a member that was idle or has just started learns it first.
+ */
+import { performance } from "node:perf_hooks";
+import { clearTimeout, setTimeout } from "node:timers";
+
+/** From this age on, in milliseconds, the term is learned again in the background. All nodes are asked for a report. */
+const renewMs = 1000;
+/** From this age on, calls wait for the term. A busy member renews it earlier, so that its calls do not wait. */
+const staleMs = 2000;
+/** How long calls wait at most. A node that hangs delays the reports for seconds. */
+const patienceMs = 250;
+
+export class Term {
+  readonly #ask: () => Promise<number>;
+  #value = 1;
+  /** When the last question ended, with or without an answer. */
+  #askedAt = Number.NEGATIVE_INFINITY;
+  #isAsking = false;
+  #waiting: Promise<void> | undefined;
+
+  constructor(ask: () => Promise<number>) {
+    this.#ask = ask;
+  }
+
+  get value(): number {
+    return this.#value;
+  }
+
+  learn(term: number): void {
+    this.#value = Math.max(this.#value, term);
+  }
+
+  /** Renews an old term. If the term is too old for an answer, returns a promise to wait for, which never rejects. */
+  renew(): Promise<void> | undefined {
+    const age = performance.now() - this.#askedAt;
+    if (this.#isAsking || age < renewMs) return this.#waiting;
+    const asked = this.#askOnce();
+    if (age >= staleMs) this.#waiting = this.#waitFor(asked);
+    return this.#waiting;
+  }
+
+  async #askOnce(): Promise<void> {
+    this.#isAsking = true;
+    // Without a report, the known term remains. The calls themselves tell their clients that the cluster has failed.
+    this.learn(await this.#ask().catch(() => this.#value));
+    this.#askedAt = performance.now();
+    this.#isAsking = false;
+  }
+
+  async #waitFor(asked: Promise<void>): Promise<void> {
+    const late = Promise.withResolvers<void>();
+    const timer = setTimeout(late.resolve, patienceMs);
+    await Promise.race([asked, late.promise]);
+    clearTimeout(timer);
+    this.#waiting = undefined;
+  }
+}
