@@ -42,6 +42,9 @@ export class Listener {
 
   private constructor(options: ListenerOptions) {
     const http = createHttpServer((request, response) => options.onRequest(request, response));
+    // As in etcd, an idle connection stays open. Otherwise, a request that is sent just when the connection closes would
+    // fail, and clients do not repeat a POST request. The keep-alive of TCP finds clients that have disappeared.
+    http.keepAliveTimeout = 0;
     http.on("clientError", (_, socket) => socket.destroy());
     const onSocket = (socket: Socket): void => {
       this.#sockets.add(socket);
