@@ -53,7 +53,14 @@ export class Access {
   /** Determines what the caller may do. Rejects with etcd's error for an invalid token. */
   async of(call: Call): Promise<Caller> {
     await this.ready();
+    // Another node may have just created the token. Clients spread their calls over all nodes.
+    if (this.#hasUnknownToken(call)) await this.#catchUp();
     return this.#callerOf(call);
+  }
+
+  #hasUnknownToken(call: Call): boolean {
+    const token = this.#accounts.isEnabled ? tokenOf(call) : undefined;
+    return token !== undefined && this.#loginOf(token) === undefined;
   }
 
   #callerOf(call: Call): Caller {
@@ -79,7 +86,8 @@ export class Access {
    * immediately. @throws GrpcError
    */
   storeFor(call: Call): EtcdStore | Promise<EtcdStore> {
-    return this.#isKnown ? this.#storeOf(this.#callerOf(call)) : this.of(call).then((caller) => this.#storeOf(caller));
+    if (this.#isKnown && !this.#hasUnknownToken(call)) return this.#storeOf(this.#callerOf(call));
+    return this.of(call).then((caller) => this.#storeOf(caller));
   }
 
   #storeOf(caller: Caller): EtcdStore {
@@ -117,6 +125,8 @@ export class Access {
 
   /** Creates a token for a user with this password. */
   async login(name: string, password: string): Promise<string> {
+    // Another node may have just added the user or changed the password.
+    await this.#catchUp();
     if (!this.#accounts.isEnabled) throw etcdError("authNotEnabled");
     const user = Object.hasOwn(this.#accounts.users, name) ? this.#accounts.users[name] : undefined;
     if (user === undefined) throw etcdError("authFailed");
@@ -136,20 +146,29 @@ export class Access {
   }
 
   #nameOf(call: Call): string | undefined {
-    // The second name is the one that the JSON gateway of etcd takes for the header `token` of gRPC.
-    const shown = call.header("token") ?? call.header("grpc-metadata-token") ?? call.header("authorization");
-    if (shown === undefined) return call.peer.commonName;
-    const sha256 = sha256Of(shown.replace(/^Bearer /, ""));
-    const login = this.#accounts.logins.find((each) => each.sha256 === sha256);
+    const token = tokenOf(call);
+    if (token === undefined) return call.peer.commonName;
+    const login = this.#loginOf(token);
     if (login === undefined || login.until <= Date.now()) throw etcdError("invalidAuthToken");
     return login.user;
+  }
+
+  #loginOf(token: string): Accounts["logins"][number] | undefined {
+    const sha256 = sha256Of(token);
+    return this.#accounts.logins.find((each) => each.sha256 === sha256);
+  }
+
+  /** Reads the accounts with all changes that any node has acknowledged. Resolves with the revision of the store. */
+  async #catchUp(): Promise<number> {
+    const { records, revision } = await asked(this.#store.range({ key: place }));
+    this.#read(records[0]);
+    return revision;
   }
 
   /** Reads the accounts, and then follows their changes. */
   async #follow(): Promise<void> {
     try {
-      const { records, revision } = await asked(this.#store.range({ key: place }));
-      this.#read(records[0]);
+      const revision = await this.#catchUp();
       this.#isKnown = true;
       void this.#hear(revision);
     } catch (failure) {
@@ -172,7 +191,7 @@ export class Access {
   }
 
   #read(record: KeyRecord | undefined): void {
-    if (record === undefined || record.value.length === 0) return;
+    if (record === undefined || record.value.length === 0 || record.modRevision <= this.#written) return;
     this.#take(JSON.parse(Buffer.from(record.value).toString()) as Accounts, record.modRevision);
   }
 
@@ -181,6 +200,12 @@ export class Access {
     this.#accounts = accounts;
     this.#written = written;
   }
+}
+
+function tokenOf(call: Call): string | undefined {
+  // The second name is the one that the JSON gateway of etcd takes for the header `token` of gRPC.
+  const shown = call.header("token") ?? call.header("grpc-metadata-token") ?? call.header("authorization");
+  return shown?.replace(/^Bearer /, "");
 }
 
 function sha256Of(token: string): string {
