@@ -30,7 +30,7 @@ export class KeyValueMachine implements StateMachine {
   }
 
   /** The limit for a value. A store without revisions must refuse the same values as nodes of earlier releases. */
-  get #mostBytes(): number {
+  #mostBytes(): number {
     return this.#store === undefined ? limits.storedBytes : limits.largeStoredBytes;
   }
 
@@ -144,7 +144,7 @@ export class KeyValueMachine implements StateMachine {
     const keyBytes = passKey(command);
     const value = command.offset;
     const { source, endOffset: end } = command;
-    if (end - value > this.#mostBytes) return writeTooLarge(reply, end - value);
+    if (end - value > this.#mostBytes()) return writeTooLarge(reply, end - value);
     const number = this.#state.find(source, value - keyBytes, value);
     this.#write(number, source, value - keyBytes, value, value, end);
     reply.u8(replyKind.ok);
@@ -156,7 +156,7 @@ export class KeyValueMachine implements StateMachine {
     const { source, endOffset: end } = command;
     const number = this.#state.find(source, added - keyBytes, added);
     const valueBytes = end - added + (number === absent ? 0 : this.#state.entries.valueBytes(number));
-    if (valueBytes > this.#mostBytes) return writeTooLarge(reply, valueBytes);
+    if (valueBytes > this.#mostBytes()) return writeTooLarge(reply, valueBytes);
     if (number === absent) this.#write(number, source, added - keyBytes, added, added, end);
     else if (this.#store === undefined) this.#state.entries.append(number, source, added, end);
     else this.#store.revisions.append(number, source, added - keyBytes, added, end);
@@ -190,7 +190,7 @@ export class KeyValueMachine implements StateMachine {
     const number = this.#state.find(source, keyEnd - keyBytes, keyEnd);
     const isHeld = number !== absent && this.#state.entries.hasValue(number, source, expected, value);
     if (isExpected ? !isHeld : number !== absent) return writeInteger(reply, 0);
-    if (end - value > this.#mostBytes) return writeTooLarge(reply, end - value);
+    if (end - value > this.#mostBytes()) return writeTooLarge(reply, end - value);
     this.#write(number, source, keyEnd - keyBytes, keyEnd, value, end);
     writeInteger(reply, 1);
   }

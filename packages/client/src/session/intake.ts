@@ -97,17 +97,19 @@ export class Batch implements ReplyVisitor {
   ): number {
     this.open += 1;
     this.#waiting.open += 1;
-    this.#decodes.push(decode);
-    this.#rejects.push(reject);
-    this.#deadlines.push(deadlineMs);
-    return this.#resolves.push(resolve) - 1;
+    const index = this.#resolves.length;
+    this.#decodes[index] = decode;
+    this.#resolves[index] = resolve;
+    this.#rejects[index] = reject;
+    this.#deadlines[index] = deadlineMs;
+    return index;
   }
 
   /** Sets the time of the calls since the last turn. Reading the clock for each call would add a tenth to its cost. */
   date(now: number): void {
     for (let index = this.#since.length; index < this.#deadlines.length; index++) {
       const deadline = now + (this.#deadlines[index] ?? 0);
-      this.#since.push(now);
+      this.#since[index] = now;
       this.#deadlines[index] = deadline;
       if (deadline < this.#earliest) this.#earliest = deadline;
     }

@@ -98,7 +98,7 @@ export class Leadership {
   /** Whether this leader must stop: the members continue without its node, or another leader is further ahead. */
   get isOver(): boolean {
     // Earlier members, unaware of the change, may have elected a node that is no longer a member.
-    const hasLeft = !this.#isPending && isFormer(this.memberships.latest.membership, this.#node);
+    const hasLeft = !this.#isPending() && isFormer(this.memberships.latest.membership, this.#node);
     return this.#isOutrun || (hasLeft && this.#handover.isOver);
   }
 
@@ -139,7 +139,7 @@ export class Leadership {
 
   /** Proposes the values that phase 1 found, in slot order, then waiting requests, while the window has room. */
   flush(queue: RequestQueue, out: Output): void {
-    if (this.#isPending) this.#follow(out);
+    if (this.#isPending()) this.#follow(out);
     if (this.#changing?.isReadyToCheck(this.window.commitPoint, this.#configuration.limits.windowSlots) === true) {
       this.#changing.beginCheck(this.reads.lastRound + 1, this.window.commitPoint);
       this.announce(out);
@@ -265,7 +265,7 @@ export class Leadership {
     if (this.#heartbeats.tick(this.#announced, this.window.commitPoint)) this.announce(out);
     this.attendance.tick(this.window.commitPoint);
     if (this.#changing !== undefined) this.#judgeChange(this.#changing, out);
-    const former = this.#isPending ? undefined : this.#removalNotices.tick(this.memberships.latest.membership);
+    const former = this.#isPending() ? undefined : this.#removalNotices.tick(this.memberships.latest.membership);
     if (former !== undefined && former !== this.#node) {
       out.send.push({ to: addressOf("proposer", former), message: this.#heartbeat() });
     }
@@ -277,7 +277,7 @@ export class Leadership {
   }
 
   /** Whether future members have been chosen. */
-  get #isPending(): boolean {
+  #isPending(): boolean {
     return this.memberships.latest !== this.#inForce;
   }
 
