@@ -12,7 +12,7 @@ const never = new AbortController().signal;
 
 /** A cluster with two clients. The first one records its operations on a key, and the other one does not. */
 async function open() {
-  const cluster = await Cluster.start({ nodes: 1, placement: "node" });
+  const cluster = await Cluster.start({ nodes: 1, placement: "cluster" });
   onTestFinished(() => cluster.close());
   const ended: Part[] = [];
   const history = new History(join(newFolder(), "history.jsonl"), (part) => ended.push(part));

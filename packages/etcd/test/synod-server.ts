@@ -12,7 +12,7 @@ export interface SynodServer extends AsyncDisposable {
 }
 
 export async function startSynod(): Promise<SynodServer> {
-  const cluster = await Cluster.start({ nodes: 1, placement: "node", onNotice: () => undefined });
+  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined });
   const client = cluster.client();
   let url = "";
   const server = await EtcdServer.start({

@@ -8,6 +8,7 @@
  *   keeps its whole buffer in memory: see `keptBytes`.
  * - The bytes in a message that a role sends or logs must not change. So a role never changes bytes that it has received,
  *   sent or logged, and a client that repeats a request sends a copy.
+ * - Roles in one thread get the message itself, so a role never changes a message that it has sent or received.
  * - Transports and logs have copied or written the bytes that they are given when the call returns, unless threads share
  *   the memory. Then the caller may overwrite them.
  */
