@@ -45,7 +45,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
         .reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
         leader: leader === 0 ? 0n : idOf(memberOf(leader)),
-        term: Math.max(1, most("ballot")),
+        term: termOf(roles),
         index: most("commitPoint"),
         appliedIndex: most("delivered"),
         storedBytes,
@@ -54,6 +54,18 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       };
     },
   };
+}
+
+/**
+ * The highest ballot with which a node has led, as leaders and learners report it. Other roles also report the ballots
+ * of candidates that lost. A member that saw such a ballot would keep a higher term than the others until the next
+ * election.
+ */
+function termOf(roles: ClusterStatus["roles"]): number {
+  const ballots = roles.map(({ role, report }) =>
+    role === "learner" || report?.status["state"] === "leading" ? Number(report?.status["ballot"] ?? 0) : 0,
+  );
+  return Math.max(1, ...ballots);
 }
 
 /**

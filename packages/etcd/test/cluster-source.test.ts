@@ -1,0 +1,28 @@
+/** All members must arrive at the same term, whichever candidates they have seen. */
+import { clusterStatusOf, type RoleState } from "@synod/client";
+import { expect, test } from "vitest";
+import { clusterSource } from "../src/index.ts";
+
+function roleOf(node: number, role: RoleState["role"], status: { state?: string; ballot: number }): RoleState {
+  return { node, role, running: true, failure: undefined, report: { node, role, thread: 1, status } };
+}
+
+async function termOf(...roles: readonly RoleState[]): Promise<number> {
+  const status = async () => clusterStatusOf(roles);
+  return (await clusterSource({ name: "test", node: 1, members: () => [], status }).view()).term;
+}
+
+const candidate = [
+  roleOf(3, "proposer", { state: "preparing", ballot: 100_003 }),
+  roleOf(3, "acceptor", { ballot: 100_003 }),
+];
+
+test("the ballot of a candidate that does not lead is not the term", async () => {
+  const leader = roleOf(1, "proposer", { state: "leading", ballot: 100_001 });
+  const follower = roleOf(2, "proposer", { state: "following", ballot: 100_003 });
+  expect(await termOf(leader, follower, ...candidate)).toBe(100_001);
+});
+
+test("during an election, the term is that of the last leader", async () => {
+  expect(await termOf(roleOf(1, "learner", { ballot: 2 }), ...candidate)).toBe(2);
+});
