@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
+import { withLongBounds } from "./long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
 import { Gateway } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
@@ -60,7 +61,8 @@ export class EtcdServer implements AsyncDisposable {
    * @example await using server = await EtcdServer.start({ store: cluster.client(), cluster: source, host: "127.0.0.1",
    *   port: 2379 });
    */
-  static async start({ store, cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+  static async start({ cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+    const store = withLongBounds(options.store);
     const access = new Access(store, permissionsIn(options));
     const backing = new Backing(store, cluster, access);
     const feed = new Feed(backing);
