@@ -95,6 +95,14 @@ export class EtcdServer implements AsyncDisposable {
     return this.#listener.port;
   }
 
+  /**
+   * Uses other certificates for new connections. Open connections remain, and so does the setting whether clients need
+   * a certificate. @throws Error when the server was started without TLS, or for invalid keys
+   */
+  renew(tls: TlsOptions): void {
+    this.#listener.renew(tls);
+  }
+
   async close(): Promise<void> {
     // The calls that the listener still answers need the followers.
     await this.#listener.close();

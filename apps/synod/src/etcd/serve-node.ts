@@ -1,44 +1,28 @@
 /** Serves etcd's protocol for a node. The server is a client of the cluster and uses the certificate of its node. */
 import { connect } from "@synod/client";
 import { clusterSource, EtcdServer } from "@synod/etcd";
-import { etcdUrlOf, readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
+import { etcdUrlOf, type NodeConfig } from "@synod/node";
 import { identityOf, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import type { X509Certificate } from "node:crypto";
-import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "../failure.ts";
+import { followEtcdKeys, followNodeKeys } from "./certificates.ts";
 import { refusalOf } from "./refusal.ts";
 import { SeenNodes } from "./seen-nodes.ts";
 
 /** The pause before the next attempt to reach the node, while it does not answer yet. */
 const pause = "500 millis";
 
-/** Serves until the scope closes. Starts again when the node's certificate was renewed. */
+/** Serves until the scope closes. Connections and watches remain when a certificate is renewed. */
 export const serveNode = Effect.fnUntraced(function* (
   config: NodeConfig,
   place: Place,
   tell: (notice: string) => void,
-): Effect.fn.Return<never, ProgramError> {
-  for (;;) {
-    yield* Effect.scoped(
-      Effect.gen(function* () {
-        const renewed = yield* Deferred.make<void>();
-        yield* watchKeys(config, () => void Deferred.doneUnsafe(renewed, Effect.void), tell);
-        tell(`clients of etcd are served at ${yield* serveOnce(config, place)}`);
-        yield* Deferred.await(renewed);
-      }),
-    );
-  }
-});
-
-const serveOnce = Effect.fnUntraced(function* (
-  config: NodeConfig,
-  place: Place,
-): Effect.fn.Return<string, ProgramError, Scope.Scope> {
+): Effect.fn.Return<never, ProgramError, Scope.Scope> {
   const { etcdTls, node, cluster: name } = config;
-  const own = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ProgramError({ message })));
-  const shown = etcdTls === undefined ? own : yield* keysOf(etcdTls);
+  const own = yield* followNodeKeys(config, tell);
+  const shown = etcdTls === undefined ? own : yield* followEtcdKeys(etcdTls, tell);
   const cluster = yield* Effect.acquireRelease(reach(config, own), (reached) => Effect.promise(() => reached.close()));
   const members = new SeenNodes(cluster, config);
   const server = yield* Effect.acquireRelease(
@@ -64,8 +48,15 @@ const serveOnce = Effect.fnUntraced(function* (
     }),
     (started) => Effect.promise(() => started.close()),
   );
-  return etcdUrlOf({ ...config, etcd: { ...place, port: server.port } }) ?? "";
-});
+  if (shown !== undefined) {
+    shown.onRenewed = () => {
+      server.renew(tlsOptionsOf(shown));
+      tell("clients of etcd are served with the renewed certificate");
+    };
+  }
+  tell(`clients of etcd are served at ${etcdUrlOf({ ...config, etcd: { ...place, port: server.port } }) ?? ""}`);
+  return yield* Effect.never;
+}, Effect.scoped);
 
 /** A starting node accepts clients only after it has read its log. */
 const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, keys: TlsKeys | undefined) {
@@ -79,22 +70,6 @@ const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, ke
     yield* Effect.sleep(pause);
   }
 });
-
-type Files = Exclude<NonNullable<NodeConfig["etcdTls"]>, "plain">;
-
-function keysOf(files: Files | "plain"): Effect.Effect<TlsKeys | undefined, ProgramError> {
-  if (files === "plain") return Effect.succeed(undefined);
-  const { certificate, key, authority } = files;
-  return Effect.try({
-    try: () => ({
-      certificate: readTextFile(certificate),
-      key: readTextFile(key),
-      authority: authority === undefined ? "" : readTextFile(authority),
-    }),
-    catch: (cause) =>
-      new ProgramError({ message: `the certificate for clients of etcd cannot be read: ${String(cause)}` }),
-  });
-}
 
 /** If an authority is configured, clients must have a certificate that it has signed. */
 function tlsOptionsOf({ authority, certificate, key }: TlsKeys) {

@@ -6,7 +6,7 @@ import { createServer as createNetServer, type AddressInfo, type Server, type So
 import type { Duplex } from "node:stream";
 import { clearInterval, setInterval } from "node:timers";
 import { setTimeout as wait } from "node:timers/promises";
-import { createServer as createTlsServer, type TlsOptions } from "node:tls";
+import { createServer as createTlsServer, Server as TlsServer, type TlsOptions } from "node:tls";
 import { Http2Connection } from "../http2/connection.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 
@@ -89,6 +89,12 @@ export class Listener {
 
   get port(): number {
     return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Uses other certificates for new connections. @throws Error without TLS, or for invalid keys */
+  renew(tls: TlsOptions): void {
+    if (!(this.#server instanceof TlsServer)) throw new Error("the server was started without TLS");
+    this.#server.setSecureContext(tls);
   }
 
   /** Closes the port and all connections. Calls over HTTP/2 that have already arrived are answered if they are quick. */

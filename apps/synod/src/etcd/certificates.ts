@@ -1,0 +1,100 @@
+/** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
+import { readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
+import type { TlsKeys } from "@synod/transports/network";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { unwatchFile, watchFile } from "node:fs";
+import { createSecureContext } from "node:tls";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import { ProgramError } from "../failure.ts";
+
+/** How often the files are checked for changes, in milliseconds. The node checks its own files equally often. */
+const lookMs = 10_000;
+
+/** Keys that can be replaced. A client of the cluster reads them for each connection, so it uses the newest ones. */
+export class RenewableKeys implements TlsKeys {
+  onRenewed: (() => void) | undefined;
+  #keys: TlsKeys;
+
+  constructor(keys: TlsKeys) {
+    this.#keys = keys;
+  }
+
+  get authority(): string {
+    return this.#keys.authority;
+  }
+
+  get certificate(): string | undefined {
+    return this.#keys.certificate;
+  }
+
+  get key(): string | undefined {
+    return this.#keys.key;
+  }
+
+  renew(keys: TlsKeys): void {
+    this.#keys = keys;
+    this.onRenewed?.();
+  }
+}
+
+type Followed = Effect.fn.Return<RenewableKeys | undefined, ProgramError, Scope.Scope>;
+
+/** The keys of the node itself; undefined for a cluster without TLS. */
+export const followNodeKeys = Effect.fnUntraced(function* (
+  config: NodeConfig,
+  tell: (notice: string) => void,
+): Followed {
+  const first = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ProgramError({ message })));
+  if (first === undefined) return undefined;
+  const keys = new RenewableKeys(first);
+  yield* watchKeys(config, (renewed) => keys.renew(renewed), tell);
+  return keys;
+});
+
+type Files = Exclude<NonNullable<NodeConfig["etcdTls"]>, "plain">;
+
+/** The keys that are configured for clients of etcd only; undefined if these clients use no TLS. */
+export const followEtcdKeys = Effect.fnUntraced(function* (
+  files: Files | "plain",
+  tell: (notice: string) => void,
+): Followed {
+  if (files === "plain") return undefined;
+  const keys = new RenewableKeys(
+    yield* Effect.try({ try: () => keysOf(files), catch: (cause) => new ProgramError({ message: faultOf(cause) }) }),
+  );
+  const changed = (): void => {
+    try {
+      keys.renew(keysOf(files));
+    } catch (cause) {
+      tell(`${faultOf(cause)}; the node continues with the present one`);
+    }
+  };
+  for (const path of [files.certificate, files.key, files.authority]) {
+    if (path === undefined) continue;
+    yield* Effect.acquireRelease(
+      Effect.sync(() => watchFile(path, { interval: lookMs, persistent: false }, changed)),
+      () => Effect.sync(() => unwatchFile(path, changed)),
+    );
+  }
+  return keys;
+});
+
+/** @throws Error when a file is missing or incomplete, or the key does not belong to the certificate */
+function keysOf(files: Files): TlsKeys {
+  const [certificate, key] = [readTextFile(files.certificate), readTextFile(files.key)];
+  const authority = files.authority === undefined ? "" : readTextFile(files.authority);
+  // TLS itself accepts empty texts. An empty file for the authority would then admit clients without a certificate.
+  if (files.authority !== undefined && !authority.includes("CERTIFICATE-----")) {
+    throw new Error(`${files.authority} contains no certificate`);
+  }
+  if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
+    throw new Error(`${files.key} is not the key of ${files.certificate}`);
+  }
+  createSecureContext({ cert: certificate, key });
+  return { authority, certificate, key };
+}
+
+function faultOf(cause: unknown): string {
+  return `the certificate for clients of etcd cannot be read: ${String(cause)}`;
+}
