@@ -37,7 +37,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
     others: async () => ((await seen.others?.()) ?? []).map(withId),
     administration,
     view: async () => {
-      const { leader, roles } = await status();
+      const [{ leader, roles }, members] = await Promise.all([status(), seen.members()]);
       const most = (field: string): number =>
         Math.max(0, ...roles.map(({ report }) => Number(report?.status[field] ?? 0)));
       const storedBytes = roles
@@ -49,7 +49,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
         index: most("commitPoint"),
         appliedIndex: most("delivered"),
         storedBytes,
-        members: (await seen.members()).map(withId),
+        members: members.map(withId),
         alarms: alarmsOf(roles, (of) => idOf(memberOf(of))),
       };
     },

@@ -1,8 +1,15 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
-import type { RemoteCluster } from "@synod/client";
+import { clusterStatusOf, type ClusterStatus, type RemoteCluster } from "@synod/client";
 import { membersOf } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import type { NodeConfig, NodeStatus } from "@synod/node";
+
+/** How long to wait for the remaining nodes after a majority has answered, in milliseconds. */
+const patienceMs = 200;
+/** The same while no leader has answered. A leader that is only busy should not be reported as missing. */
+const leaderPatienceMs = 1000;
+
+type Asked = Pick<RemoteCluster, "nodes" | "ask">;
 
 interface Answer {
   readonly node: number;
@@ -11,12 +18,14 @@ interface Answer {
 }
 
 export class SeenNodes {
-  readonly #cluster: RemoteCluster;
+  readonly #cluster: Asked;
+  readonly #node: number;
   readonly #scheme: string;
   /** The last known addresses for clients of etcd, for nodes that do not answer now. */
   readonly #clientUrls = new Map<number, string>();
 
-  constructor(cluster: RemoteCluster, { tls }: Pick<NodeConfig, "tls">) {
+  constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">) {
+    this.#node = node;
     this.#cluster = cluster;
     this.#scheme = tls === "plain" ? "http" : "https";
   }
@@ -29,29 +38,49 @@ export class SeenNodes {
 
   /** Running nodes that are not members. */
   async others(): Promise<readonly SeenMember[]> {
-    const answers = await this.#ask();
+    const answers = await this.#ask({ waitsForAll: true });
     const members = latestOf(answers);
     return answers
       .filter(({ node, status }) => status !== undefined && members?.includes(node) === false)
       .map((answer) => this.#seen(answer));
   }
 
-  #ask(): Promise<readonly Answer[]> {
-    const nodes = [...this.#cluster.nodes.keys()].sort((one, other) => one - other);
-    return Promise.all(
-      nodes.map(async (node) => ({
-        node,
-        // A node that is down does not answer, and `member list` must still work.
-        status: await this.#cluster.ask(node, "status").then(
-          (answer) => answer as NodeStatus,
-          () => undefined,
-        ),
-      })),
-    );
+  /** The reports of the nodes that answer in time. */
+  async status(): Promise<ClusterStatus> {
+    return statusOf(await this.#ask());
   }
 
-  #seen({ node, status }: Answer): SeenMember {
-    if (status?.etcd !== undefined) this.#clientUrls.set(node, status.etcd);
+  /**
+   * Asks all nodes. A node that hangs would delay the result for 5 seconds, which is longer than clients and probes
+   * wait. So once this node and a majority have answered, the others get little time, unless `waitsForAll` is set.
+   */
+  async #ask({ waitsForAll = false } = {}): Promise<readonly Answer[]> {
+    const nodes = [...this.#cluster.nodes.keys()].sort((one, other) => one - other);
+    const statuses = new Map<number, NodeStatus>();
+    const answers = (): readonly Answer[] => nodes.map((node) => ({ node, status: statuses.get(node) }));
+    const late = Promise.withResolvers<void>();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isOver = false;
+    const hear = async (node: number): Promise<void> => {
+      // A node that is down does not answer, and `member list` must still work.
+      const status = await this.#cluster.ask(node, "status").then(
+        (answer) => answer as NodeStatus,
+        () => undefined,
+      );
+      if (status === undefined) return;
+      if (status.etcd !== undefined) this.#clientUrls.set(node, status.etcd);
+      statuses.set(node, status);
+      if (isOver || waitsForAll || !statuses.has(this.#node) || statuses.size <= nodes.length / 2) return;
+      clearTimeout(timer);
+      timer = setTimeout(late.resolve, statusOf(answers()).leader === 0 ? leaderPatienceMs : patienceMs);
+    };
+    await Promise.race([Promise.all(nodes.map(hear)), late.promise]);
+    isOver = true;
+    clearTimeout(timer);
+    return answers();
+  }
+
+  #seen({ node }: Answer): SeenMember {
     const clientUrl = this.#clientUrls.get(node);
     return {
       node,
@@ -60,6 +89,10 @@ export class SeenNodes {
       clientUrls: clientUrl === undefined ? [] : [clientUrl],
     };
   }
+}
+
+function statusOf(answers: readonly Answer[]): ClusterStatus {
+  return clusterStatusOf(answers.flatMap(({ status }) => status?.roles ?? []));
 }
 
 function latestOf(answers: readonly Answer[]): readonly number[] | undefined {

@@ -38,7 +38,7 @@ export const serveNode = Effect.fnUntraced(function* (
           cluster: clusterSource({
             name,
             node,
-            status: () => cluster.status(),
+            status: () => members.status(),
             members: () => members.members(),
             others: () => members.others(),
             administration: cluster,

@@ -1,0 +1,52 @@
+/** A node that hangs must not delay the status, the health and the list of members of the other nodes. */
+import type { NodeStatus } from "@synod/node";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { SeenNodes } from "../src/etcd/seen-nodes.ts";
+
+const questions: { readonly delayMs: number; readonly answer: () => void }[] = [];
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Three nodes as node 1 sees them. Node 3 leads, and each node answers after its delay. */
+function nodesWith(...delaysMs: readonly number[]): SeenNodes {
+  const ask = async (node: number): Promise<NodeStatus> => {
+    await new Promise<void>((answer) => questions.push({ delayMs: delaysMs[node - 1] ?? 0, answer }));
+    const status = { state: node === 3 ? "leading" : "following", ballot: 3, membership: 1, members: "1,2,3" };
+    const report = { node, role: "proposer", thread: 1, status } as const;
+    const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
+    return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
+  };
+  const nodes = new Map([1, 2, 3].map((node) => [node, `node${node}:4400`]));
+  return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 });
+}
+
+/** Drives the clock until all nodes have answered. Returns the result, and how long it took. */
+async function timed<Result>(asked: Promise<Result>): Promise<readonly [Result, number]> {
+  const start = Date.now();
+  const ended = asked.then((result) => [result, Date.now() - start] as const);
+  for (const { delayMs, answer } of questions.splice(0).sort((one, other) => one.delayMs - other.delayMs)) {
+    await vi.advanceTimersByTimeAsync(start + delayMs - Date.now());
+    answer();
+    await vi.advanceTimersByTimeAsync(0);
+  }
+  return ended;
+}
+
+test("a follower that hangs delays the answers only briefly, and remains a member", async () => {
+  const nodes = nodesWith(10, 5000, 10);
+  expect(await timed(nodes.status())).toMatchObject([{ leader: 3 }, 210]);
+  const members = [1, 2, 3].map((node) => ({ node, clientUrls: [`http://node${node}`] }));
+  expect(await timed(nodes.members())).toMatchObject([members, 210]);
+});
+
+test("a leader gets more time before it counts as missing", async () => {
+  expect(await timed(nodesWith(10, 10, 900).status())).toMatchObject([{ leader: 3 }, 900]);
+  expect(await timed(nodesWith(10, 10, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
+});
+
+test("the node itself, a majority, and nodes that could be added are always awaited", async () => {
+  expect((await timed(nodesWith(3000, 10, 10).status()))[1]).toBe(3000);
+  expect((await timed(nodesWith(10, 3000, 3000).status()))[1]).toBe(3000);
+  expect((await timed(nodesWith(10, 3000, 10).others()))[1]).toBe(3000);
+});
