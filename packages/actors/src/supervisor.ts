@@ -188,9 +188,11 @@ export class Supervisor {
 
   /** Each running thread once, even if several nodes share it. */
   #threads(): readonly Wired[] {
-    const threads = new Map<Endpoint, ActorThread>();
-    for (const { plan, running } of this.#children) if (running) threads.set(plan.endpoint, running.thread);
-    return [...threads];
+    const threads = new Map<object, Wired>();
+    for (const { plan, running } of this.#children) {
+      if (running !== undefined) threads.set(running.thread.worker, [plan.endpoint, running.thread]);
+    }
+    return [...threads.values()];
   }
 
   #select(node: number, role?: NodeRole): Effect.Effect<readonly Child[], UnknownActor> {

@@ -14,6 +14,8 @@ import { ActorError } from "./errors.ts";
 import { messageOf, WorkerHandle } from "./worker-handle.ts";
 
 export interface ActorThread {
+  /** The same object for all nodes that share a thread. */
+  readonly worker: object;
   readonly recoveries: readonly RoleRecovery[];
   readonly connect: (endpoint: Endpoint, path: PathEnd) => Effect.Effect<void, ActorError>;
   readonly disconnect: (endpoint: Endpoint) => Effect.Effect<void, ActorError>;
@@ -74,6 +76,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     remote.start(Comlink.transfer({ ...plan, bell: thread.bell.memory }, ports)),
   );
   return {
+    worker: thread,
     recoveries,
     connect: (endpoint, path) => ask((remote) => remote.connect(endpoint, Comlink.transfer(path, [path.port]))),
     disconnect: (endpoint) => ask((remote) => remote.disconnect(endpoint)),

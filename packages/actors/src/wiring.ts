@@ -24,7 +24,7 @@ export function wireThread(
   participants: readonly Participant[],
   options?: PathOptions,
 ): Effect.Effect<void> {
-  if (others.some(([endpoint]) => endpoint === wired[0])) return Effect.void;
+  if (others.some(([, { worker }]) => worker === wired[1].worker)) return Effect.void;
   return atOnce([
     ...others.flatMap((other) => wirePair(wired, other, options)),
     ...participants.map((participant) => wireParticipant(participant, wired, options)),
