@@ -53,3 +53,10 @@ test("seed 6 of derecho, with lost disks and crashes: a node with an empty log w
   expect(violation).toBeUndefined();
   expect(reached["logs-begun-anew"]).toBe(2);
 });
+
+test("seed 1798230215439 of cheap: a removed node led the former members, and the checker took the real leader for deposed", () => {
+  const only = [3, 4, 6, 11, 13, 14, 15, 16, 17, 19, 21];
+  const { violation, reached } = simulate({ protocol: "cheap", seed: 1798230215439, only });
+  expect(violation).toBeUndefined();
+  expect(reached["transfer-leader-done"]).toBe(1);
+});

@@ -22,8 +22,8 @@ export interface AdministratorOptions<Message> {
   /** Every slot up to this one is chosen. */
   readonly chosenThrough: () => number;
   readonly report: Report;
-  /** The highest ballot of any leader so far. With a node, the last ballot with which it led. */
-  readonly ballotOf: (node?: number) => Ballot;
+  /** The last ballot with which a node led. */
+  readonly ballotOf: (node: number) => Ballot;
   /** Whether the others can continue if this member is lost. */
   readonly maySpare: (membership: Membership, node: number) => boolean;
   /** Called when a change is requested. */
@@ -44,7 +44,7 @@ interface Asked extends Change {
   readonly kind: MemberChange;
   sequence: number;
   busy: number;
-  /** The highest ballot of any leader when the change was requested. */
+  /** The highest ballot with which a main of the newest members had led when the change was requested. */
   readonly ballot: Ballot;
 }
 
@@ -243,7 +243,9 @@ export class Administrator<Message extends { readonly kind: string }> implements
 
   #newRequest(): Pick<Asked, "sequence" | "busy" | "ballot"> {
     this.#sequence += 1;
-    return { sequence: this.#sequence, busy: 0, ballot: this.#options.ballotOf() };
+    // A removed node that is behind may lead the former members with a higher ballot. That does not depose the leader.
+    const { members, ballotOf } = this.#options;
+    return { sequence: this.#sequence, busy: 0, ballot: Math.max(0, ...members().mains.map((node) => ballotOf(node))) };
   }
 
   /** A node that can join: one that already runs, or a new one; undefined when none is left. */

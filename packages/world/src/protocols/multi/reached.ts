@@ -67,9 +67,9 @@ export class MultiReached {
     }
   }
 
-  /** The highest ballot of any leader so far. With a node, the last ballot with which it led. */
-  ballotOf(node?: number): Ballot {
-    return node === undefined ? this.#leader : (this.#led.get(node) ?? 0);
+  /** The last ballot with which a node led. */
+  ballotOf(node: number): Ballot {
+    return this.#led.get(node) ?? 0;
   }
 
   count(name: string): void {

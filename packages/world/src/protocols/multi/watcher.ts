@@ -48,8 +48,8 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     return this.#reached.nodeAs(part);
   }
 
-  /** The highest ballot of any leader so far. With a node, the last ballot with which it led. */
-  ballotOf(node?: number): Ballot {
+  /** The last ballot with which a node led. */
+  ballotOf(node: number): Ballot {
     return this.#reached.ballotOf(node);
   }
 
