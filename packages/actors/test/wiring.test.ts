@@ -1,9 +1,12 @@
+import type { PathEnd } from "@synod/transports/message-port";
 import * as Effect from "effect/Effect";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { loadProtocol, Supervisor } from "../src/index.ts";
+import type { ActorThread } from "../src/thread.ts";
+import { wireThread } from "../src/wiring.ts";
 
 const soon = { timeout: 60_000, interval: 5 };
 const eventually = (check: () => void | Promise<void>) => Effect.promise(() => vi.waitFor(check, soon));
@@ -65,4 +68,30 @@ test("while some threads are blocked, a participant and new threads are connecte
   await Effect.runPromise(Effect.scoped(program));
   vi.unstubAllEnvs();
   rmSync(folder, { recursive: true });
+});
+
+test("a thread is connected once for all its nodes, and its successor at the same endpoint is connected again", async () => {
+  const [endpoint, ending, next] = [1, {}, {}];
+  const connected: string[] = [];
+  const note = (name: string, { port }: PathEnd): void => {
+    connected.push(name);
+    port.close();
+  };
+  const nodeIn = (worker: object) =>
+    ({
+      worker,
+      connect: (_: number, path: PathEnd) => Effect.sync(() => note("thread", path)),
+    }) as unknown as ActorThread;
+  const clients = {
+    endpoint: 0,
+    connect: (_: number, path: PathEnd) => note("clients", path),
+    disconnect: () => undefined,
+  };
+  const starts = (worker: object) =>
+    Effect.runPromise(wireThread([endpoint, nodeIn(worker)], [[endpoint, nodeIn(ending)]], [clients]));
+
+  await starts(ending);
+  expect(connected).toEqual([]);
+  await starts(next);
+  expect(connected).toContain("clients");
 });

@@ -25,7 +25,10 @@ export interface RoleState {
   readonly report: RoleReport | undefined;
 }
 
-/** @param clientMessages the known number of messages from clients */
+/**
+ * @param clientMessages the known number of messages from clients
+ * @param isOneProcess whether all nodes run in one process, where they may share a thread
+ */
 export function clusterStatusOf(roles: readonly RoleState[], clientMessages = 0, isOneProcess = false): ClusterStatus {
   const reports = roles.flatMap(({ report }) => (report === undefined ? [] : [report]));
   // Roles that share a thread report the same count. Threads of different processes may have the same number.

@@ -97,6 +97,7 @@ export class Batch implements ReplyVisitor {
   ): number {
     this.open += 1;
     this.#waiting.open += 1;
+    // V8 does not inline `push` here.
     const index = this.#resolves.length;
     this.#decodes[index] = decode;
     this.#resolves[index] = resolve;
