@@ -3,6 +3,7 @@
  * are small enough to visit every state: see docs/exploration.md.
  */
 import { smallBasic, smallCommit, smallFast, smallMulti, smallTwoPhase, type SmallCluster } from "@synod/museum";
+import { limitsOf, withSmallCluster } from "@synod/museum";
 import { addressOf, nodeOf } from "@synod/protocol";
 import { expect, onTestFinished, test } from "vitest";
 import type { AnyMessages } from "../src/explore/messages.ts";
@@ -50,6 +51,12 @@ test.each([
   const { steps } = new PlainSearch(cluster, spaceOf(cluster)).all();
   expect(findBreach(spaceOf(cluster, true), nothing)?.steps).toBe(steps);
   expect(findBreach(spaceOf(cluster), nothing) === undefined).toBe(steps === undefined);
+});
+
+test("a learner's mistake with the fewest steps is found, although the first search meets a longer one before it", () => {
+  const target = { kind: "exhibit", name: "fast-quorum-too-small" } as const;
+  const exploration = { target, begins: "requests", ...limitsOf(target) };
+  expect(withSmallCluster(exploration, (cluster) => findBreach(spaceOf(cluster), nothing)?.steps)).toBe(11);
 });
 
 test("every state of basic belongs to one that is visited", () => checkStates(tinyBasic(1, 2)));
