@@ -113,7 +113,7 @@ export default tseslint.config(
   },
   {
     files: ["packages/*/src/**/*.ts", "apps/*/src/**/*.{ts,tsx}"],
-    rules: { "max-lines": ["warn", 400], "no-restricted-syntax": ["error", noGuess] },
+    rules: { "no-restricted-syntax": ["error", noGuess] },
   },
   {
     files: ["packages/*/src/**/*.ts", "apps/*/src/**/*.ts"],

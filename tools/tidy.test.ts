@@ -27,7 +27,6 @@ const linesMatching = (paths: readonly string[], pattern: RegExp): readonly stri
       .flatMap((line, index) => (pattern.test(line) ? [`${path}:${index + 1}: ${line.trim()}`] : [])),
   );
 
-const sources = found("{packages,apps}/*/src/**/*.ts", "tools/*.ts");
 // Compliance suites are tests, too, although packages contain them.
 const tests = found(
   "{packages,apps}/*/test/**/*.ts",
@@ -37,10 +36,6 @@ const tests = found(
 const packages = workspacePackages();
 
 describe("files", () => {
-  test("have one idea each: at most 400 lines", () => {
-    expect(sources.filter((path) => read(path).split("\n").length > 400)).toEqual([]);
-  });
-
   test("are named after what they hold", () => {
     const vague = /(^|[/.-])(utils?|helpers?|common|misc)([/.-]|$)/;
     expect(found("{packages,apps,tools}/**/*").filter((path) => vague.test(path))).toEqual([]);

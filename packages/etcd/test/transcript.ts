@@ -70,7 +70,7 @@ export async function etcdctl(
   started.stderr.setEncoding("utf8").on("data", (text: string) => (failed += text));
   const isOver = new Promise((resolve, reject) => {
     started.on("close", resolve);
-    started.on("error", () => reject(new Error("etcdctl does not run: install Debian's etcd-client")));
+    started.on("error", () => reject(new Error("etcdctl does not run: put it on the PATH, or use .ci/etcd")));
   });
   // It may have ended without reading anything.
   started.stdin.on("error", () => undefined);
