@@ -1,12 +1,13 @@
 /**
  * Databases of bbolt, written and read here.
  */
-import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
+import { KeyEntries } from "../src/snapshot/key-entries.ts";
 
 let folder = "";
 beforeAll(() => {
@@ -44,4 +45,91 @@ test.each([
   const path = write("short", new Map([["many", entriesOf(entries)]]));
   truncateSync(path, sizeBytes);
   expect(() => new BoltFile(path)).toThrow(reason);
+});
+
+/**
+ * Lists the rules of bbolt that a file breaks: those of its own consistency check, and that each branch has two children,
+ * which it asserts when it rebalances.
+ */
+function brokenRules(file: Buffer): readonly string[] {
+  const pageBytes = 4096;
+  const numberAt = (at: number): number => Number(file.readBigUInt64LE(at));
+  const broken: string[] = [];
+  const used = [0, 1, numberAt(48)];
+  /** Returns the keys below a page, and its distance from the leaves. */
+  function visit(number: number, isRoot: boolean): { keys: Buffer[]; height: number } {
+    const at = number * pageBytes;
+    const [isLeaf, count, overflow] = [file[at + 8] === 2, file.readUInt16LE(at + 10), file.readUInt32LE(at + 12)];
+    const need = (holds: boolean, rule: string): void => void (holds || broken.push(`page ${number}: ${rule}`));
+    for (let each = 0; each <= overflow; each++) used.push(number + each);
+    need(numberAt(at) === number, "knows its number");
+    need(isLeaf ? isRoot || count > 0 : count > 1, "has enough elements");
+    const below = Array.from({ length: count }, (_, index) => {
+      const head = at + 16 + 16 * index;
+      const [start, keyBytes] = [0, 4].map((field) => file.readUInt32LE(head + field + (isLeaf ? 4 : 0)));
+      const key = file.subarray(head + (start ?? 0), head + (start ?? 0) + (keyBytes ?? 0));
+      const end = head + (start ?? 0) + key.length;
+      need(end + (isLeaf ? file.readUInt32LE(head + 12) : 0) <= at + (1 + overflow) * pageBytes, "holds its data");
+      if (isLeaf && file[head] === 1) visit(numberAt(end), true);
+      if (isLeaf) return { keys: [key], height: 0 };
+      const child = visit(numberAt(head + 8), false);
+      need(child.keys[0]?.equals(key) === true, "names the first key of each child");
+      return child;
+    });
+    const keys = below.flatMap((child) => child.keys);
+    need(new Set(below.map(({ height }) => height)).size <= 1, "is balanced");
+    need(
+      keys.every((key, index) => index === 0 || key.compare(keys[index - 1] ?? key) > 0),
+      "is sorted",
+    );
+    return { keys, height: 1 + (below[0]?.height ?? 0) };
+  }
+  visit(numberAt(32), true);
+  const isEachUsedOnce = used.sort((one, other) => one - other).every((number, index) => number === index);
+  if (!isEachUsedOnce || used.length !== numberAt(56) || used.length * pageBytes !== file.length) {
+    broken.push("each page is used exactly once");
+  }
+  return broken;
+}
+
+// 123 keys of 17 bytes fit into a branch page, 4 of 1,000 bytes, 2 of 2,000, and longer ones do not fit twice.
+test.each([
+  { keyBytes: 17, counts: [0, 1, 2, 123, 124, 125, 246, 247, 248, 123 * 123 + 1] },
+  { keyBytes: 1000, counts: Array.from({ length: 70 }, (_, count) => count) },
+  { keyBytes: 2000, counts: Array.from({ length: 40 }, (_, count) => count) },
+  { keyBytes: 3000, counts: [1, 2, 3, 4, 5, 9] },
+  { keyBytes: 32_768, counts: [1, 2, 3, 4, 5, 9] },
+])("trees with keys of $keyBytes bytes keep the rules of bbolt", ({ keyBytes, counts }) => {
+  const value = Buffer.alloc(2100);
+  for (const count of counts) {
+    const keys = Array.from({ length: count }, (_, index) => Buffer.from(String(index).padStart(keyBytes, "0")));
+    const { pages } = boltFile(new Map([["bucket", entriesOf(keys.map((key) => [key, value]))]]));
+    expect(brokenRules(Buffer.concat([...pages])), `${count} leaves`).toEqual([]);
+  }
+});
+
+test("a name that is too long for bbolt is refused", () => {
+  expect(() => entriesOf([[Buffer.alloc(32_769, "u"), Buffer.alloc(0)]])).toThrow("it has 32769 bytes, not 1 to 32768");
+});
+
+test("revisions above 32 bits keep their value and order", () => {
+  const keys = new KeyEntries();
+  const record = { key: Uint8Array.of(1), value: Uint8Array.of(1), createRevision: 2, version: 1, lease: 0n };
+  keys.add([2 ** 32 + 5, 7, 2 ** 40].map((modRevision) => ({ ...record, modRevision })));
+  using file = new BoltFile(write("revisions", new Map([["key", keys.sorted()]])));
+  expect(Array.from(file.entries("key"), ({ key }) => Number(key.readBigUInt64BE()))).toEqual([
+    7,
+    2 ** 32 + 5,
+    2 ** 40,
+  ]);
+});
+
+test("a branch that refers to one page twice is refused", () => {
+  const path = write("twice", new Map([["two", entriesOf([1, 2].map((key) => [Buffer.of(key), Buffer.alloc(3000)]))]]));
+  const bytes = readFileSync(path);
+  // Pages 3 and 4 are the leaves, and page 5 is their branch.
+  bytes.writeBigUInt64LE(3n, 5 * 4096 + 40);
+  writeFileSync(path, bytes);
+  using file = new BoltFile(path);
+  expect(() => [...file.entries("two")]).toThrow("damaged");
 });

@@ -25,8 +25,8 @@ export interface BoltEntry {
 
 /** The second meta page follows the first page, whose size depends on the machine that wrote the file. */
 const pageSizes = [1024, 2048, 4096, 8192, 16384, 32768, 65536];
-/** Trees are never deeper than this. In a damaged file, pages may refer to each other in a circle. */
-const mostLevels = 64;
+/** Only a damaged tree is deeper than this. */
+const maxLevels = 64;
 
 export class BoltFile implements Disposable {
   readonly #file: number;
@@ -62,9 +62,10 @@ export class BoltFile implements Disposable {
   *entries(bucket: string): Generator<BoltEntry, void> {
     const value = this.#buckets.get(bucket);
     if (value === undefined) return;
+    if (value.length < bucketBytes) throw damaged();
     const root = numberAt(value, 0);
     // The only page of a small bucket follows the bucket itself.
-    if (root === 0) yield* this.#elements(value.subarray(bucketBytes), 0);
+    if (root === 0) yield* this.#elements(value.subarray(bucketBytes), 0, new Set());
     else yield* this.#tree(root);
   }
 
@@ -81,22 +82,26 @@ export class BoltFile implements Disposable {
     const found = latest.readUInt32LE(4);
     if (found !== version)
       throw new NoBoltFile(`its format has version ${found}, but only version ${version} is supported`);
-    return { pageBytes: latest.readUInt32LE(8), root: numberAt(latest, 16) };
+    const pageBytes = latest.readUInt32LE(8);
+    if (!pageSizes.includes(pageBytes) || numberAt(latest, 40) * pageBytes > this.#sizeBytes) throw damaged();
+    return { pageBytes, root: numberAt(latest, 16) };
   }
 
-  *#tree(number: number, level = 0): Generator<BoltEntry, void> {
-    yield* this.#elements(this.#page(number), level);
+  *#tree(number: number, level = 0, visited = new Set<number>()): Generator<BoltEntry, void> {
+    if (visited.has(number)) throw damaged();
+    visited.add(number);
+    yield* this.#elements(this.#page(number), level, visited);
   }
 
-  *#elements(page: Buffer, level: number): Generator<BoltEntry, void> {
-    if (page.length < pageHeadBytes || level > mostLevels) throw damaged();
+  *#elements(page: Buffer, level: number, visited: Set<number>): Generator<BoltEntry, void> {
+    if (page.length < pageHeadBytes || level > maxLevels) throw damaged();
     const [kind, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
     if (kind !== pageKind.leaf && kind !== pageKind.branch) throw damaged();
     for (let index = 0; index < count; index++) {
       const at = pageHeadBytes + index * elementBytes;
       if (at + elementBytes > page.length) throw damaged();
       if (kind === pageKind.branch) {
-        yield* this.#tree(numberAt(page, at + 8), level + 1);
+        yield* this.#tree(numberAt(page, at + 8), level + 1, visited);
         continue;
       }
       const [flags, from] = [page.readUInt32LE(at), at + page.readUInt32LE(at + 4)];
@@ -110,8 +115,9 @@ export class BoltFile implements Disposable {
   /** A page, together with the pages that continue it. */
   #page(number: number): Buffer {
     const at = number * this.#pageBytes;
+    if (at + this.#pageBytes > this.#sizeBytes) throw damaged();
     const head = this.#read(at, pageHeadBytes);
-    if (head.length < pageHeadBytes || numberAt(head, 0) !== number) throw damaged();
+    if (numberAt(head, 0) !== number) throw damaged();
     const sizeBytes = (1 + head.readUInt32LE(12)) * this.#pageBytes;
     if (at + sizeBytes > this.#sizeBytes) throw damaged();
     return this.#read(at, sizeBytes);
@@ -127,6 +133,6 @@ function numberAt(bytes: Buffer, at: number): number {
   return Number(bytes.readBigUInt64LE(at));
 }
 
-function damaged(): NoBoltFile {
+export function damaged(): NoBoltFile {
   return new NoBoltFile("it is damaged or cut short");
 }

@@ -17,6 +17,10 @@ import {
 const pageBytes = 4096;
 /** Two meta pages, and the list of free pages. */
 const firstPages = 3;
+/** bbolt panics when it rebalances the only child of a branch page. */
+const minChildren = 2;
+/** bbolt stores no longer key. */
+const maxKeyBytes = 32_768;
 
 /** Keys with their values, in the order of the keys. */
 export interface Entries {
@@ -28,9 +32,16 @@ export interface Entries {
   writeKey(index: number, to: Buffer, at: number): void;
 }
 
-/** For a small number of entries. */
+/** For a small number of entries. @throws RangeError for a key that bbolt does not allow */
 export function entriesOf(all: Iterable<readonly [key: Uint8Array, value: Uint8Array]>): Entries {
   const sorted = [...all].sort(([one], [other]) => Buffer.compare(one, other));
+  for (const [key] of sorted) {
+    if (key.length > 0 && key.length <= maxKeyBytes) continue;
+    const start = Buffer.from(key.subarray(0, 20)).toString();
+    throw new RangeError(
+      `etcd cannot store the name "${start}...": it has ${key.length} bytes, not 1 to ${maxKeyBytes}`,
+    );
+  }
   const entry = (index: number): readonly [key: Uint8Array, value: Uint8Array] =>
     sorted[index] ?? [new Uint8Array(0), new Uint8Array(0)];
   const writeKey = (index: number, to: Buffer, at: number): void => to.set(entry(index)[0], at);
@@ -143,12 +154,13 @@ class Tree {
     this.#entries = entries;
     this.#flags = flags;
     const sizeOf = (index: number): number => entries.keyBytes(index) + entries.valueBytes(index);
-    let level = levelOf(entries.count, sizeOf, (index) => index, firstPage);
+    let level = levelOf(entries.count, sizeOf, (index) => index, firstPage, 1);
     this.#levels.push(level);
     while (level.numbers.length > 1) {
       const below = level;
       const entryOf = (child: number): number => below.entries[child] ?? 0;
-      level = levelOf(below.numbers.length, (child) => entries.keyBytes(entryOf(child)), entryOf, endOf(below));
+      const keyBytesOf = (child: number): number => entries.keyBytes(entryOf(child));
+      level = levelOf(below.numbers.length, keyBytesOf, entryOf, endOf(below), minChildren);
       this.#levels.push(level);
     }
     this.end = endOf(level);
@@ -199,18 +211,23 @@ class Tree {
   }
 }
 
-/** Distributes elements over pages, with as many on each as fit. An empty tree has one empty page. */
+/**
+ * Distributes elements over pages, with as many on each as fit. A page overflows into the following ones if it or the
+ * last page would otherwise get fewer than `minElements`. An empty tree has one empty page.
+ */
 function levelOf(
   count: number,
   sizeOf: (element: number) => number,
   entryOf: (element: number) => number,
   firstPage: number,
+  minElements: number,
 ): Level {
   const level = { numbers: [firstPage], lengths: [1], elements: [0], entries: [entryOf(0)], count };
   let used = pageHeadBytes;
   for (let element = 0; element < count; element++) {
     const sizeBytes = elementBytes + sizeOf(element);
-    if (used > pageHeadBytes && used + sizeBytes > pageBytes) {
+    const maySplit = element - (level.elements.at(-1) ?? 0) >= minElements && count - element >= minElements;
+    if (maySplit && used + sizeBytes > pageBytes) {
       level.numbers.push(endOf(level));
       level.elements.push(element);
       level.entries.push(entryOf(element));

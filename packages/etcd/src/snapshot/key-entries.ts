@@ -21,14 +21,13 @@ export class KeyEntries {
   /** The chunk of each record, and its offset there. */
   readonly #chunkOf: number[] = [];
   readonly #starts: number[] = [];
-  /** The revision and the number of each record, combined so that they can be sorted together. */
-  readonly #order: bigint[] = [];
+  readonly #revisions: number[] = [];
 
   add(records: readonly KeyRecord[]): void {
     const encoded = records.map((record) => encode(KeyValue, keyValueOf(record)));
     let start = 0;
     for (const [index, { modRevision }] of records.entries()) {
-      this.#order.push((BigInt(modRevision) << 32n) | BigInt(this.#starts.length));
+      this.#revisions.push(modRevision);
       this.#chunkOf.push(this.#chunks.length);
       this.#starts.push(start);
       start += encoded[index]?.length ?? 0;
@@ -38,13 +37,14 @@ export class KeyEntries {
 
   /** All records sorted by revision. Records of the same revision are numbered in the order of their keys. */
   sorted(): Entries {
-    const order = BigUint64Array.from(this.#order).sort();
-    const revisions = Float64Array.from(order, (each) => Number(each >> 32n));
+    const revisionOf = (record: number): number => this.#revisions[record] ?? 0;
+    const order = Uint32Array.from(this.#revisions.keys()).sort((one, other) => revisionOf(one) - revisionOf(other));
+    const revisions = Float64Array.from(order, revisionOf);
     const changes = new Uint32Array(order.length);
     for (let index = 1; index < order.length; index++) {
       if (revisions[index] === revisions[index - 1]) changes[index] = (changes[index - 1] ?? 0) + 1;
     }
-    const placeOf = (index: number): Place => this.#place(Number((order[index] ?? 0n) & 0xffffffffn));
+    const placeOf = (index: number): Place => this.#place(order[index] ?? 0);
     const writeKey = (index: number, to: Buffer, at: number): void =>
       writeRevision(to, at, revisions[index] ?? 0, changes[index]);
     return {

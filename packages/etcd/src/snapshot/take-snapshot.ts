@@ -2,12 +2,12 @@
  * Writes a store as a snapshot with which an etcd can start. It contains the keys at one revision, with leases and
  * accounts. Earlier revisions are missing, as if they were compacted.
  */
-import { createHash } from "node:crypto";
 import type { Accounts } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
 import { encode } from "../protobuf/binary.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
-import { boltFile, entriesOf, joined, type BoltFile, type Entries } from "./bolt-writer.ts";
+import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
+import { withChecksum } from "./checksum.ts";
 import { KeyEntries } from "./key-entries.ts";
 import { leasesOf, pagesOf, refusalOf } from "./read-store.ts";
 import {
@@ -28,7 +28,7 @@ import {
 const storageVersion = "3.6.0";
 
 /** How often the keys are read again because their revision was compacted meanwhile. */
-const mostReadings = 5;
+const maxReadings = 5;
 
 export interface Snapshot {
   readonly revision: number;
@@ -61,7 +61,7 @@ async function readKeys(store: EtcdStore, options?: CallOptions) {
     try {
       return await readKeysOnce(store, options);
     } catch (failure) {
-      if (refusalOf(failure) !== "compacted" || readings === mostReadings) throw failure;
+      if (refusalOf(failure) !== "compacted" || readings === maxReadings) throw failure;
     }
   }
 }
@@ -128,17 +128,4 @@ function accountBuckets({ isEnabled, revision, users, roles }: Accounts): readon
     [buckets.users, entriesOf(storedUsers)],
     [buckets.roles, entriesOf(storedRoles)],
   ];
-}
-
-/** The checksum follows the database. `etcdctl` uses it to check whether a snapshot is complete. */
-function withChecksum({ sizeBytes, pages }: BoltFile): Pick<Snapshot, "sizeBytes" | "parts"> {
-  const hash = createHash("sha256");
-  function* parts(): Generator<Buffer, void> {
-    for (const page of pages) {
-      hash.update(page);
-      yield page;
-    }
-    yield hash.digest();
-  }
-  return { sizeBytes: sizeBytes + 32, parts: parts() };
 }

@@ -1,0 +1,50 @@
+/** A real etcd runs on what Synod has exported. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { downloadSnapshot, EtcdConnection, exportToEtcd } from "../src/index.ts";
+import { RealEtcd } from "./real-etcd.ts";
+import { startSynod, type SynodServer } from "./synod-server.ts";
+import { etcdctl } from "./transcript.ts";
+
+function put({ store }: SynodServer, key: string, value: string, lease = 0n) {
+  const operation = { kind: "put", key: Buffer.from(key), value: Buffer.from(value), lease } as const;
+  return store.transact({ compare: [], success: [operation], failure: [] });
+}
+
+test("etcd compacts a snapshot with one leaf more than a branch page holds, and changes roles with long names", async () => {
+  await using synod = await startSynod();
+  for (let each = 1; each <= 124; each++) await put(synod, `key${each}`, "x".repeat(3000));
+  await put(synod, "small", "1");
+  const roles = ["a", "b", "c"].map((letter) => letter.repeat(3000));
+  for (const role of roles) await etcdctl(synod.endpoint, `role add ${role}`);
+  const folder = mkdtempSync(join(tmpdir(), "synod-export-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  using connection = await EtcdConnection.open({ endpoints: [synod.endpoint] });
+  await downloadSnapshot(connection, join(folder, "saved.db"));
+
+  const etcd = await RealEtcd.start(join(folder, "saved.db"));
+  const { header } = JSON.parse(await etcd.ctl("put key124 new -w json")) as { header: { revision: number } };
+  expect(await etcd.ctl(`compact --physical ${header.revision}`)).toContain("compacted revision");
+  expect(await etcd.ctl(`role delete ${roles[2]}`)).toContain("deleted");
+  await etcd.kill();
+  await etcd.run();
+  expect(await etcd.ctl("get small")).toBe("small\n1");
+  expect(await etcd.ctl("role list")).toBe(roles.slice(0, 2).join("\n"));
+});
+
+test("a running etcd gets keys, leases and users, and a second export changes nothing", async () => {
+  await using synod = await startSynod();
+  await synod.store.grantLease({ id: 77n, ttlSeconds: 3600 });
+  await Promise.all(Array.from({ length: 300 }, (_, each) => put(synod, `${each}`, "v", each % 2 === 0 ? 77n : 0n)));
+  await etcdctl(synod.endpoint, "user add u:secret");
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  const exported = await exportToEtcd(synod.store, connection);
+  expect(exported).toEqual({ keys: 300, leases: 1, users: 1, withoutPassword: ["u"] });
+  const before = await etcd.ctl('get "" --prefix -w json');
+  expect(JSON.parse(before)).toMatchObject({ count: 300 });
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl('get "" --prefix -w json')).toBe(before);
+});
