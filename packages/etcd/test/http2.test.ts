@@ -1,6 +1,7 @@
 /**
  * The HTTP/2 of the server, with Node's client, and with frames that no client should send.
  */
+import { request, type IncomingMessage, type ServerResponse } from "node:http";
 import { connect as connectHttp2, constants, type ClientHttp2Session } from "node:http2";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { once } from "node:events";
@@ -219,7 +220,7 @@ test.each([
   expect(connection.heldBytes).toBeLessThan(130 * 2 ** 20);
 });
 
-test("a large answer neither delays small ones nor resets other streams", async () => {
+test("a large answer neither delays small ones nor refuses or resets other streams", async () => {
   const { socket, connection, opened } = newConnection();
   const room = (bytes: number): unknown => socket.emit("data", frame(frameTypes.window, 0, 0, numbers(bytes)));
   socket.emit("data", settingsFrame([[4, 2 ** 31 - 1]]));
@@ -229,6 +230,9 @@ test("a large answer neither delays small ones nor resets other streams", async 
   small?.write(Buffer.from("small"));
   socket.emit("data", frame(frameTypes.data, 0, 3, get));
   expect(small?.isClosed).toBe(false);
+  socket.emit("data", frame(frameTypes.headers, endHeaders, 5, get));
+  expect(opened).toHaveLength(3);
+  opened[2]?.close();
   small?.end();
   for (let turn = 0; turn < 3; turn++) {
     room(65_535);
@@ -236,7 +240,20 @@ test("a large answer neither delays small ones nor resets other streams", async 
   }
   expect(small?.isClosed).toBe(true);
   large?.close();
-  expect(connection.heldBytes).toBe(0);
+  expect([connection.heldBytes, connection.unsentBytes]).toEqual([0, 0]);
+});
+
+test("a client that leaves many large answers unread gets no new streams until it reads", () => {
+  const { socket, opened } = newConnection();
+  const answer = Buffer.alloc(200 * 2 ** 20);
+  for (let id = 1; id < 20; id += 2) {
+    socket.emit("data", frame(frameTypes.headers, endHeaders, id, get));
+    opened[(id - 1) / 2]?.write(answer);
+  }
+  expect(opened).toHaveLength(4);
+  opened[0]?.close();
+  socket.emit("data", frame(frameTypes.headers, endHeaders, 21, get));
+  expect(opened).toHaveLength(5);
 });
 
 test("an answer is completed even if the client has made its window smaller than the bytes already sent", () => {
@@ -279,5 +296,25 @@ test("a server that closes answers the calls that have arrived, and ends streams
   await once(client, "goaway");
   opened[1]?.answer(ok, Buffer.from("late"), [{ name: "x-end", value: "yes" }]);
   expect(await answer).toMatchObject({ end: "yes", body: Buffer.from("late") });
+  await closed;
+});
+
+test("a server that closes finishes the HTTP/1.1 requests that have begun", async () => {
+  const arrived = Promise.withResolvers<void>();
+  const onRequest = (incoming: IncomingMessage, response: ServerResponse): void => {
+    arrived.resolve();
+    void incoming.toArray().then((parts) => response.end(Buffer.concat(parts)));
+  };
+  const listener = await Listener.open({ host: "127.0.0.1", port: 0, onRequest, onStream: () => undefined });
+  const asking = request({ host: "127.0.0.1", port: listener.port, method: "POST" });
+  asking.write("before, ");
+  await arrived.promise;
+  const closed = listener.close();
+  asking.end("after");
+  const [answer] = (await once(asking, "response")) as [IncomingMessage];
+  expect([answer.headers.connection, String(Buffer.concat(await answer.toArray()))]).toEqual([
+    "close",
+    "before, after",
+  ]);
   await closed;
 });

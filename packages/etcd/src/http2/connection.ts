@@ -37,9 +37,14 @@ const streamBytes = 1024;
 const headerFactor = 8;
 /**
  * How many bytes are stored for the streams of one connection. Above this limit, new streams are refused, and a stream
- * that sends more is reset if it takes more than an equal share. So a large answer does not end the watches beside it.
+ * that sends more is reset if it takes more than an equal share.
  */
 const mostHeldBytes = 128 * 1024 * 1024;
+/**
+ * How many bytes of answers may wait for a client before its new streams are refused. The largest answer does not count,
+ * so that one answer of any size fails no other call.
+ */
+const maxUnsentBytes = 512 * 1024 * 1024;
 /**
  * How long the answer to a ping may wait, in milliseconds. Go's client sends a ping whenever it receives data and no
  * other ping is under way, to adjust the size of its window. This is useful only while an answer waits for space in the
@@ -68,6 +73,7 @@ export class Http2Connection implements StreamConnection {
   readonly headers = new HeaderWriter();
   sendWindow = usualWindowBytes;
   heldBytes = 0;
+  unsentBytes = 0;
   readonly #open: (stream: Http2Stream) => void;
   readonly #streams = new Map<number, Http2Stream>();
   /** Streams that wait for space in the client's window. */
@@ -272,7 +278,7 @@ export class Http2Connection implements StreamConnection {
     }
     if (id % 2 === 0) throw protocolError(`${id} is not a valid stream number for a client`);
     this.#last = id;
-    if (this.heldBytes > mostHeldBytes || this.#isLeaving) {
+    if (this.heldBytes > mostHeldBytes || this.#isBacklogged() || this.#isLeaving) {
       // The code tells the client that nothing has happened, so that it repeats the call.
       return this.write(frame(frameTypes.reset, 0, id, numbers(errorCodes.refusedStream)));
     }
@@ -281,6 +287,13 @@ export class Http2Connection implements StreamConnection {
     this.#streams.set(id, stream);
     this.#open(stream);
     if ((flag & flags.endStream) !== 0) stream.requested();
+  }
+
+  #isBacklogged(): boolean {
+    if (this.unsentBytes <= maxUnsentBytes) return false;
+    let largest = 0;
+    for (const { unsentBytes } of this.#blocked) largest = Math.max(largest, unsentBytes);
+    return this.unsentBytes - largest > maxUnsentBytes;
   }
 
   #continueHeaders(flag: number, content: Buffer): void {

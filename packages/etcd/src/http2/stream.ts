@@ -12,8 +12,10 @@ export interface StreamConnection {
   readonly headers: HeaderWriter;
   /** How many bytes the client accepts now on all streams together. */
   sendWindow: number;
-  /** How many bytes are stored for the connection's streams. */
+  /** How many bytes are stored for the connection's streams and their requests. */
   heldBytes: number;
+  /** How many bytes of answers wait for the client. */
+  unsentBytes: number;
   /** Whether the client reads more slowly than this end writes. Streams must wait then. */
   readonly isFull: boolean;
   /** How many bytes streams may write now. */
@@ -54,8 +56,9 @@ export class Http2Stream {
   isClosed = false;
   /** Whether the answer has begun. */
   hasBegun = false;
-  /** How many bytes are stored: parts of the request that were not read, and parts of the answer that were not sent. */
+  /** How many bytes are stored for the stream and the unread parts of its request. */
   heldBytes = 0;
+  unsentBytes = 0;
   #untoldBytes = 0;
   #hasRequest = false;
   /** Headers and parts of the answer that wait for space in the client's window. */
@@ -147,8 +150,10 @@ export class Http2Stream {
   /** Sends a part of the answer. Returns whether the next part can be sent immediately. */
   write(part: Uint8Array): boolean {
     if (this.isClosed) return true;
+    // An error has ended the answer, and waits for the client.
+    if (this.#isWhole) return false;
     this.#waiting.push(part);
-    this.#hold(part.length);
+    this.#queue(part.length);
     this.proceed();
     return this.#waiting.length === 0;
   }
@@ -188,7 +193,7 @@ export class Http2Stream {
       connection.write(frame(frameTypes.data, isRest ? isLast : 0, this.id, next.subarray(0, sent)));
       connection.sendWindow -= sent;
       this.sendWindow -= sent;
-      this.#hold(-sent);
+      this.#queue(-sent);
       if (isRest) this.#waiting.shift();
       else this.#waiting[0] = next.subarray(sent);
     }
@@ -220,6 +225,7 @@ export class Http2Stream {
     this.isClosed = true;
     this.connection.forget(this);
     this.#hold(-this.heldBytes);
+    this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();
     this.#closing?.abort();
@@ -235,6 +241,11 @@ export class Http2Stream {
   #hold(sizeBytes: number): void {
     this.heldBytes += sizeBytes;
     this.connection.heldBytes += sizeBytes;
+  }
+
+  #queue(sizeBytes: number): void {
+    this.unsentBytes += sizeBytes;
+    this.connection.unsentBytes += sizeBytes;
   }
 
   #tellRoom(): void {

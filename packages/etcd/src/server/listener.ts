@@ -32,23 +32,33 @@ const pingMs = 30_000;
 const silentMs = 60_000;
 
 /** How long a server that closes waits for the answers to calls, in milliseconds. */
-const graceMs = 1000;
+const graceMs = 2000;
 
 export class Listener {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   readonly #connections = new Set<Http2Connection>();
+  /** The latest answer of each HTTP/1.1 connection, until it is sent. */
+  readonly #responses = new Map<Socket, ServerResponse>();
   readonly #pinging: ReturnType<typeof setInterval>;
 
   private constructor(options: ListenerOptions) {
-    const http = createHttpServer((request, response) => options.onRequest(request, response));
+    const http = createHttpServer((request, response) => {
+      const { socket } = request;
+      this.#responses.set(socket, response);
+      response.once("close", () => this.#responses.get(socket) === response && this.#responses.delete(socket));
+      options.onRequest(request, response);
+    });
     // As in etcd, an idle connection stays open. Otherwise, a request that is sent just when the connection closes would
     // fail, and clients do not repeat a POST request. The keep-alive of TCP finds clients that have disappeared.
     http.keepAliveTimeout = 0;
     http.on("clientError", (_, socket) => socket.destroy());
     const onSocket = (socket: Socket): void => {
       this.#sockets.add(socket);
-      socket.on("close", () => this.#sockets.delete(socket));
+      socket.on("close", () => {
+        this.#sockets.delete(socket);
+        this.#responses.delete(socket);
+      });
       socket.on("error", () => undefined);
       socket.setNoDelay(true);
       socket.setKeepAlive(true, pingMs);
@@ -97,7 +107,7 @@ export class Listener {
     this.#server.setSecureContext(tls);
   }
 
-  /** Closes the port and all connections. Calls over HTTP/2 that have already arrived are answered if they are quick. */
+  /** Closes the port and all connections. Calls that have already arrived are answered if they are quick. */
   async close(): Promise<void> {
     clearInterval(this.#pinging);
     const closed = new Promise((resolve) => this.#server.close(resolve));
@@ -105,6 +115,13 @@ export class Listener {
     for (const connection of this.#connections) {
       leaving.add(connection.socket);
       void connection.leave();
+    }
+    for (const [socket, response] of this.#responses) {
+      // A stream of changes has no end to wait for.
+      if (response.headersSent && !response.writableEnded) continue;
+      leaving.add(socket);
+      if (!response.headersSent) response.setHeader("connection", "close");
+      response.once("close", () => socket.destroySoon());
     }
     for (const socket of this.#sockets) if (!leaving.has(socket)) socket.destroy();
     await Promise.race([closed, wait(graceMs, undefined, { ref: false })]);
