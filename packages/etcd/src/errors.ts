@@ -37,6 +37,12 @@ export class GrpcError extends Error {
   }
 }
 
+/** The error for a failure whose effect is not known, such as an answer that is too large for JSON. */
+export function unexpected(failure: unknown): GrpcError {
+  const why = failure instanceof Error ? failure.message : String(failure);
+  return new GrpcError(codes.unknown, `synod: ${why}; the call may have taken effect`);
+}
+
 const texts = {
   emptyKey: ["invalidArgument", "etcdserver: key is not provided"],
   keyNotFound: ["invalidArgument", "etcdserver: key not found"],

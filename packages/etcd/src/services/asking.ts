@@ -1,5 +1,5 @@
 /** Calls the store for clients of etcd, and converts its errors to those of etcd. */
-import { codes, etcdError, GrpcError, type EtcdErrorName } from "../errors.ts";
+import { codes, etcdError, GrpcError, unexpected, type EtcdErrorName } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { CallOptions } from "../store.ts";
 
@@ -24,17 +24,22 @@ const refusals: Readonly<Record<string, EtcdErrorName>> = {
   noKey: "keyNotFound",
   noLease: "leaseNotFound",
   leaseExists: "leaseExists",
+  noSpace: "noSpace",
 };
 
-/** The errors of etcd that correspond to errors of the client, by their names. */
+/**
+ * The errors of etcd that correspond to errors of the client, by their names. Clients of etcd assume that nothing has
+ * changed unless the error is `timeout` or `stopped`.
+ */
 const failures: Readonly<Record<string, EtcdErrorName>> = {
   LimitError: "requestTooLarge",
   Timeout: "timeout",
   NoQuorum: "timeout",
-  // The store has revisions only after all nodes have answered once.
   NotAnswered: "timeout",
   SessionExpired: "timeout",
-  Overloaded: "tooManyRequests",
+  MachineHalted: "timeout",
+  UnreadableReply: "timeout",
+  Cancelled: "timeout",
   NotPermitted: "permissionDenied",
   Closed: "stopped",
 };
@@ -50,8 +55,32 @@ export async function asked<Answer>(answer: Promise<Answer>): Promise<Answer> {
 
 export function grpcErrorOf(failure: unknown): GrpcError {
   if (failure instanceof GrpcError) return failure;
-  const { name, _tag: tag, reason, message } = Object(failure) as Readonly<Record<string, unknown>>;
-  if (tag === "ChangeRefused") return new GrpcError(codes.failedPrecondition, `synod: ${String(message)}`);
-  const known = name === "StoreError" ? refusals[String(reason)] : failures[String(tag ?? name)];
-  return known === undefined ? new GrpcError(codes.unknown, String(message ?? failure)) : etcdError(known);
+  const {
+    name,
+    _tag: tag = name,
+    reason,
+    message,
+    outcome,
+    mayTakeEffect,
+  } = Object(failure) as Record<string, unknown>;
+  const refused = (code: number): GrpcError => new GrpcError(code, `synod: ${String(message)}`);
+  switch (tag) {
+    case "StoreError": {
+      const known = refusals[String(reason)];
+      return known === undefined ? refused(codes.failedPrecondition) : etcdError(known);
+    }
+    case "Overloaded":
+      return etcdError(mayTakeEffect === false ? "tooManyRequests" : "timeout");
+    case "CommandRefused":
+      if (outcome === "refused") return refused(codes.invalidArgument);
+      return etcdError(outcome === "not-run" ? "tooManyRequests" : "timeout");
+    case "ChangeRefused":
+      return refused(codes.failedPrecondition);
+    case "WrongService":
+      return refused(codes.unimplemented);
+    default: {
+      const known = failures[String(tag)];
+      return known === undefined ? unexpected(failure) : etcdError(known);
+    }
+  }
 }
