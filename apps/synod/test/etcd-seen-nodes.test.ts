@@ -5,14 +5,20 @@ import { SeenNodes } from "../src/etcd/seen-nodes.ts";
 
 const questions: { readonly delayMs: number; readonly answer: () => void }[] = [];
 
-beforeEach(() => void vi.useFakeTimers());
+/** The leader that the nodes know. */
+let leader = 3;
+
+beforeEach(() => {
+  leader = 3;
+  vi.useFakeTimers();
+});
 afterEach(() => void vi.useRealTimers());
 
 /** Three nodes as node 1 sees them. Node 3 leads, and each node answers after its delay. */
 function nodesWith(...delaysMs: readonly number[]): SeenNodes {
   const ask = async (node: number): Promise<NodeStatus> => {
     await new Promise<void>((answer) => questions.push({ delayMs: delaysMs[node - 1] ?? 0, answer }));
-    const status = { state: node === 3 ? "leading" : "following", ballot: 3, membership: 1, members: "1,2,3" };
+    const status = { state: node === 3 ? "leading" : "following", leader, ballot: 3, membership: 1, members: "1,2,3" };
     const report = { node, role: "proposer", thread: 1, status } as const;
     const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
     return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
@@ -45,8 +51,13 @@ test("a leader gets more time before it counts as missing", async () => {
   expect(await timed(nodesWith(10, 10, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
 });
 
-test("the node itself, a majority, and nodes that could be added are always awaited", async () => {
+test("a node without a majority answers quickly if it knows that there is no leader", async () => {
+  expect(await timed(nodesWith(10, 5000, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
+  leader = 0;
+  expect(await timed(nodesWith(10, 5000, 5000).status())).toMatchObject([{ leader: 0 }, 210]);
+});
+
+test("the node itself and nodes that could be added are always awaited", async () => {
   expect((await timed(nodesWith(3000, 10, 10).status()))[1]).toBe(3000);
-  expect((await timed(nodesWith(10, 3000, 3000).status()))[1]).toBe(3000);
   expect((await timed(nodesWith(10, 3000, 10).others()))[1]).toBe(3000);
 });

@@ -4,10 +4,10 @@ import { membersOf } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import type { NodeConfig, NodeStatus } from "@synod/node";
 
-/** How long to wait for the remaining nodes after a majority has answered, in milliseconds. */
-const patienceMs = 200;
-/** The same while no leader has answered. A leader that is only busy should not be reported as missing. */
-const leaderPatienceMs = 1000;
+/** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
+const remainingMs = 200;
+/** The same while a majority or the leader has not answered. A leader that is only busy should not be reported as missing. */
+const leaderMs = 1000;
 
 type Asked = Pick<RemoteCluster, "nodes" | "ask">;
 
@@ -52,7 +52,7 @@ export class SeenNodes {
 
   /**
    * Asks all nodes. A node that hangs would delay the result for 5 seconds, which is longer than clients and probes
-   * wait. So once this node and a majority have answered, the others get little time, unless `waitsForAll` is set.
+   * wait. So once this node has answered, the others get little time, unless `waitsForAll` is set.
    */
   async #ask({ waitsForAll = false } = {}): Promise<readonly Answer[]> {
     const nodes = [...this.#cluster.nodes.keys()].sort((one, other) => one - other);
@@ -70,9 +70,11 @@ export class SeenNodes {
       if (status === undefined) return;
       if (status.etcd !== undefined) this.#clientUrls.set(node, status.etcd);
       statuses.set(node, status);
-      if (isOver || waitsForAll || !statuses.has(this.#node) || statuses.size <= nodes.length / 2) return;
+      if (isOver || waitsForAll || !statuses.has(this.#node)) return;
+      const hasLeader = statusOf(answers()).leader !== 0;
+      const isEnough = hasLeader ? statuses.size > nodes.length / 2 : [...statuses.values()].every(knowsNoLeader);
       clearTimeout(timer);
-      timer = setTimeout(late.resolve, statusOf(answers()).leader === 0 ? leaderPatienceMs : patienceMs);
+      timer = setTimeout(late.resolve, isEnough ? remainingMs : leaderMs);
     };
     await Promise.race([Promise.all(nodes.map(hear)), late.promise]);
     isOver = true;
@@ -89,6 +91,10 @@ export class SeenNodes {
       clientUrls: clientUrl === undefined ? [] : [clientUrl],
     };
   }
+}
+
+function knowsNoLeader({ roles }: NodeStatus): boolean {
+  return roles.some(({ report }) => report?.status["leader"] === 0);
 }
 
 function statusOf(answers: readonly Answer[]): ClusterStatus {
