@@ -15,6 +15,7 @@ import { clusterMethods } from "./services/cluster.ts";
 import { electionMethods } from "./services/election.ts";
 import { healthPages } from "./services/health.ts";
 import { kvMethods } from "./services/kv.ts";
+import { requiringLeader } from "./services/leader.ts";
 import { leaseMethods } from "./services/lease.ts";
 import { lockMethods } from "./services/lock.ts";
 import { maintenanceMethods } from "./services/maintenance.ts";
@@ -75,7 +76,12 @@ export class EtcdServer implements AsyncDisposable {
       ...clusterMethods(backing),
       ...maintenanceMethods(backing),
       ...authMethods(backing),
-    ].map((method) => after(() => backing.term.renew(), method));
+    ].map((method) =>
+      requiringLeader(
+        backing.leader,
+        after(() => backing.term.renew(), method),
+      ),
+    );
     const byPath = new Map(methods.map((method) => [method.path, method]));
     const gateway = new Gateway(methods, healthPages(backing));
     const listener = await Listener.open({

@@ -6,8 +6,11 @@ import { once } from "node:events";
 import { StoreError } from "@synod/client";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
-import { RawClient } from "./raw-client.ts";
+import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { encodeFrame } from "../src/protobuf/binary.ts";
+import { answerOf, messagesOf, RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
 const record = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
@@ -89,4 +92,45 @@ test("a node of a new cluster is alive while another node is missing", async () 
   expect(await page("livez")).toBe("200 ok\n");
   expect(await page("health?serializable=true")).toBe('200 {"health":"true","reason":""}');
   expect(await page("readyz/linearizable_read")).toContain("503 ");
+});
+
+const hasLeader = { hasleader: "true" };
+
+test("calls and streams that require a leader are refused", async () => {
+  const refused = { status: "14", text: "etcdserver: no leader" };
+  const request = encodeFrame(RangeRequest, { key, serializable: true });
+  expect(await client.send("/etcdserverpb.KV/Range", request, hasLeader)).toMatchObject(refused);
+  expect(await client.send("/etcdserverpb.Watch/Watch", Buffer.alloc(0), hasLeader)).toMatchObject(refused);
+  hasMajority = true;
+  expect(await client.send("/etcdserverpb.KV/Range", request, hasLeader)).toMatchObject({ status: "0" });
+});
+
+test("a stream that requires a leader ends, and another one stays open without reporting progress", async () => {
+  hasMajority = true;
+  const [strict, other] = [hasLeader, {}].map((headers) => client.open("/etcdserverpb.Watch/Watch", headers));
+  if (strict === undefined || other === undefined) throw new Error("two streams were opened");
+  const ended = answerOf(strict);
+  for (const stream of [strict, other]) {
+    stream.write(encodeFrame(WatchRequest, { create_request: { key } }));
+    await once(stream, "response");
+  }
+  hasMajority = false;
+  other.write(encodeFrame(WatchRequest, { progress_request: {} }));
+  expect(await ended).toMatchObject({ status: "14", text: "etcdserver: no leader" });
+  other.write(encodeFrame(WatchRequest, { cancel_request: {} }));
+  const answers = messagesOf(other, WatchResponse);
+  expect([await answers.next(), await answers.next()]).toMatchObject([
+    { value: { created: true } },
+    { value: { canceled: true } },
+  ]);
+});
+
+test("the status says that there is no leader, and has details only if the node can check the caller", async () => {
+  const status = () => client.call("/etcdserverpb.Maintenance/Status", [Nothing, StatusResponse], {});
+  const errors = ["etcdserver: no leader"];
+  expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 0 } });
+  hasMajority = true;
+  await read(true);
+  hasMajority = false;
+  expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 2 } });
 });

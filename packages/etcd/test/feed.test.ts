@@ -9,9 +9,11 @@ type Request = ConstructorParameters<typeof Watcher>[1];
 /** A store whose changes are those that the test tells. */
 function newStore() {
   const asked: string[] = [];
+  const previous: (boolean | undefined)[] = [];
   let requests = 0;
   let tell: (changes: RevisionChanges | undefined) => void = () => undefined;
-  const changes = ({ key, end = new Uint8Array(), from, signal }: ChangesOptions) => {
+  const changes = ({ key, end = new Uint8Array(), from, signal, ...options }: ChangesOptions) => {
+    previous.push(options.previous);
     asked.push(`${text(key)} to ${text(end)} from ${from}`);
     const waiting: (RevisionChanges | undefined)[] = [];
     let wake = (): void => undefined;
@@ -33,16 +35,19 @@ function newStore() {
     };
   };
   const backing = { store: { changes } } as unknown as Backing;
+  const tellAll = async (revision: number, keys: readonly string[]): Promise<void> => {
+    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key) } }));
+    tell({ revision, changes: changed } as unknown as RevisionChanges);
+    await settled();
+  };
   return {
     asked,
+    previous,
     requests: () => requests,
     backing,
     feed: new Feed(backing),
-    async tell(revision: number, ...keys: readonly string[]) {
-      const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key) } }));
-      tell({ revision, changes: changed } as unknown as RevisionChanges);
-      await settled();
-    },
+    tellAll,
+    tell: (revision: number, ...keys: readonly string[]) => tellAll(revision, keys),
   };
 }
 
@@ -98,6 +103,15 @@ test("a revision that changed only other keys is reached by a progress report", 
   feed.close();
 });
 
+test("previous values are requested only for watches that want them", async () => {
+  const { feed, previous, tell } = newStore();
+  feed.join(follower("a"));
+  feed.join({ ...follower("a"), wantsPrevious: true });
+  await tell(1);
+  expect(previous).toEqual([false, true]);
+  feed.close();
+});
+
 test("a watch that has no room for a change continues with it, because earlier revisions may be compacted", async () => {
   const { backing, feed, asked, tell } = newStore();
   await feed.reach(5);
@@ -108,6 +122,40 @@ test("a watch that has no room for a change continues with it, because earlier r
   watcher.start();
   await tell(50, "a");
   expect(asked).toEqual([`"a" to "a\\u0000" from 6`, `"a" to "" from 50`]);
+  watcher.close();
+  feed.close();
+});
+
+test("a watch that has long had no change continues where the feed has lost its place, not at its last change", async () => {
+  const { backing, feed, asked, tell } = newStore();
+  await feed.reach(5);
+  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [], prev_kv: false };
+  const ends = { room: () => Promise.resolve() };
+  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends as unknown as WatcherEnds);
+  watcher.start();
+  await tell(50);
+  watcher.missed(51);
+  await settled();
+  expect(asked.at(-1)).toBe(`"a" to "" from 51`);
+  watcher.close();
+  feed.close();
+});
+
+test("a watch that catches up sends a revision of any size in a message of its own", async () => {
+  const { backing, feed, tell, tellAll } = newStore();
+  await feed.reach(9);
+  const request = { key: Buffer.from("a"), range_end: Buffer.from("b"), filters: [], prev_kv: false };
+  const sent: unknown[] = [];
+  const send = (events: readonly unknown[]): undefined => void sent.push(events.length);
+  const ends = { room: () => Promise.resolve(), hasRoom: () => true, send, failed: (why: unknown) => sent.push(why) };
+  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends);
+  watcher.start();
+  await settled();
+  await tell(6, "a");
+  await tell(7, "a");
+  await tellAll(8, new Array<string>(200_000).fill("a"));
+  await tell(9, "a");
+  expect(sent).toEqual([2, 200_000, 1]);
   watcher.close();
   feed.close();
 });

@@ -44,8 +44,9 @@ export class RawClient {
     path: string,
     [givenType, readType]: readonly [MessageType<unknown, Given>, MessageType<Read, unknown>],
     given: Given,
+    headers?: IncomingHttpHeaders,
   ): Promise<Read> {
-    const { status, text, body } = await this.send(path, encodeFrame(givenType, given));
+    const { status, text, body } = await this.send(path, encodeFrame(givenType, given), headers);
     if (status !== "0") throw new Error(`${status}: ${text}`);
     return decode(readType, body.subarray(5));
   }
@@ -55,7 +56,7 @@ export class RawClient {
   }
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+export async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   const chunks: Buffer[] = [];
   let told: IncomingHttpHeaders = {};
   stream.on("response", (headers) => (told = { ...told, ...headers }));
@@ -80,4 +81,13 @@ export async function* messagesOf<Read>(
       rest = rest.subarray(end);
     }
   }
+}
+
+export async function allMessagesOf<Read>(
+  stream: ClientHttp2Stream,
+  type: MessageType<Read, unknown>,
+): Promise<Read[]> {
+  const all: Read[] = [];
+  for await (const message of messagesOf(stream, type)) all.push(message);
+  return all;
 }

@@ -55,6 +55,9 @@ export const RangeResponse = message({
   count: int64(4),
 });
 
+/** Only the last part of a range has a header, `more` and `count`. */
+export const RangeStreamResponse = message({ range_response: nested(1, RangeResponse) });
+
 export const PutRequest = message({
   key: bytes(1),
   value: bytes(2),

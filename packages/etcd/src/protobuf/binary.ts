@@ -3,7 +3,7 @@
  * beginning, so that the length of an inner message is known when it is needed.
  */
 import { putUint32 } from "../uint32.ts";
-import { wire, type MessageType, type NamedField } from "./message.ts";
+import { clamped, exact, wire, type MessageType, type NamedField } from "./message.ts";
 
 /** The bytes are not a valid message of the expected type. */
 export class MalformedMessage extends Error {
@@ -77,19 +77,23 @@ class Reader {
       case "bool":
         return this.#number(end) !== 0;
       case "int64":
-        return this.#number(end);
+        return clamped(this.#number(end));
+      case "exactInt64":
+        return exact(BigInt.asIntN(64, this.#unsigned(end)));
       case "uint32":
         this.#varint(end);
         return this.#low >>> 0;
       case "enum":
         return field.names[this.#number(end)] ?? "unrecognized";
-      case "id": {
-        this.#varint(end);
-        if (this.#low === 0 && this.#high === 0) return 0n;
-        const id = (BigInt(this.#high >>> 0) << 32n) | BigInt(this.#low >>> 0);
-        return field.isUnsigned ? id : BigInt.asIntN(64, id);
-      }
+      case "id":
+        return this.#unsigned(end);
     }
+  }
+
+  #unsigned(end: number): bigint {
+    this.#varint(end);
+    if (this.#low === 0 && this.#high === 0) return 0n;
+    return (BigInt(this.#high >>> 0) << 32n) | BigInt(this.#low >>> 0);
   }
 
   #slice(end: number): Buffer {

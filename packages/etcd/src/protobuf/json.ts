@@ -3,7 +3,7 @@
  * fields with default values.
  */
 import { MalformedMessage, mostLevels } from "./binary.ts";
-import type { MessageType, NamedField } from "./message.ts";
+import { clamped, exact, type MessageType, type NamedField } from "./message.ts";
 
 export function toJson<Written>(type: MessageType<unknown, Written>, message: Written): Record<string, unknown> {
   const values = message as Readonly<Record<string, unknown>>;
@@ -28,8 +28,10 @@ function valueToJson(field: NamedField, value: unknown): unknown {
       return Buffer.from(buffer, byteOffset, byteLength).toString("base64");
     }
     case "int64":
-    case "id":
+    case "exactInt64":
       return String(value);
+    case "id":
+      return String(field.isUnsigned ? value : BigInt.asIntN(64, value as bigint));
     case "message":
       return toJson(field.inner(), value);
     default:
@@ -74,13 +76,20 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
       if (typeof value !== "string" || !field.names.includes(value)) throw wrong(`one of ${field.names.join(", ")}`);
       return value;
     case "int64":
+    case "exactInt64":
     case "uint32":
     case "id": {
       const text = String(value);
       if (!/^-?\d{1,20}$/.test(text) || (typeof value !== "string" && typeof value !== "number")) {
         throw wrong("a whole number");
       }
-      return field.kind === "id" ? BigInt(text) : Number(text);
+      const number = BigInt(text);
+      const fitted = field.isUnsigned ? BigInt.asUintN(64, number) : BigInt.asIntN(64, number);
+      // JSON.parse rounds MaxInt64 up by one, unless it is in quotes.
+      if (field.kind === "int64" && typeof value === "number") return clamped(value);
+      if (fitted !== number) throw wrong("a whole number of 64 bits");
+      if (field.kind === "id") return BigInt.asUintN(64, number);
+      return field.kind === "exactInt64" ? exact(number) : clamped(Number(number));
     }
   }
 }

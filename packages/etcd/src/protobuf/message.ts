@@ -6,7 +6,7 @@
 /** The types of fields in the binary format. */
 export const wire = { varint: 0, fixed64: 1, lengthDelimited: 2, fixed32: 5 } as const;
 
-export type Kind = "bytes" | "string" | "bool" | "int64" | "id" | "uint32" | "enum" | "message";
+export type Kind = "bytes" | "string" | "bool" | "int64" | "exactInt64" | "id" | "uint32" | "enum" | "message";
 
 /**
  * @typeParam Read the type of the field in a message that was read; a missing field has its default value
@@ -20,6 +20,7 @@ export interface Field<Read = unknown, Written = Read> {
   readonly absent: Read;
   /** The names of an enumeration's values, in the order of their numbers. */
   readonly names: readonly string[];
+  /** Whether JSON shows an id without a sign. */
   readonly isUnsigned: boolean;
   /** The type of an inner message. It is a function, because transactions contain transactions. */
   readonly inner: () => MessageType;
@@ -83,9 +84,14 @@ function field<Read>(number: number, kind: Kind, absent: Read, more: Partial<Fie
 export const bytes = (number: number): Field<Uint8Array> => field(number, "bytes", new Uint8Array());
 export const string = (number: number): Field<string> => field(number, "string", "");
 export const bool = (number: number): Field<boolean> => field(number, "bool", false);
-/** A count, a revision or a time. It is exact up to 2 ** 53, which none of them reaches. */
+/**
+ * A count, a revision or a time. None of them reaches 2 ** 53, so a larger number, such as MaxInt64, is read as the
+ * largest safe integer, which has the same effect.
+ */
 export const int64 = (number: number): Field<number> => field(number, "int64", 0);
-/** The id of a lease, which uses all 64 bits. */
+/** A number that a client chooses and expects back. It is a bigint only if it is not a safe integer. */
+export const exactInt64 = (number: number): Field<number | bigint> => field<number | bigint>(number, "exactInt64", 0);
+/** The id of a lease. etcd's ids have a sign and those of the store have none, so -1 is read as 2 ** 64 - 1. */
 export const id = (number: number): Field<bigint> => field(number, "id", 0n);
 /** The id of a member or a cluster. */
 export const unsignedId = (number: number): Field<bigint> => field(number, "id", 0n, { isUnsigned: true });
@@ -113,6 +119,16 @@ export function repeated<Read, Written>(
 ): Field<readonly NonNullable<Read>[], readonly NonNullable<Written>[]> {
   const { written: _, ...rest } = one;
   return { ...rest, isRepeated: true, absent: [] };
+}
+
+/** The nearest safe integer. */
+export function clamped(number: number): number {
+  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(number, Number.MAX_SAFE_INTEGER));
+}
+
+/** The value of an `exactInt64`. */
+export function exact(number: bigint): number | bigint {
+  return Number.isSafeInteger(Number(number)) ? Number(number) : number;
 }
 
 function camelCase(name: string): string {

@@ -2,7 +2,7 @@
  * The JSON gateway: each method can be called with a POST request, for `curl` and languages without gRPC. A stream is a
  * sequence of JSON documents in both directions.
  */
-import { codes, GrpcError } from "../errors.ts";
+import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Call, Method, StreamMethod } from "./method.ts";
 
 /** A request over HTTP/1.1 or HTTP/2. */
@@ -123,7 +123,7 @@ async function serveStream(
  * Contains the fields of the gateways of etcd 3.5 (`error`) and etcd 3.6 (`details`), so that scripts for both work.
  */
 function errorOf(failure: unknown) {
-  const { code, message } = failure instanceof GrpcError ? failure : new GrpcError(codes.unknown, String(failure));
+  const { code, message } = failure instanceof GrpcError ? failure : unexpected(failure);
   return { error: message, code, message, details: [] };
 }
 

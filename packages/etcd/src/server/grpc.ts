@@ -2,7 +2,8 @@
  * Serves gRPC over a stream of HTTP/2: each message has its length in front, and a status follows at the end. See
  * https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
-import { codes, etcdError, GrpcError } from "../errors.ts";
+import { gunzipSync } from "node:zlib";
+import { codes, GrpcError, unexpected } from "../errors.ts";
 import { RequestBody } from "../http2/body.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
@@ -31,7 +32,7 @@ export function serveGrpc(methods: ReadonlyMap<string, Method>, stream: Http2Str
     const what = isKnown ? `unknown method ${name} for service ${service}` : `unknown service ${service}`;
     return refuse(stream, new GrpcError(codes.unimplemented, what));
   }
-  if (encoding !== "identity") {
+  if (encoding !== "identity" && encoding !== "gzip") {
     const why = `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
     return refuse(stream, new GrpcError(codes.unimplemented, why));
   }
@@ -98,11 +99,13 @@ class UnaryRequest implements RequestReader {
     if (message.length < headLength || lengthIn(message) !== message.length - headLength) {
       return refuse(stream, new GrpcError(codes.internal, "the call has no whole request"));
     }
-    if (message[0] !== 0) return refuse(stream, compressed());
-    if (message.length - headLength > (this.#method.mostBytes ?? Infinity)) {
-      return refuse(stream, etcdError("requestTooLarge"));
+    let request: Buffer;
+    try {
+      request = contentOf(message, stream);
+    } catch (failure) {
+      return refuse(stream, failure);
     }
-    this.#method.callBinary(message.subarray(headLength), new StreamCall(stream)).then(
+    this.#method.callBinary(request, new StreamCall(stream)).then(
       (answer) => stream.answer(responseHeaders, answer, succeeded),
       (failure: unknown) => refuse(stream, failure),
     );
@@ -118,7 +121,7 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
     return stream.write(answer) ? undefined : stream.room();
   };
   try {
-    await method.callBinary(messagesOf(body), send, new StreamCall(stream));
+    await method.callBinary(messagesOf(body, stream), send, new StreamCall(stream));
     stream.begin(responseHeaders);
     stream.end(succeeded);
   } catch (failure) {
@@ -127,16 +130,15 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
 }
 
 /** The messages of a request, as they arrive. */
-async function* messagesOf(body: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+async function* messagesOf(body: AsyncIterable<Buffer>, stream: Http2Stream): AsyncGenerator<Buffer, void> {
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of body) {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     while (rest.length >= headLength) {
       const end = headLength + lengthIn(rest);
       if (end > headLength + mostMessageBytes) throw tooLarge(end - headLength);
-      if (rest[0] !== 0) throw compressed();
       if (rest.length < end) break;
-      yield rest.subarray(headLength, end);
+      yield contentOf(rest.subarray(0, end), stream);
       rest = rest.subarray(end);
     }
   }
@@ -151,13 +153,27 @@ function tooLarge(length: number): GrpcError {
   return new GrpcError(codes.resourceExhausted, text);
 }
 
-function compressed(): GrpcError {
-  return new GrpcError(codes.internal, "grpc: compressed flag set with identity or empty encoding");
+/** The content of a whole message, inflated if it is compressed. @throws GrpcError */
+function contentOf(message: Buffer, stream: Http2Stream): Buffer {
+  const content = message.subarray(headLength);
+  if (message[0] === 0) return content;
+  if (stream.header("grpc-encoding") !== "gzip") {
+    throw new GrpcError(codes.internal, "grpc: compressed flag set with identity or empty encoding");
+  }
+  try {
+    return gunzipSync(content, { maxOutputLength: mostMessageBytes });
+  } catch (failure) {
+    if (failure instanceof RangeError) {
+      const text = `grpc: received message after decompression larger than max ${mostMessageBytes}`;
+      throw new GrpcError(codes.resourceExhausted, text);
+    }
+    throw new GrpcError(codes.internal, `grpc: failed to decompress the received message: ${String(failure)}`);
+  }
 }
 
 /** Ends a call with an error. */
 function refuse(stream: Http2Stream, failure: unknown): void {
-  const { code, message } = failure instanceof GrpcError ? failure : new GrpcError(codes.unknown, String(failure));
+  const { code, message } = failure instanceof GrpcError ? failure : unexpected(failure);
   const trailers = [
     { name: "grpc-status", value: String(code) },
     { name: "grpc-message", value: percentEncoded(message) },

@@ -13,7 +13,8 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
   response.on("error", () => undefined);
   const answer: HttpAnswer = {
     begin: (status, type) => void response.writeHead(status, { "content-type": type }),
-    write: (text) => (response.destroyed || response.write(text) ? undefined : roomIn(response)),
+    write: (text) =>
+      response.destroyed || response.writableEnded || response.write(text) ? undefined : roomIn(response),
     end: () => void response.end(),
   };
   const { method = "GET", url = "/" } = request;

@@ -2,8 +2,8 @@
  * A method of a service: its handler, and the types of its messages. It can be called with the binary format of gRPC
  * and with JSON.
  */
-import { codes, GrpcError } from "../errors.ts";
-import { decode, encodeFrame, MalformedMessage } from "../protobuf/binary.ts";
+import { codes, etcdError, GrpcError } from "../errors.ts";
+import { decode, encode, encodeFrame, MalformedMessage } from "../protobuf/binary.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -28,8 +28,6 @@ export interface UnaryMethod {
   readonly path: string;
   /** The paths in the JSON gateway, such as "/v3/kv/range". */
   readonly routes: readonly string[];
-  /** The largest request. Larger ones are refused like in etcd. Undefined for no limit. */
-  readonly mostBytes?: number;
   readonly callBinary: (request: Buffer, call: Call) => Promise<Buffer>;
   readonly callJson: (request: unknown, call: Call) => Promise<unknown>;
 }
@@ -44,19 +42,28 @@ export interface StreamMethod {
 
 export type Method = UnaryMethod | StreamMethod;
 
+/** @param maxBytes the size of the largest request in the binary format, also if it arrives as JSON */
 export function unary<Request, Answer>(
   path: string,
   routes: readonly string[],
   requestType: MessageType<Request, unknown>,
   answerType: MessageType<unknown, Answer>,
   handle: (request: Request, call: Call) => Promise<Answer>,
+  maxBytes = Infinity,
 ): UnaryMethod {
   return {
     kind: "unary",
     path,
     routes,
-    callBinary: async (request, call) => encodeFrame(answerType, await handle(readBinary(requestType, request), call)),
-    callJson: async (request, call) => toJson(answerType, await handle(readJson(requestType, request), call)),
+    callBinary: async (request, call) => {
+      if (request.length > maxBytes) throw etcdError("requestTooLarge");
+      return encodeFrame(answerType, await handle(readBinary(requestType, request), call));
+    },
+    callJson: async (json, call) => {
+      const request = readJson(requestType, json);
+      if (maxBytes < Infinity && encode(requestType, request).length > maxBytes) throw etcdError("requestTooLarge");
+      return toJson(answerType, await handle(request, call));
+    },
   };
 }
 

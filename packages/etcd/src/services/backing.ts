@@ -5,6 +5,7 @@ import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
+import { Leader } from "./leader.ts";
 import { Term } from "./term.ts";
 
 export interface MemberView {
@@ -60,6 +61,12 @@ export class Backing {
   readonly cluster: ClusterSource;
   readonly access: Access;
   readonly term = new Term(async () => (await this.cluster.view()).term);
+  readonly leader = new Leader({
+    read: (deadlineMs) => this.store.range({ key: anyKey, countOnly: true }, { deadlineMs }),
+    isReported: async () => (await this.view()).leader !== 0n,
+  });
+  /** The highest revision that this server has seen; 0 before the first. */
+  knownRevision = 0;
 
   constructor(store: EtcdStore, cluster: ClusterSource, access: Access) {
     this.store = store;
@@ -76,6 +83,7 @@ export class Backing {
   header(revision?: number): Draft<typeof ResponseHeader> {
     // A stream may last long. This renews the term for its next answers.
     void this.term.renew();
+    if (revision !== undefined && revision > this.knownRevision) this.knownRevision = revision;
     const { clusterId, memberId } = this.cluster;
     return { cluster_id: clusterId, member_id: memberId, revision, raft_term: this.term.value };
   }

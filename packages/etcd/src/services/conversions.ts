@@ -13,7 +13,7 @@ import type {
 } from "../store.ts";
 
 /** The largest number of operations in each list of a transaction, and of comparisons. */
-export const mostOperations = 128;
+const maxOperations = 128;
 
 export function keyValueOf(record: KeyRecord): Draft<typeof KeyValue> {
   const { key, value, createRevision, modRevision, version, lease } = record;
@@ -38,18 +38,29 @@ export function rangeOf(request: Message<typeof RangeRequest>): StoreRange {
   const { key, sort_order, sort_target, limit, revision } = request;
   if (key.length === 0) throw etcdError("emptyKey");
   if (sort_order === "unrecognized" || sort_target === "unrecognized") throw etcdError("invalidSortOption");
-  const isUsual = sort_target === "KEY" && sort_order !== "DESCEND";
+  const isDefault = sort_target === "KEY" && sort_order !== "DESCEND";
   return {
     ...keyRange(request),
-    ...(isUsual ? {} : { order: { by: orders[sort_target], descending: sort_order === "DESCEND" } }),
+    ...(isDefault ? {} : { order: { by: orders[sort_target], descending: sort_order === "DESCEND" } }),
     ...(limit > 0 ? { limit } : {}),
     ...(revision > 0 ? { revision } : {}),
     ...(request.keys_only ? { keysOnly: true } : {}),
     ...(request.count_only ? { countOnly: true } : {}),
-    ...(request.min_mod_revision === 0 ? {} : { minModRevision: request.min_mod_revision }),
-    ...(request.max_mod_revision === 0 ? {} : { maxModRevision: request.max_mod_revision }),
-    ...(request.min_create_revision === 0 ? {} : { minCreateRevision: request.min_create_revision }),
-    ...(request.max_create_revision === 0 ? {} : { maxCreateRevision: request.max_create_revision }),
+    ...filtersOf(request),
+  };
+}
+
+/** No key has this revision or version. */
+const unreached = Number.MAX_SAFE_INTEGER;
+
+/** The store takes no negative numbers. As a minimum they exclude no key, and as a maximum all keys. */
+function filtersOf(request: Message<typeof RangeRequest>): Partial<StoreRange> {
+  if (request.max_mod_revision < 0 || request.max_create_revision < 0) return { minModRevision: unreached };
+  return {
+    ...(request.min_mod_revision > 0 ? { minModRevision: request.min_mod_revision } : {}),
+    ...(request.max_mod_revision > 0 ? { maxModRevision: request.max_mod_revision } : {}),
+    ...(request.min_create_revision > 0 ? { minCreateRevision: request.min_create_revision } : {}),
+    ...(request.max_create_revision > 0 ? { maxCreateRevision: request.max_create_revision } : {}),
   };
 }
 
@@ -80,13 +91,13 @@ export function deleteOf(request: { key: Uint8Array; range_end: Uint8Array; prev
  * @param room how many operations a list may have; a nested transaction counts together with the outer ones
  * @throws GrpcError
  */
-export function transactionOf({ compare, success, failure }: TxnRequest, room = mostOperations): Transaction {
-  const most = Math.max(compare.length, success.length, failure.length);
-  if (most > room) throw etcdError("tooManyOps");
+export function transactionOf({ compare, success, failure }: TxnRequest, room = maxOperations): Transaction {
+  const longest = Math.max(compare.length, success.length, failure.length);
+  if (longest > room) throw etcdError("tooManyOps");
   return {
-    compare: compare.map(comparisonOf),
-    success: success.map((operation) => operationOf(operation, room - most)),
-    failure: failure.map((operation) => operationOf(operation, room - most)),
+    compare: compare.flatMap(comparisonsOf),
+    success: success.map((operation) => operationOf(operation, room - longest)),
+    failure: failure.map((operation) => operationOf(operation, room - longest)),
   };
 }
 
@@ -101,7 +112,7 @@ function operationOf(operation: RequestOp, room: number): Operation {
 
 const relations = { EQUAL: "equal", NOT_EQUAL: "notEqual", GREATER: "greater", LESS: "less" } as const;
 
-function comparisonOf(compare: Message<typeof Compare>): Comparison {
+function comparisonsOf(compare: Message<typeof Compare>): readonly Comparison[] {
   if (compare.key.length === 0) throw etcdError("emptyKey");
   // In etcd, an unknown comparison always succeeds. Here it is refused, because the client certainly did not mean that.
   if (compare.result === "unrecognized" || compare.target === "unrecognized") throw etcdError("invalidSortOption");
@@ -109,14 +120,41 @@ function comparisonOf(compare: Message<typeof Compare>): Comparison {
   const range = keyRange(compare);
   switch (compare.target) {
     case "VERSION":
-      return { ...range, target: "version", is, operand: compare.version };
+      return [{ ...range, target: "version", ...numberCondition(is, compare.version) }];
     case "CREATE":
-      return { ...range, target: "createRevision", is, operand: compare.create_revision };
+      return [{ ...range, target: "createRevision", ...numberCondition(is, compare.create_revision) }];
     case "MOD":
-      return { ...range, target: "modRevision", is, operand: compare.mod_revision };
+      return [{ ...range, target: "modRevision", ...numberCondition(is, compare.mod_revision) }];
     case "VALUE":
-      return { ...range, target: "value", is, operand: compare.value };
+      return [{ ...range, target: "value", is, operand: compare.value }];
     case "LEASE":
-      return { ...range, target: "lease", is, operand: compare.lease };
+      return leaseConditions(is, compare.lease).map((condition) => ({ ...range, target: "lease", ...condition }));
   }
+}
+
+type Condition = Pick<Comparison, "is" | "operand">;
+
+/** The store takes no negative operand. Every revision and version is greater than one. */
+function numberCondition(is: Comparison["is"], operand: number): Condition {
+  if (operand >= 0) return { is, operand };
+  return { is: is === "greater" || is === "notEqual" ? "notEqual" : "equal", operand: unreached };
+}
+
+/** The ids from this one on are negative for etcd. */
+const firstNegative = 2n ** 63n;
+
+/**
+ * etcd orders lease ids with their sign, and the store without. Where the matching ids have both signs, only those from 0
+ * on match, because comparisons cannot be joined by "or".
+ */
+function leaseConditions(is: Comparison["is"], operand: bigint): readonly Condition[] {
+  const isNegative = operand >= firstNegative;
+  const [given, negative] = [
+    { is, operand },
+    { is: "greater", operand: firstNegative - 1n },
+  ] as const;
+  const notNegative = { is: "less", operand: firstNegative } as const;
+  if (is === "greater") return isNegative ? [notNegative] : [given, notNegative];
+  if (is === "less" && operand === 0n) return [negative];
+  return is === "less" && isNegative ? [given, negative] : [given];
 }

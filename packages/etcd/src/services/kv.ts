@@ -11,19 +11,21 @@ import {
   PutResponse,
   RangeRequest,
   RangeResponse,
+  RangeStreamResponse,
   TxnRequest,
   TxnResponse,
   type ResponseOp,
 } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
-import { unary, type Call, type Method, type UnaryMethod } from "../server/method.ts";
+import { firstOf, stream, unary, type Call, type Method } from "../server/method.ts";
 import type { Operation, OperationReply, RangeReply, TransactionReply } from "../store.ts";
 import { asked, optionsOf, serializable } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
+import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default. */
-const mostRequestBytes = 1.5 * 1024 * 1024;
+const maxRequestBytes = 1.5 * 1024 * 1024;
 
 export function kvMethods(backing: Backing): readonly Method[] {
   /** Runs a single operation as a transaction. */
@@ -40,11 +42,19 @@ export function kvMethods(backing: Backing): readonly Method[] {
       const reply = await asked(store.range(range, optionsOf(call)));
       return { ...rangeResponse(reply), header: backing.header(reply.revision) };
     }),
-    limited(
-      unary("/etcdserverpb.KV/Put", ["/v3/kv/put"], PutRequest, PutResponse, async (request, call) => {
+    stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
+      asked(streamRange(backing, await firstOf(requests), send, call)),
+    ),
+    unary(
+      "/etcdserverpb.KV/Put",
+      ["/v3/kv/put"],
+      PutRequest,
+      PutResponse,
+      async (request, call) => {
         const { header, reply } = await transactOne(putOf(request), call);
         return { ...(reply?.kind === "put" ? putResponse(reply) : {}), header };
-      }),
+      },
+      maxRequestBytes,
     ),
     unary(
       "/etcdserverpb.KV/DeleteRange",
@@ -55,14 +65,20 @@ export function kvMethods(backing: Backing): readonly Method[] {
         const { header, reply } = await transactOne(deleteOf(request), call);
         return { ...(reply?.kind === "delete" ? deleteResponse(reply) : {}), header };
       },
+      maxRequestBytes,
     ),
-    limited(
-      unary("/etcdserverpb.KV/Txn", ["/v3/kv/txn"], TxnRequest, TxnResponse, async (request, call) => {
+    unary(
+      "/etcdserverpb.KV/Txn",
+      ["/v3/kv/txn"],
+      TxnRequest,
+      TxnResponse,
+      async (request, call) => {
         const transaction = transactionOf(request);
         const store = await backing.storeFor(call);
         const reply = await asked(store.transact(transaction, optionsOf(call)));
         return { ...txnResponse(reply), header: backing.header(reply.revision) };
-      }),
+      },
+      maxRequestBytes,
     ),
     unary(
       "/etcdserverpb.KV/Compact",
@@ -73,16 +89,10 @@ export function kvMethods(backing: Backing): readonly Method[] {
         const store = await backing.storeFor(call);
         // etcd treats 0 and negative numbers as revisions that were always compacted.
         if (revision <= 0) throw etcdError("compacted");
-        await asked(store.compact(revision, optionsOf(call)));
-        return { header: await backing.headerNow(call) };
+        return { header: backing.header(await asked(store.compact(revision, optionsOf(call)))) };
       },
     ),
   ];
-}
-
-/** Refuses requests that are larger than etcd allows. */
-function limited(method: UnaryMethod): UnaryMethod {
-  return { ...method, mostBytes: mostRequestBytes };
 }
 
 type ReplyOf<Kind extends OperationReply["kind"]> = Extract<OperationReply, { readonly kind: Kind }>;

@@ -14,6 +14,8 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "../messages/lease.ts";
+import type { Message } from "../protobuf/message.ts";
+import { answerInOrder } from "../server/in-order.ts";
 import { stream, unary, type Method } from "../server/method.ts";
 import type { LeaseRecord } from "../store.ts";
 import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
@@ -22,6 +24,9 @@ import type { Backing } from "./backing.ts";
 /** The shortest and longest lease that etcd grants, in seconds. It must be long enough to elect a leader. */
 const shortestSeconds = 2;
 const longestSeconds = 9_000_000_000;
+
+/** How many renewals of one stream run at the same time. */
+const maxRenewals = 1024;
 
 export function leaseMethods(backing: Backing): readonly Method[] {
   return [
@@ -80,15 +85,15 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseKeepAliveRequest,
       LeaseKeepAliveResponse,
       async (requests, send, call) => {
-        for await (const { ID: id } of requests) {
-          // This header is from before the renewal. The client must not see a revision that is later than one in which
-          // its lease still existed.
-          const header = await backing.headerNow(call);
+        const renew = async ({ ID: id }: Message<typeof LeaseKeepAliveRequest>) => {
+          // The client must not see a revision that is later than one in which its lease still existed.
+          const before = backing.knownRevision || (await backing.revision(call));
           const store = await backing.storeFor(call);
           // A missing lease does not end the stream, because the stream renews other leases, too.
-          const lease = await unlessGone(store.renewLease(id));
-          await send({ header, ID: id, TTL: lease?.ttlSeconds ?? 0 });
-        }
+          const lease = await unlessGone(store.renewLease(id, optionsOf(call)));
+          return { header: backing.header(before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
+        };
+        await answerInOrder(requests, renew, send, maxRenewals);
       },
     ),
   ];

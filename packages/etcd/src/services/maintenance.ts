@@ -27,6 +27,7 @@ import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { administrationOf } from "./cluster.ts";
 import { keyValueOf } from "./conversions.ts";
+import { stateFor, stateOf } from "./member-state.ts";
 
 /** The version of etcd whose protocol is supported. Clients check it before they use newer features. */
 export const etcdVersion = "3.6.14";
@@ -41,16 +42,13 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
   const requireAdministrator = async (call: Call): Promise<void> => {
     (await backing.access.of(call)).requireAdministrator();
   };
-  /** The header of an answer that a member gives even without a leader. The revision is 0 then. */
-  const headerAnyway = async (call: Call) => backing.header(await backing.revision(call).catch(() => 0));
   return [
     unary(`${path}/Status`, ["/v3/maintenance/status"], Nothing, StatusResponse, async (_, call) => {
-      (await backing.access.of(call)).requireUser();
-      const { leader, term, index, appliedIndex, storedBytes, alarms = [] } = await backing.view();
+      const { leader, term, index, appliedIndex, storedBytes, alarms, revision } = await stateFor(backing, call);
       // etcdctl 3.6 divides by the size, and fails when it is 0, as for a node whose roles have stopped.
       const sizeBytes = Math.max(1, storedBytes);
       return {
-        header: await headerAnyway(call),
+        header: backing.header(revision),
         version: etcdVersion,
         dbSize: sizeBytes,
         dbSizeInUse: sizeBytes,
@@ -68,10 +66,9 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     // An alarm ends only with its cause. Clients can neither raise nor clear one.
     unary(`${path}/Alarm`, ["/v3/maintenance/alarm"], AlarmRequest, AlarmResponse, async ({ action }, call) => {
-      (await backing.access.of(call)).requireUser();
-      const { alarms = [] } = await backing.view();
+      const { alarms, revision } = await stateFor(backing, call);
       const told = action === "GET" ? alarms.map(({ memberId: memberID, alarm }) => ({ memberID, alarm })) : [];
-      return { header: await headerAnyway(call), alarms: told };
+      return { header: backing.header(revision), alarms: told };
     }),
     // The store frees the space of deleted keys automatically.
     unary(`${path}/Defragment`, ["/v3/maintenance/defragment"], Nothing, HeaderOnly, async (_, call) => {
@@ -118,10 +115,10 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       ["/v3/maintenance/downgrade"],
       DowngradeRequest,
       DowngradeResponse,
-      async ({ action, version }, call) => {
+      async ({ action, version }) => {
         if (action !== "CANCEL") throw downgradeRefusal(version);
         // Like etcd, it reports success although no downgrade is under way.
-        return { header: await headerAnyway(call), version: clusterVersion };
+        return { header: backing.header((await stateOf(backing)).revision), version: clusterVersion };
       },
     ),
     unary("/grpc.health.v1.Health/Check", [], HealthCheckRequest, HealthCheckResponse, async ({ service }) => {

@@ -3,14 +3,14 @@
  * have seen before. So the term never decreases, and a member that was idle or has just started learns it first.
  */
 import { performance } from "node:perf_hooks";
-import { clearTimeout, setTimeout } from "node:timers";
+import { within } from "./within.ts";
 
 /** From this age on, in milliseconds, the term is learned again in the background. All nodes are asked for a report. */
 const renewMs = 1000;
 /** From this age on, calls wait for the term. A busy member renews it earlier, so that its calls do not wait. */
 const staleMs = 2000;
 /** How long calls wait at most. A node that hangs delays the reports for seconds. */
-const patienceMs = 250;
+const maxWaitMs = 250;
 
 export class Term {
   readonly #ask: () => Promise<number>;
@@ -50,10 +50,7 @@ export class Term {
   }
 
   async #waitFor(asked: Promise<void>): Promise<void> {
-    const late = Promise.withResolvers<void>();
-    const timer = setTimeout(late.resolve, patienceMs);
-    await Promise.race([asked, late.promise]);
-    clearTimeout(timer);
+    await within(maxWaitMs, asked);
     this.#waiting = undefined;
   }
 }

@@ -2,14 +2,14 @@
  * etcd's Watch service: many watches in one stream.
  */
 import { clearInterval, setInterval } from "node:timers";
-import { etcdError, GrpcError, nameOfCode } from "../errors.ts";
+import { codes, etcdError, nameOfCode } from "../errors.ts";
 import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from "../messages/watch.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
 import { stream, type Call, type Method, type Send } from "../server/method.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
-import { compactedAt, Watcher } from "../watch/watcher.ts";
+import { bytesOf, compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
 import type { Backing } from "./backing.ts";
@@ -24,7 +24,7 @@ const noWatch = -1;
 const progressMs = 5000;
 
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
-const mostCreating = 256;
+const maxCreating = 256;
 
 export function watchMethods(backing: Backing, feed: Feed): readonly Method[] {
   return [
@@ -32,7 +32,8 @@ export function watchMethods(backing: Backing, feed: Feed): readonly Method[] {
       const watches = new WatchStream(backing, feed, send, call);
       try {
         // The client may have sent all its requests, but still wants to receive changes.
-        await Promise.race([watches.serve(requests).then(() => goneOf(call.signal)), watches.failure]);
+        const gone = goneOf(call.signal);
+        await Promise.race([watches.serve(requests).then(() => gone), gone, watches.failure]);
       } finally {
         watches.close();
       }
@@ -45,15 +46,16 @@ class WatchStream {
   readonly #feed: Feed;
   readonly #send: Send<Draft<typeof WatchResponse>>;
   readonly #call: Call;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #watchers = new Map<WatchId, Watcher>();
   readonly #failed = Promise.withResolvers<never>();
-  readonly #ticking = setInterval(() => this.#tellProgress(), progressMs);
+  readonly #ticking = setInterval(() => void this.#tellProgress(), progressMs);
   #nextId = 0;
   /** Resolves when the watches that were requested until now are created. */
   #created: Promise<void> = Promise.resolve();
   #creating = 0;
   #room: Promise<void> | undefined;
   #isProgressWanted = false;
+  #isAnsweringProgress = false;
   #isClosed = false;
 
   constructor(backing: Backing, feed: Feed, send: Send<Draft<typeof WatchResponse>>, call: Call) {
@@ -74,7 +76,7 @@ class WatchStream {
       if (create_request !== undefined) {
         this.#created = this.#createAfter(this.#created, create_request);
         this.#created.catch((failure: unknown) => this.#failed.reject(failure));
-        if (this.#creating >= mostCreating) await this.#created;
+        if (this.#creating >= maxCreating) await this.#created;
         continue;
       }
       await this.#created;
@@ -97,7 +99,7 @@ class WatchStream {
       // The watch starts after everything that was acknowledged until now.
       const reached = this.#backing.revision(this.#call).then((revision) => this.#feed.reach(revision));
       await Promise.all([earlier, reached]);
-      if (!this.#isClosed) await this.#create(request);
+      await this.#create(request);
     } finally {
       this.#creating -= 1;
     }
@@ -108,6 +110,7 @@ class WatchStream {
     const { position } = this.#feed;
     const reason =
       start < 0 ? etcdError("compacted").message : ((await this.#accessRefusal(request)) ?? this.#refusal(request));
+    if (this.#isClosed) return;
     if (reason !== undefined) {
       const refused = { watch_id: noWatch, created: true, canceled: true, cancel_reason: reason };
       return this.#write(position, refused);
@@ -154,7 +157,7 @@ class WatchStream {
     return this.#nextId++;
   }
 
-  async #cancel(id: number): Promise<void> {
+  async #cancel(id: WatchId): Promise<void> {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
     this.#remove(watcher);
@@ -175,22 +178,32 @@ class WatchStream {
 
   /** Sends one progress notification for all watches, when each of them has sent all changes up to that point. */
   async #answerProgress(): Promise<void> {
-    if (this.#isProgressWanted) return;
     this.#isProgressWanted = true;
+    if (this.#isAnsweringProgress) return;
+    this.#isAnsweringProgress = true;
     try {
-      await this.#feed.reach(await this.#backing.revision(this.#call));
+      // A request that arrives meanwhile may follow a later write, so it needs a new answer.
+      while (this.#isProgressWanted && !this.#isClosed) {
+        this.#isProgressWanted = false;
+        await this.#feed.reach(await this.#backing.revision(this.#call));
+        const areCurrent = [...this.#watchers.values()].every(({ isCurrent }) => isCurrent);
+        if (areCurrent && !this.#isClosed) await this.#write(this.#feed.position, { watch_id: noWatch });
+      }
     } catch (failure) {
-      return this.#failed.reject(failure instanceof GrpcError ? failure : grpcErrorOf(failure));
+      // Without a majority there is no progress to report. The watches continue when the cluster does.
+      const error = grpcErrorOf(failure);
+      if (error.code !== codes.unavailable) this.#failed.reject(error);
     } finally {
-      this.#isProgressWanted = false;
+      this.#isAnsweringProgress = false;
     }
-    const areThere = [...this.#watchers.values()].every(({ isFollowing }) => isFollowing);
-    if (areThere && !this.#isClosed) await this.#write(this.#feed.position, { watch_id: noWatch });
   }
 
-  #tellProgress(): void {
+  /** A member without a leader stays silent, because its clients would believe that they have missed nothing. */
+  async #tellProgress(): Promise<void> {
+    const isWanted = [...this.#watchers.values()].some(({ request }) => request.progress_notify);
+    if (!isWanted || !(await this.#backing.leader.isPresent()) || this.#isClosed) return;
     for (const watcher of this.#watchers.values()) {
-      if (watcher.request.progress_notify && watcher.isFollowing && !watcher.isBusy) {
+      if (watcher.request.progress_notify && watcher.isCurrent && !watcher.isBusy && this.#room === undefined) {
         void this.#write(this.#feed.position, { watch_id: watcher.id });
       }
       watcher.isBusy = false;
@@ -242,12 +255,4 @@ function fragments(events: readonly Draft<typeof Event>[]): readonly (readonly D
     bytes += size;
   }
   return parts;
-}
-
-/** The largest size of the numbers in an event, with the headers of its fields. */
-const eventHeadBytes = 128;
-
-function bytesOf({ kv, prev_kv: previous }: Draft<typeof Event>): number {
-  const lengths = [kv?.key, kv?.value, previous?.key, previous?.value].map((bytes) => bytes?.length ?? 0);
-  return lengths.reduce((sum, length) => sum + length, eventHeadBytes);
 }

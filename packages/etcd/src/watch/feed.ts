@@ -20,6 +20,7 @@ const zero = Uint8Array.of(0);
 /** The present request for changes. */
 interface Subscription {
   readonly range: WholeRange;
+  readonly hasPrevious: boolean;
   readonly changes: ReturnType<EtcdStore["changes"]>;
   readonly ending: AbortController;
 }
@@ -57,8 +58,7 @@ export class Feed {
   /** The watch receives every change after the present position. */
   join(follower: Follower): void {
     this.#followers.add(follower);
-    const asked = this.#subscription?.range;
-    if (asked !== undefined && !isSameRange(rangeOfAll([asked, follower]), asked)) this.#endSubscription();
+    if (this.#subscription !== undefined && !covers(this.#subscription, follower)) this.#endSubscription();
     if (this.#isRunning) return;
     this.#isRunning = true;
     void this.#run();
@@ -95,7 +95,7 @@ export class Feed {
     this.#isRunning = false;
     this.#subscription = undefined;
     // Without watches, no change has to be distributed any more.
-    this.#arrive(Math.max(0, ...[...this.#waiting].map(({ revision }) => revision)));
+    this.#arrive([...this.#waiting].reduce((last, { revision }) => Math.max(last, revision), 0));
   }
 
   /** The smallest range that contains all watches. */
@@ -106,15 +106,17 @@ export class Feed {
 
   #subscribe(range: WholeRange): Subscription {
     const ending = new AbortController();
+    // Without previous values, the deletion of a large range costs only its keys.
+    const hasPrevious = this.#followers.all().some(({ wantsPrevious }) => wantsPrevious === true);
     const changes = this.#backing.store.changes({
       ...range,
       from: this.#position + 1,
-      previous: true,
+      previous: hasPrevious,
       progressMs,
       signal: ending.signal,
     });
     if (this.#waiting.size > 0) changes.requestProgress();
-    this.#subscription = { range, changes, ending };
+    this.#subscription = { range, hasPrevious, changes, ending };
     return this.#subscription;
   }
 
@@ -130,9 +132,9 @@ export class Feed {
     if (!why.includes("compacted")) return;
     const now = await this.#backing.store.range({ key: zero, countOnly: true }).catch(() => undefined);
     if (now === undefined) return;
-    const followers = this.#followers.all();
+    const from = this.#position + 1;
     this.#arrive(now.revision);
-    for (const follower of followers) follower.missed();
+    for (const follower of this.#followers.all()) follower.missed(from);
   }
 
   #tell(changes: RevisionChanges): void {
@@ -154,4 +156,8 @@ export class Feed {
       queueMicrotask(waiter.resolve);
     }
   }
+}
+
+function covers({ range, hasPrevious }: Subscription, follower: Follower): boolean {
+  return isSameRange(rangeOfAll([range, follower]), range) && (hasPrevious || follower.wantsPrevious !== true);
 }

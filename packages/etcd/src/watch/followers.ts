@@ -9,10 +9,12 @@ export interface Follower {
   readonly key: Uint8Array;
   /** Undefined for the single key `key`. One zero byte for all keys from `key` on. */
   readonly end: Uint8Array | undefined;
+  /** Whether it needs the previous record of each changed key. */
+  readonly wantsPrevious?: boolean;
   /** Receives the changes of a revision. At least one of them is in the range. */
   take(changes: RevisionChanges): void;
-  /** Changes were missed. The watch must read everything after its last change from the store. */
-  missed(): void;
+  /** The changes from this revision on were missed. The watch must read them from the store. */
+  missed(from: number): void;
 }
 
 export class Followers {

@@ -13,6 +13,8 @@ import { isWithin } from "../ranges.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 
+export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
+
 export interface WatcherEnds {
   /** Sends events. Returns a promise when the next ones must wait. */
   readonly send: (events: readonly Draft<typeof Event>[], revision: number) => Promise<void> | undefined;
@@ -23,13 +25,14 @@ export interface WatcherEnds {
   readonly failed: (failure: unknown) => void;
 }
 
-/** How many bytes of earlier changes are sent at once. One more change still fits into the message. */
+/** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
 const pastBytes = 1024 * 1024;
 
 export class Watcher implements Follower {
-  readonly id: number;
+  readonly id: WatchId;
   readonly key: Uint8Array;
   readonly end: Uint8Array | undefined;
+  readonly wantsPrevious: boolean;
   readonly request: Message<typeof WatchCreateRequest>;
   /** Whether events were sent since this was last read. */
   isBusy = false;
@@ -42,7 +45,7 @@ export class Watcher implements Follower {
   #isFollowing = false;
 
   constructor(
-    id: number,
+    id: WatchId,
     request: Message<typeof WatchCreateRequest>,
     from: number,
     place: { readonly backing: Backing; readonly feed: Feed },
@@ -52,15 +55,19 @@ export class Watcher implements Follower {
     this.request = request;
     this.key = request.key.length === 0 ? Uint8Array.of(0) : request.key;
     this.end = request.range_end.length === 0 ? undefined : request.range_end;
+    this.wantsPrevious = request.prev_kv;
     this.#next = from;
     this.#backing = place.backing;
     this.#feed = place.feed;
     this.#ends = ends;
   }
 
-  /** Whether it has sent all changes up to the position of the feed. */
-  get isFollowing(): boolean {
-    return this.#isFollowing;
+  /**
+   * Whether the position of the feed can be reported as its progress: it has sent all changes up to there, and has
+   * started. A client resumes after its last progress, so one below the start would give it changes that it did not request.
+   */
+  get isCurrent(): boolean {
+    return this.#isFollowing && this.request.start_revision <= this.#feed.position;
   }
 
   start(): void {
@@ -76,12 +83,12 @@ export class Watcher implements Follower {
   take(changes: RevisionChanges): void {
     if (changes.revision < this.#next) return;
     if (this.#ends.hasRoom()) return void this.#tell(changes);
-    // The feed has reported all earlier changes for this watch, so a compaction may have removed them.
-    this.#next = changes.revision;
-    this.missed();
+    this.missed(changes.revision);
   }
 
-  missed(): void {
+  missed(from: number): void {
+    // The feed has reported all earlier changes for this watch, so a compaction may have removed them.
+    this.#next = Math.max(this.#next, from);
     this.#feed.leave(this);
     this.#isFollowing = false;
     void this.#catchUp();
@@ -109,15 +116,18 @@ export class Watcher implements Follower {
       // Like etcd, it sends earlier changes in as few answers as possible.
       let events: Draft<typeof Event>[] = [];
       let sizeBytes = 0;
+      const flush = async (revision: number): Promise<void> => {
+        await this.#send(events, Math.max(revision, this.#feed.position));
+        [events, sizeBytes] = [[], 0];
+      };
       for await (const changes of all) {
-        events.push(...this.#pass(changes));
-        for (const { record, previous } of changes.changes) {
-          sizeBytes += record.value.length + (previous?.value.length ?? 0);
-        }
-        const isThere = this.#next > this.#feed.position;
-        if (isThere || changes.changes.length === 0 || sizeBytes >= pastBytes) {
-          await this.#send(events, Math.max(changes.revision, this.#feed.position));
-          [events, sizeBytes] = [[], 0];
+        const added = this.#pass(changes);
+        const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
+        if (sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
+        for (const event of added) events.push(event);
+        sizeBytes += addedBytes;
+        if (this.#next > this.#feed.position || changes.changes.length === 0) {
+          await flush(changes.revision);
           if (signal.aborted) return;
           if (this.#next > this.#feed.position) return this.#follow();
         }
@@ -145,7 +155,7 @@ export class Watcher implements Follower {
   }
 
   #send(events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
-    if (events.length === 0) return undefined;
+    if (events.length === 0 || this.#closing.signal.aborted) return undefined;
     this.isBusy = true;
     return this.#ends.send(events, revision);
   }
@@ -155,6 +165,15 @@ function eventOf({ kind, record, previous }: KeyChange, hasPrevious: boolean): D
   const before = hasPrevious && previous !== undefined ? { prev_kv: keyValueOf(previous) } : {};
   if (kind === "put") return { kv: keyValueOf(record), ...before };
   return { type: "DELETE", kv: { key: record.key, mod_revision: record.modRevision }, ...before };
+}
+
+/** The largest size of the numbers in an event, with the headers of its fields. */
+const eventHeadBytes = 128;
+
+/** An upper bound for the size of an event in a message. */
+export function bytesOf({ kv, prev_kv: previous }: Draft<typeof Event>): number {
+  const lengths = [kv?.key, kv?.value, previous?.key, previous?.value].map((bytes) => bytes?.length ?? 0);
+  return lengths.reduce((sum, length) => sum + length, eventHeadBytes);
 }
 
 /** The oldest revision that can still be watched; undefined when the watch failed for another reason. */

@@ -1,0 +1,136 @@
+/**
+ * Whether this member reaches a leader, for calls with the metadata `hasleader` (`WithRequireLeader` in Go). A
+ * linearizable read proves that it does. If that read is slow, the reports of the nodes decide, so that a busy cluster
+ * does not count as one without a leader. Nothing is asked while no client needs to know.
+ */
+import { performance } from "node:perf_hooks";
+import { clearInterval, setInterval } from "node:timers";
+import { etcdError } from "../errors.ts";
+import type { Call, Method, Send } from "../server/method.ts";
+import { within } from "./within.ts";
+
+/** How long a result is valid, and how often it is checked for streams, in milliseconds: etcd's election timeout. */
+const validMs = 1000;
+/** How long the read may take before the reports are requested, and how long these may take. */
+const readMs = 250;
+const reportsMs = 2000;
+/** How long a call waits for the read while the leader is known to be missing. It may just have returned. */
+const returnMs = 50;
+/** After how many checks in a row without a leader streams end, as in etcd. An election takes less time. */
+const maxMisses = 3;
+
+export interface LeaderSigns {
+  /** A linearizable read. */
+  readonly read: (deadlineMs: number) => Promise<unknown>;
+  /** Whether a node that answers reports that it leads. */
+  readonly isReported: () => Promise<boolean>;
+}
+
+export class Leader {
+  readonly #signs: LeaderSigns;
+  /** When a leader was last found, and when a check last found none. */
+  #foundAt = -Infinity;
+  #missedAt = -Infinity;
+  #reading: Promise<boolean> | undefined;
+  #checking: Promise<boolean> | undefined;
+  readonly #streams = new Set<() => void>();
+  #monitoring: ReturnType<typeof setInterval> | undefined;
+  #misses = 0;
+
+  constructor(signs: LeaderSigns) {
+    this.#signs = signs;
+  }
+
+  /** Never rejects. The result is available immediately while calls keep coming and the leader answers. */
+  isPresent(): true | Promise<boolean> {
+    const now = performance.now();
+    if (this.#missedAt > this.#foundAt && now - this.#missedAt < validMs) {
+      if (now - this.#missedAt >= validMs / 2) void this.#check();
+      return within(returnMs, this.#read()).then((isAnswered) => isAnswered === true);
+    }
+    if (now - this.#foundAt >= validMs) return this.#check();
+    if (now - this.#foundAt >= validMs / 2) void this.#check();
+    return true;
+  }
+
+  /** Calls `end` when the leader has been missing for some seconds. Returns a function that cancels this. */
+  whenLost(end: () => void): () => void {
+    this.#streams.add(end);
+    this.#monitoring ??= setInterval(() => void this.#monitor(), validMs).unref();
+    return () => {
+      this.#streams.delete(end);
+      if (this.#streams.size > 0) return;
+      clearInterval(this.#monitoring);
+      this.#monitoring = undefined;
+      this.#misses = 0;
+    };
+  }
+
+  async #monitor(): Promise<void> {
+    if (await this.#check()) return;
+    this.#misses += 1;
+    if (this.#misses >= maxMisses) for (const end of [...this.#streams]) end();
+  }
+
+  #check(): Promise<boolean> {
+    return (this.#checking ??= this.#checkOnce().finally(() => (this.#checking = undefined)));
+  }
+
+  async #checkOnce(): Promise<boolean> {
+    const since = performance.now();
+    const read = this.#read();
+    if ((await within(readMs, read)) === true) return true;
+    // If the reports fail or stay away, this node itself has failed.
+    const isReported = within(reportsMs, this.#signs.isReported()).catch(() => false);
+    const isFound = await Promise.race([isReported, read.then((isAnswered) => isAnswered || isReported)]);
+    if (isFound === true || this.#foundAt >= since) return this.#found();
+    this.#missedAt = performance.now();
+    return false;
+  }
+
+  /** Resolves with whether the read was answered. Only one is under way at a time. */
+  #read(): Promise<boolean> {
+    return (this.#reading ??= this.#signs
+      .read(validMs)
+      .then(
+        () => this.#found(),
+        () => false,
+      )
+      .finally(() => (this.#reading = undefined)));
+  }
+
+  #found(): true {
+    this.#foundAt = performance.now();
+    this.#misses = 0;
+    return true;
+  }
+}
+
+/** Makes a method refuse calls that require a leader while there is none, and end such streams when it stays away. */
+export function requiringLeader(leader: Leader, method: Method): Method {
+  const unary =
+    <Request, Answer>(handle: (request: Request, call: Call) => Promise<Answer>) =>
+    (request: Request, call: Call): Promise<Answer> => {
+      const isPresent = !requiresLeader(call) || leader.isPresent();
+      if (isPresent === true) return handle(request, call);
+      return isPresent.then((is) => (is ? handle(request, call) : Promise.reject(etcdError("noLeader"))));
+    };
+  const stream =
+    <Requests, Answer>(handle: (requests: Requests, send: Send<Answer>, call: Call) => Promise<void>) =>
+    async (requests: Requests, send: Send<Answer>, call: Call): Promise<void> => {
+      if (!requiresLeader(call)) return handle(requests, send, call);
+      if (!(await leader.isPresent())) throw etcdError("noLeader");
+      const lost = Promise.withResolvers<never>();
+      const cancel = leader.whenLost(() => lost.reject(etcdError("noLeader")));
+      // The end of the answer aborts the signal of the call, which stops the handler.
+      await Promise.race([handle(requests, send, call), lost.promise]).finally(cancel);
+    };
+  return method.kind === "unary"
+    ? { ...method, callBinary: unary(method.callBinary), callJson: unary(method.callJson) }
+    : { ...method, callBinary: stream(method.callBinary), callJson: stream(method.callJson) };
+}
+
+function requiresLeader(call: Call): boolean {
+  // The second name is the one for the JSON gateway.
+  return (call.header("hasleader") ?? call.header("grpc-metadata-hasleader")) === "true";
+}

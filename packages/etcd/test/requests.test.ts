@@ -1,0 +1,174 @@
+/** Requests at the edges of etcd's protocol. The expected results are those of etcd 3.7. */
+import { gzipSync } from "node:zlib";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { DeleteRangeRequest, RangeRequest, RangeResponse, RangeStreamResponse } from "../src/messages/kv.ts";
+import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../src/messages/lease.ts";
+import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { decode, encode, encodeFrame } from "../src/protobuf/binary.ts";
+import type { Draft } from "../src/protobuf/message.ts";
+import { allMessagesOf, messagesOf, RawClient } from "./raw-client.ts";
+import { startSynod, type SynodServer } from "./synod-server.ts";
+
+let server: SynodServer;
+let client: RawClient;
+const key = Buffer.from("a");
+const maxInt64 = "9223372036854775807";
+
+async function post(path: string, body: object): Promise<Record<string, unknown>> {
+  const answer = await fetch(`http://${server.endpoint}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+  return (await answer.json()) as Record<string, unknown>;
+}
+
+beforeAll(async () => {
+  server = await startSynod();
+  client = new RawClient(server.port);
+  await post("kv/put", { key: btoa("a"), value: btoa("1") });
+});
+afterAll(async () => {
+  client.close();
+  await server[Symbol.asyncDispose]();
+});
+
+/** The relations that hold between a key and an operand. */
+async function relationsOf(name: string, target: string, operand: object): Promise<string> {
+  const holding: string[] = [];
+  for (const result of ["EQUAL", "NOT_EQUAL", "GREATER", "LESS"]) {
+    const { succeeded, message } = await post("kv/txn", { compare: [{ key: btoa(name), target, result, ...operand }] });
+    expect(message).toBeUndefined();
+    if (succeeded === true) holding.push(result);
+  }
+  return holding.join(" ");
+}
+
+test.each([
+  ["VERSION", "version"],
+  ["CREATE", "create_revision"],
+  ["MOD", "mod_revision"],
+  ["LEASE", "lease"],
+])("%s is compared with -1 and MaxInt64", async (target, field) => {
+  for (const name of ["a", "missing"]) {
+    expect(await relationsOf(name, target, { [field]: -1 })).toBe("NOT_EQUAL GREATER");
+    expect(await relationsOf(name, target, { [field]: maxInt64 })).toBe("NOT_EQUAL LESS");
+  }
+});
+
+test.each([
+  ["limit", 1, 1],
+  ["min_mod_revision", 1, 0],
+  ["min_create_revision", 1, 0],
+  ["max_mod_revision", 0, 1],
+  ["max_create_revision", 0, 1],
+])("a range takes -1 and MaxInt64 as %s", async (field, ...expected) => {
+  const answers = await Promise.all(
+    [-1, maxInt64].map((value) => post("kv/range", { key: btoa("a"), [field]: value })),
+  );
+  expect(answers).toMatchObject([{ count: "1" }, { count: "1" }]);
+  expect(answers.map(({ kvs = [] }) => (kvs as unknown[]).length)).toEqual(expected);
+});
+
+test.each(["kv/range", "kv/compaction", "maintenance/hashkv"])(
+  "for %s, MaxInt64 is a future revision",
+  async (path) => {
+    const message = "etcdserver: mvcc: required revision is a future revision";
+    expect(await post(path, { key: btoa("a"), revision: maxInt64 })).toMatchObject({ message });
+  },
+);
+
+test("a lease may have a negative id", async () => {
+  expect(await post("lease/timetolive", { ID: -1 })).toMatchObject({ ID: "-1", TTL: "-1" });
+  expect(await post("lease/grant", { ID: -5, TTL: 60 })).toMatchObject({ ID: "-5" });
+  await post("kv/put", { key: btoa("leased"), lease: -5 });
+  expect(await post("kv/range", { key: btoa("leased") })).toMatchObject({ kvs: [{ lease: "-5" }] });
+  expect(await post("lease/leases", {})).toMatchObject({ leases: [{ ID: "-5" }] });
+  expect(await post("lease/keepalive", { ID: -5 })).toMatchObject({ result: { ID: "-5", TTL: "60" } });
+  expect(await relationsOf("leased", "LEASE", { lease: -5 })).toBe("EQUAL");
+  for (const lease of [-1, 0]) expect(await relationsOf("leased", "LEASE", { lease })).toBe("NOT_EQUAL LESS");
+  await post("lease/revoke", { ID: -5 });
+  expect(await post("kv/range", { key: btoa("leased") })).not.toHaveProperty("kvs");
+});
+
+test("the renewals of a stream run together, and read nothing", async () => {
+  const { id } = await server.store.grantLease({ ttlSeconds: 60 });
+  const renewLease = server.store.renewLease.bind(server.store);
+  const allRun = Promise.withResolvers<void>();
+  const reads = vi.spyOn(server.store, "range");
+  const renewals = vi.spyOn(server.store, "renewLease").mockImplementation(async (...given) => {
+    if (renewals.mock.calls.length === 100) allRun.resolve();
+    await allRun.promise;
+    return renewLease(...given);
+  });
+  const ids = Array.from({ length: 100 }, (_, index) => (index % 2 === 0 ? id : BigInt(index) << 32n));
+  const stream = client.open("/etcdserverpb.Lease/LeaseKeepAlive");
+  stream.end(Buffer.concat(ids.map((ID) => encodeFrame(LeaseKeepAliveRequest, { ID }))));
+  const answers = await allMessagesOf(stream, LeaseKeepAliveResponse);
+  expect(answers).toMatchObject(ids.map((ID) => ({ ID, TTL: ID === id ? 60 : 0 })));
+  expect(reads).not.toHaveBeenCalled();
+  vi.restoreAllMocks();
+});
+
+function compressed(content: Buffer): Buffer {
+  const head = Buffer.of(1, 0, 0, 0, 0);
+  head.writeUInt32BE(content.length, 1);
+  return Buffer.concat([head, content]);
+}
+
+test("requests may be compressed with gzip, and are limited after inflating", async () => {
+  const gzip = { "grpc-encoding": "gzip" };
+  const range = (request: Buffer) => client.send("/etcdserverpb.KV/Range", request, gzip);
+  for (const request of [compressed(gzipSync(encode(RangeRequest, { key }))), encodeFrame(RangeRequest, { key })]) {
+    expect(decode(RangeResponse, (await range(request)).body.subarray(5))).toMatchObject({ count: 1 });
+  }
+  expect(await range(compressed(gzipSync(Buffer.alloc(3 * 2 ** 20))))).toMatchObject({ status: "8" });
+  expect(await range(compressed(Buffer.from("no gzip")))).toMatchObject({ status: "13" });
+  const watch = client.open("/etcdserverpb.Watch/Watch", gzip);
+  watch.write(compressed(gzipSync(encode(WatchRequest, { create_request: { key } }))));
+  expect(await messagesOf(watch, WatchResponse).next()).toMatchObject({ value: { created: true } });
+  watch.close();
+});
+
+test("a delete obeys the limit of requests, also as JSON", async () => {
+  const [from, to] = [Buffer.alloc(800_000, "x"), Buffer.alloc(800_000, "y")];
+  const text = "etcdserver: request is too large";
+  const request = encodeFrame(DeleteRangeRequest, { key: from, range_end: to });
+  expect(await client.send("/etcdserverpb.KV/DeleteRange", request)).toMatchObject({ status: "3", text });
+  const json = { key: from.toString("base64"), range_end: to.toString("base64") };
+  expect(await post("kv/deleterange", json)).toMatchObject({ code: 3, message: text });
+});
+
+test("no progress is reported below the start of a watch, whose id may be any number", async () => {
+  const [stream, later] = [client.open("/etcdserverpb.Watch/Watch"), client.open("/etcdserverpb.Watch/Watch")];
+  const [answers, laterAnswers] = [messagesOf(stream, WatchResponse), messagesOf(later, WatchResponse)];
+  const id = BigInt(maxInt64);
+  stream.write(encodeFrame(WatchRequest, { create_request: { key, start_revision: 1e9, watch_id: id } }));
+  later.write(encodeFrame(WatchRequest, { create_request: { key } }));
+  await Promise.all([answers.next(), laterAnswers.next()]);
+  for (const each of [stream, later]) each.write(encodeFrame(WatchRequest, { progress_request: {} }));
+  expect(await laterAnswers.next()).toMatchObject({ value: { watch_id: -1 } });
+  stream.write(encodeFrame(WatchRequest, { cancel_request: { watch_id: id } }));
+  expect(await answers.next()).toMatchObject({ value: { watch_id: id, canceled: true } });
+  for (const each of [stream, later]) each.close();
+});
+
+test("RangeStream sends a range in parts, of which the last has the header and the count", async () => {
+  const value = Buffer.alloc(400_000).toString("base64");
+  for (let index = 0; index < 8; index++) await post("kv/put", { key: btoa(`r/${index}`), value });
+  const range = { key: Buffer.from("r/"), range_end: Buffer.from("r0") };
+  const partsOf = async (request: Draft<typeof RangeRequest>) => {
+    const stream = client.open("/etcdserverpb.KV/RangeStream").end(encodeFrame(RangeRequest, request));
+    const parts = await allMessagesOf(stream, RangeStreamResponse);
+    return parts.flatMap(({ range_response: part }) => part ?? []);
+  };
+  expect((await partsOf(range)).length).toBeGreaterThan(2);
+  for (const more of [{}, { limit: 5 }, { limit: 8 }, { count_only: true }, { keys_only: true }, { revision: 2 }]) {
+    const request = { ...range, ...more };
+    const parts = await partsOf(request);
+    for (const part of parts.slice(0, -1)) expect(part).toMatchObject({ header: undefined, more: false, count: 0 });
+    const whole = await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], request);
+    const merged = { ...parts.at(-1), kvs: parts.flatMap(({ kvs }) => kvs) };
+    expect(encode(RangeResponse, merged).equals(encode(RangeResponse, whole)), JSON.stringify(more)).toBe(true);
+  }
+  for (const more of [{ sort_order: "DESCEND" }, { min_mod_revision: 1 }] as const) {
+    const request = encodeFrame(RangeRequest, { ...range, ...more });
+    expect(await client.send("/etcdserverpb.KV/RangeStream", request)).toMatchObject({ status: "12" });
+  }
+});
