@@ -5,9 +5,10 @@
  */
 import type { KeyRecord } from "@synod/machines";
 import type { CallOptions } from "../base/admission.ts";
-import { encodeKey, encodeValue } from "../base/texts.ts";
-import { Cancelled, Closed, SessionExpired } from "../errors.ts";
-import { isCompacted, keysWith, LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
+import { encodeValue } from "../base/texts.ts";
+import { SessionExpired } from "../errors.ts";
+import type { LeaseQueue } from "./lease-queue.ts";
+import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { requireSize } from "./semaphore.ts";
 import type { StoreClient } from "./store.ts";
@@ -34,7 +35,7 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   for (;;) {
     const key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
     try {
-      await openIfFull(place.store, prefix, size, untilThere);
+      await openIfFull(place.store, key.queue, size, untilThere);
       const number = await numberOf(place.store, key, untilThere);
       if (number !== undefined) return number;
     } finally {
@@ -44,11 +45,10 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
 }
 
 /** Lets each complete group pass. @throws RangeError if an earlier client waits for a group of another size */
-async function openIfFull(store: StoreClient, prefix: string, size: number, untilThere: CallOptions): Promise<void> {
-  const inOrder = { ...keysWith(prefix), order: { by: "createRevision" } } as const;
+async function openIfFull(store: StoreClient, queue: LeaseQueue, size: number, untilThere: CallOptions): Promise<void> {
   for (;;) {
     // A key that was written once belongs to a client that still waits.
-    const all = (await store.range(inOrder, untilThere)).records.filter(({ version }) => version === 1);
+    const all = (await queue.list({}, untilThere)).records.filter(({ version }) => version === 1);
     const [first] = all;
     if (first !== undefined && read(first).size !== size) {
       throw new RangeError(`size: another client waits at this barrier with ${read(first).size}, got ${size}`);
@@ -73,23 +73,16 @@ async function openIfFull(store: StoreClient, prefix: string, size: number, unti
 
 /** Waits until the client may pass. Resolves with undefined if its key has expired instead. */
 async function numberOf(store: StoreClient, own: LeasedKey, untilThere: CallOptions): Promise<number | undefined> {
-  const { signal } = untilThere;
-  const key = encodeKey(own.key);
-  let from = own.token + 1;
-  for (;;) {
-    try {
-      for await (const { changes } of store.changes({ key, from, signal })) {
-        const [change] = changes;
-        if (change !== undefined) return change.kind === "put" ? read(change.record).number : undefined;
-      }
-      throw signal?.aborted === true ? new Cancelled({ reason: signal.reason }) : new Closed();
-    } catch (failure) {
-      if (!isCompacted(failure)) throw failure;
-      const { records, revision } = await store.range({ key }, untilThere);
-      const [record] = records;
-      if (record?.version !== 1) return record && read(record).number;
-      from = revision + 1;
+  const { key } = own.entry;
+  for (let from = own.token + 1; ;) {
+    for await (const { changes } of own.queue.changes({ key, from, signal: untilThere.signal })) {
+      const [change] = changes;
+      if (change !== undefined) return change.kind === "put" ? read(change.record).number : undefined;
     }
+    const { records, revision } = await store.range({ key }, untilThere);
+    const [record] = records;
+    if (record?.version !== 1) return record && read(record).number;
+    from = revision + 1;
   }
 }
 

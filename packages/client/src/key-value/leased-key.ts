@@ -1,13 +1,14 @@
 /**
- * A key that exists as long as its client. The store deletes it when the client releases it, or has not reached the
- * cluster for `ttlMs`.
+ * An entry of a queue that exists as long as its client. The store deletes it when the client releases it, or has not
+ * reached the cluster for `ttlMs`.
  */
-import { StoreError, type KeyRange, type Operation } from "@synod/machines";
+import { StoreError } from "@synod/machines";
 import type { CallOptions } from "../base/admission.ts";
 import { answerTo, promiseOf } from "../base/routine.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
 import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
+import { LeaseQueue, type QueueEntry } from "./lease-queue.ts";
 import type { LockOptions } from "./lock.ts";
 import { requireTtl, usualTtlMs } from "./lock-record.ts";
 import type { StoreClient } from "./store.ts";
@@ -26,13 +27,17 @@ export class LeasedKey implements Held {
   readonly key: string;
   /** The revision in which the key was created. So a later client has a higher token. */
   readonly token: number;
+  readonly queue: LeaseQueue;
+  readonly entry: QueueEntry;
   readonly #store: StoreClient;
   readonly #lease: bigint;
   readonly #tenure: Tenure;
 
-  private constructor({ store, time, isClosed }: LeasedStore, key: string, token: number, lease: bigint, terms: Terms) {
+  private constructor({ store, time, isClosed }: LeasedStore, { key, queue, entry, lease }: Joined, terms: Terms) {
     this.key = key;
-    this.token = token;
+    this.token = entry.token;
+    this.queue = queue;
+    this.entry = entry;
     this.#store = store;
     this.#lease = lease;
     const confirm = (options: CallOptions) =>
@@ -52,17 +57,17 @@ export class LeasedKey implements Held {
     requireTtl(ttlMs);
     const { store, time } = place;
     const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
+    const queue = new LeaseQueue(store, encodeKey(prefix));
     for (;;) {
       const since = time.now();
       try {
-        const { id } = await store.grantLease({ ttlSeconds: Math.ceil(ttlMs / 1000) }, untilThere);
-        const key = `${prefix}${id.toString(16)}`;
+        const { id: lease } = await store.grantLease({ ttlSeconds: Math.ceil(ttlMs / 1000) }, untilThere);
+        const id = lease.toString(16);
         try {
-          const put = { kind: "put", key: encodeKey(key), value: encodeValue(value), lease: id } as const;
-          const { revision } = await store.transact({ compare: [], success: [put], failure: [] }, untilThere);
-          return new LeasedKey(place, key, revision, id, { ttlMs, since });
+          const entry = await queue.join({ lease, id, value: encodeValue(value) }, untilThere);
+          return new LeasedKey(place, { key: prefix + id, queue, entry, lease }, { ttlMs, since });
         } catch (failure) {
-          store.revokeLease(id).catch(leaveToExpire);
+          store.revokeLease(lease).catch(leaveToExpire);
           throw failure;
         }
       } catch (failure) {
@@ -81,12 +86,9 @@ export class LeasedKey implements Held {
 
   /** Replaces the value. Returns false if the key does not exist any more. */
   async write(value: Data, options?: CallOptions): Promise<boolean> {
-    const key = encodeKey(this.key);
-    const isThere = { key, target: "createRevision", is: "equal", operand: this.token } as const;
-    const put: Operation = { kind: "put", key, value: encodeValue(value), keepLease: true };
-    const { succeeded } = await this.#store.transact({ compare: [isThere], success: [put], failure: [] }, options);
-    if (!succeeded) this.#tenure.lose();
-    return succeeded;
+    const { exists } = await this.queue.write(this.entry, encodeValue(value), options);
+    if (!exists) this.#tenure.lose();
+    return exists;
   }
 
   async release(): Promise<void> {
@@ -101,7 +103,7 @@ export class LeasedKey implements Held {
 
   /** Returns false if another client has deleted the key or taken its lease, because the lease lasts nevertheless. */
   async #renew(options: CallOptions): Promise<boolean> {
-    const range = { key: encodeKey(this.key), keysOnly: true };
+    const range = { key: this.entry.key, keysOnly: true };
     const [{ records }] = await Promise.all([
       this.#store.range(range, options),
       this.#store.renewLease(this.#lease, options),
@@ -124,20 +126,10 @@ export function requireName(name: unknown): string {
   throw new TypeError(`name: expected a string, got ${name === null ? "null" : typeof name}`);
 }
 
-/** All keys that begin with a prefix, whose last character must be ASCII. */
-export function keysWith(prefix: string): KeyRange {
-  const next = String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
-  return { key: encodeKey(prefix), end: encodeKey(prefix.slice(0, -1) + next) };
-}
-
 /** A lease that could not be revoked expires by itself. */
 export const leaveToExpire = (): void => undefined;
 
-/** Whether a watch ended because the store does not keep its next changes any more. */
-export function isCompacted(failure: unknown): boolean {
-  return failure instanceof StoreError && failure.reason === "compacted";
-}
-
+type Joined = { readonly key: string; readonly queue: LeaseQueue; readonly entry: QueueEntry; readonly lease: bigint };
 type Terms = { readonly ttlMs: number; readonly since: number };
 
 /** Returns false if the lease has expired. Otherwise it throws the failure. */

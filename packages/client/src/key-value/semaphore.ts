@@ -5,12 +5,9 @@
  * A key that was written once belongs to a waiting client; with the second write, the client is admitted. Each client
  * waits for the one before it, so that most writes wake only one client.
  */
-import type { KeyRange } from "@synod/machines";
-import type { CallOptions } from "../base/admission.ts";
 import { SessionExpired } from "../errors.ts";
-import { isCompacted, keysWith, LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
+import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
-import type { StoreClient } from "./store.ts";
 import type { Held } from "./tenure.ts";
 
 export interface SemaphoreOptions extends LockOptions {
@@ -33,14 +30,15 @@ interface Place {
 /** Resolves once fewer than `size` clients hold the semaphore, and no earlier client waits for it. */
 export async function takePlace(store: LeasedStore, name: string, options: SemaphoreOptions): Promise<Held> {
   requireSize(options);
-  const { holder, signal } = options;
+  const { size, holder, signal } = options;
   const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
   const prefix = prefixOf("semaphore", name);
   const waiting: Place = { token: 0, holder, ttlMs: null };
   for (;;) {
     const place = await LeasedKey.create(store, prefix, JSON.stringify(waiting), options);
     try {
-      await waitForTurn(store.store, prefix, place, options.size, untilThere);
+      const isWaiting = ({ version }: { readonly version: number }): boolean => version === 1;
+      await place.queue.waitForTurn(place.entry, { size, isWaiting, lost: place.signal }, untilThere);
       const record: Place = { token: place.token, id: place.key.slice(prefix.length), holder, ttlMs: null };
       if ((await place.write(JSON.stringify(record), untilThere)) && place.isHeld) return place;
       place.release().catch(leaveToExpire);
@@ -48,40 +46,6 @@ export async function takePlace(store: LeasedStore, name: string, options: Semap
       place.release().catch(leaveToExpire);
       if (!(failure instanceof SessionExpired)) throw failure;
     }
-  }
-}
-
-/** Also returns when the client has lost its place. */
-async function waitForTurn(
-  store: StoreClient,
-  prefix: string,
-  { token, signal: lost }: Held,
-  size: number,
-  untilThere: CallOptions,
-): Promise<void> {
-  const { signal } = untilThere;
-  const over = signal === undefined ? lost : AbortSignal.any([lost, signal]);
-  const earlier = {
-    ...keysWith(prefix),
-    maxCreateRevision: token - 1,
-    order: { by: "createRevision", descending: true },
-    limit: size,
-    keysOnly: true,
-  } as const;
-  const changed = async (range: KeyRange & { readonly only?: "delete" }, revision: number): Promise<void> => {
-    try {
-      for await (const _ of store.changes({ ...range, from: revision + 1, signal: over })) return;
-    } catch (failure) {
-      // There may have been a change.
-      if (!isCompacted(failure)) throw failure;
-    }
-  };
-  while (!lost.aborted) {
-    const { records, revision } = await store.range(earlier, untilThere);
-    const [last] = records;
-    if (last?.version === 1) await changed({ key: last.key }, revision);
-    else if (records.length === size) await changed({ ...keysWith(prefix), only: "delete" }, revision);
-    else return;
   }
 }
 

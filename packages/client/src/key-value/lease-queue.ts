@@ -1,0 +1,150 @@
+/**
+ * A queue of clients in the store. Each client has an entry: a key that consists of the queue's prefix and the id of the
+ * client's lease, and that is deleted when this lease ends. The entries are in the order of their creation.
+ *
+ * Semaphores, barriers and registries are such queues, and so are etcd's locks and elections.
+ */
+import { StoreError, type KeyRange, type KeyRecord, type Operation, type RevisionChanges } from "@synod/machines";
+import type { CallOptions } from "../base/admission.ts";
+import { encodeKey } from "../base/texts.ts";
+import type { ChangesOptions } from "./changes.ts";
+import type { StoreClient } from "./store.ts";
+
+type QueueStore = Pick<StoreClient, "range" | "transact" | "changes">;
+
+export interface QueueEntry {
+  readonly key: Uint8Array;
+  /** The revision in which the key was created. It tells the entry from a later one with the same key. */
+  readonly token: number;
+}
+
+/** The result of a call that has an effect only while an entry exists. */
+export interface EntryReply {
+  readonly exists: boolean;
+  readonly revision: number;
+}
+
+export interface Turns {
+  /** How many clients have their turn at the same time. */
+  readonly size: number;
+  /** Whether the client of an entry has not taken its turn yet. No client overtakes it. */
+  readonly isWaiting?: (record: KeyRecord) => boolean;
+  /** Ends the waiting without an error, for a client that knows that it has lost its entry. */
+  readonly lost?: AbortSignal;
+}
+
+export class LeaseQueue {
+  readonly #store: QueueStore;
+  readonly #range: KeyRange;
+
+  /** @param prefix its last byte must be below 255 */
+  constructor(store: QueueStore, prefix: Uint8Array) {
+    this.#store = store;
+    const end = Uint8Array.from(prefix, (byte, index) => (index === prefix.length - 1 ? byte + 1 : byte));
+    this.#range = { key: prefix, end };
+  }
+
+  /**
+   * Adds an entry at the end. If the lease has an entry already, that one is left as it is, and its value is returned.
+   * Rejects with a StoreError if the lease does not exist.
+   *
+   * @param id the id of the lease as it appears in the key
+   */
+  async join(
+    { lease, id, value }: { readonly lease: bigint; readonly id: string; readonly value: Uint8Array },
+    options?: CallOptions,
+  ): Promise<QueueEntry & { readonly earlierValue: Uint8Array | undefined }> {
+    const [prefix, suffix] = [this.#range.key, encodeKey(id)];
+    const key = new Uint8Array(prefix.length + suffix.length);
+    key.set(prefix);
+    key.set(suffix, prefix.length);
+    const { succeeded, replies, revision } = await this.#store.transact(
+      {
+        compare: [{ key, target: "lease", is: "equal", operand: lease }],
+        success: [{ kind: "range", key }],
+        failure: [
+          { kind: "put", key, value, lease },
+          { kind: "range", key, keysOnly: true },
+        ],
+      },
+      options,
+    );
+    const reply = replies.at(-1);
+    const record = reply?.kind === "range" ? reply.records[0] : undefined;
+    return { key, token: record?.createRevision ?? revision, earlierValue: succeeded ? record?.value : undefined };
+  }
+
+  /** The entries, the oldest first. */
+  list({ limit }: { readonly limit?: number }, options?: CallOptions): ReturnType<QueueStore["range"]> {
+    return this.#store.range({ ...this.#range, order: { by: "createRevision" }, ...(limit && { limit }) }, options);
+  }
+
+  /**
+   * Resolves when fewer than `size` entries are older. The entry itself may have ended meanwhile, so the client has its
+   * turn only if `confirm` or `write` then finds it.
+   */
+  async waitForTurn({ token }: QueueEntry, { size, isWaiting, lost }: Turns, options: CallOptions): Promise<void> {
+    const signal = AbortSignal.any([lost, options.signal].filter((each) => each !== undefined));
+    const older = {
+      ...this.#range,
+      maxCreateRevision: token - 1,
+      order: { by: "createRevision", descending: true },
+      limit: size,
+      keysOnly: true,
+    } as const;
+    while (lost?.aborted !== true) {
+      const { records, revision } = await this.#store.range(older, options);
+      const [last] = records;
+      if (last === undefined) return;
+      const after = { from: revision + 1, signal };
+      // Most clients watch only the entry before their own, so that a change wakes few of them.
+      if (isWaiting?.(last) === true) await this.nextChange({ key: last.key, ...after });
+      else if (records.length < size) return;
+      else await this.nextChange({ ...(size === 1 && { key: last.key }), only: "delete", ...after });
+    }
+  }
+
+  /** Whether the entry still exists. */
+  confirm(entry: QueueEntry, options?: CallOptions): Promise<EntryReply> {
+    return this.#ifExists(entry, [], options);
+  }
+
+  /** Replaces the value of the entry. It keeps its lease. */
+  write(entry: QueueEntry, value: Uint8Array, options?: CallOptions): Promise<EntryReply> {
+    return this.#ifExists(entry, [{ kind: "put", key: entry.key, value, keepLease: true }], options);
+  }
+
+  /** Deletes the entry. Its lease remains. */
+  leave(entry: QueueEntry, options?: CallOptions): Promise<EntryReply> {
+    return this.#ifExists(entry, [{ kind: "delete", key: entry.key }], options);
+  }
+
+  /**
+   * The changes of one key, or of the whole queue. They end with the signal, with the client, and when the next ones are
+   * compacted. The caller then reads the queue again, which fails in the first two cases.
+   */
+  async *changes({ key, ...options }: Watched): AsyncGenerator<RevisionChanges, void> {
+    try {
+      yield* this.#store.changes({ ...(key === undefined ? this.#range : { key }), ...options });
+    } catch (failure) {
+      if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
+    }
+  }
+
+  /** Resolves when there may have been a change. */
+  async nextChange(watched: Watched): Promise<void> {
+    for await (const { changes } of this.changes(watched)) if (changes.length > 0) return;
+  }
+
+  async #ifExists({ key, token }: QueueEntry, success: Operation[], options?: CallOptions): Promise<EntryReply> {
+    // Tokens of etcd's clients may be any number, and a missing key would match the token 0.
+    const compare = [
+      { key, target: "createRevision", is: "equal", operand: Math.max(token, 0) },
+      { key, target: "version", is: "greater", operand: 0 },
+    ] as const;
+    const { succeeded, revision } = await this.#store.transact({ compare, success, failure: [] }, options);
+    return { exists: succeeded, revision };
+  }
+}
+
+type Watched = Pick<ChangesOptions, "from" | "only" | "signal"> & { readonly key?: Uint8Array };
