@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createServer, type TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { RenewableKeys } from "../src/etcd/certificates.ts";
+import { permissionsOf, RenewableKeys } from "../src/etcd/certificates.ts";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
@@ -39,8 +39,8 @@ async function startNode(folder: string, issuer: string) {
   return { port, node: new Program("node", "--config", config, ...places, ...flags) };
 }
 
-async function open(port: number, issuer: string) {
-  const { authority: ca, certificate: cert, key } = keysIn(issuer, "client");
+async function open(port: number, issuer: string, holder = "client") {
+  const { authority: ca, certificate: cert, key } = keysIn(issuer, holder);
   const session = connectHttp2(`https://127.0.0.1:${port}`, { ca, cert, key });
   onTestFinished(() => session.destroy());
   const [, socket] = (await once(session, "connect")) as [unknown, TLSSocket];
@@ -100,4 +100,26 @@ test("a client of the cluster connects again with the renewed keys", async () =>
   onTestFinished(() => void server.close());
   await expect(connect({ endpoints: [`127.0.0.1:${port}`], tls: keys })).rejects.toThrow();
   expect([...seen]).toEqual([first, serialIn(folder, "client")]);
+});
+
+test("with --etcd-authority, a certificate of the cluster has only its own permission", async () => {
+  const folder = await newCluster();
+  await runHere(["certificate", "client", "reader", "--may", "read", "--dir", folder]);
+  const [port = 0] = await freePorts(1);
+  const flags = names.map((name) => `--etcd-${name}=${join(folder, "node1", `${name}.pem`)}`);
+  const places = ["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${port}`];
+  const node = new Program("node", "--config", join(folder, "node1", "node.yaml"), ...places, ...flags);
+  await node.noticed(/clients of etcd are served at https/);
+  const { session } = await open(port, folder, "client-reader");
+  expect(await text(post(session, "/v3/kv/range", { key: "YQ==" }))).toContain("revision");
+  for (const route of ["kv/put", "lock/unlock", "cluster/member/remove", "auth/user/add"]) {
+    expect(await text(post(session, `/v3/${route}`, { key: "YQ==" }))).toContain("permission denied");
+  }
+});
+
+test("a certificate without a permission may only read if the cluster has signed it, and do all otherwise", async () => {
+  const [own, foreign] = [keysIn(await newCluster(), "node1"), keysIn(await newCluster(), "node1")];
+  // The certificate of an authority is signed by itself, and names no permission.
+  const permissions = [own, foreign].map(({ authority }) => permissionsOf(own)(new X509Certificate(authority)));
+  expect(permissions).toEqual(["read", "administer"]);
 });

@@ -43,6 +43,8 @@ export interface EtcdServerOptions {
   readonly tls?: TlsOptions | undefined;
   /** Returns the permission in a client's certificate; by default, every certificate allows everything. */
   readonly permissionOf?: ((certificate: X509Certificate) => Permission) | undefined;
+  /** How many passwords may wait to be checked or hashed; 1,000 by default. Further logins are refused. */
+  readonly maxPasswordChecks?: number | undefined;
   /** @deprecated Use `permissionOf`. */
   readonly mayWrite?: ((certificate: X509Certificate) => boolean) | undefined;
 }
@@ -64,7 +66,11 @@ export class EtcdServer implements AsyncDisposable {
    */
   static async start({ cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
     const store = withLongBounds(options.store);
-    const access = new Access(store, permissionsIn(options));
+    const access = new Access(store, {
+      permissionOf: permissionsIn(options),
+      clusterId: cluster.clusterId,
+      maxPasswordChecks: options.maxPasswordChecks,
+    });
     const backing = new Backing(store, cluster, access);
     const feed = new Feed(backing);
     const methods = [

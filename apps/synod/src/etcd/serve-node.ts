@@ -2,12 +2,11 @@
 import { connect } from "@synod/client";
 import { clusterSource, EtcdServer } from "@synod/etcd";
 import { etcdUrlOf, type NodeConfig } from "@synod/node";
-import { identityOf, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
-import type { X509Certificate } from "node:crypto";
+import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "../failure.ts";
-import { followEtcdKeys, followNodeKeys } from "./certificates.ts";
+import { followEtcdKeys, followNodeKeys, permissionsOf } from "./certificates.ts";
 import { refusalOf } from "./refusal.ts";
 import { SeenNodes } from "./seen-nodes.ts";
 
@@ -33,8 +32,7 @@ export const serveNode = Effect.fnUntraced(function* (
           // The node itself answers serializable reads, even if it cannot reach the others.
           store: cluster.client({ replica: node }),
           tls: shown && tlsOptionsOf(shown),
-          // Certificates of another authority do not contain permissions for this cluster.
-          ...(etcdTls === undefined ? { permissionOf } : {}),
+          permissionOf: permissionsOf(own),
           cluster: clusterSource({
             name,
             node,
@@ -75,9 +73,4 @@ const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, ke
 function tlsOptionsOf({ authority, certificate, key }: TlsKeys) {
   const keys = { cert: certificate ?? "", key: key ?? "" };
   return authority === "" ? keys : { ...keys, ca: authority, requestCert: true, rejectUnauthorized: true };
-}
-
-function permissionOf(certificate: X509Certificate): "read" | "write" | "administer" {
-  const identity = identityOf(certificate);
-  return identity === undefined ? "read" : "node" in identity ? "administer" : identity.may;
 }

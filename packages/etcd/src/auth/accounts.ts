@@ -9,6 +9,8 @@ export interface User {
   /** A salted hash; undefined for a user that needs a certificate. */
   readonly password: string | undefined;
   readonly roles: readonly string[];
+  /** The revision of the accounts in which the password was set. Older tokens are invalid, even for the same password. */
+  readonly since?: number;
 }
 
 export interface Grant {
@@ -18,7 +20,8 @@ export interface Grant {
   readonly end: string;
 }
 
-export interface Login {
+/** A login at an earlier store. Other logins are not stored. */
+export interface StoredLogin {
   readonly user: string;
   /** The hash of the token, so that reading the accounts does not reveal tokens. */
   readonly sha256: string;
@@ -32,7 +35,9 @@ export interface Accounts {
   readonly revision: number;
   readonly users: Readonly<Record<string, User>>;
   readonly roles: Readonly<Record<string, readonly Grant[]>>;
-  readonly logins: readonly Login[];
+  readonly logins: readonly StoredLogin[];
+  /** The key that signs tokens. It is replaced whenever logins are turned on. */
+  readonly secret?: string | undefined;
 }
 
 export const noAccounts: Accounts = { isEnabled: false, revision: 1, users: {}, roles: {}, logins: [] };
@@ -48,12 +53,14 @@ export function enable(accounts: Accounts): Accounts {
 }
 
 export function disable(accounts: Accounts): Accounts {
-  return accounts.isEnabled ? next(accounts, { isEnabled: false, logins: [] }) : accounts;
+  return accounts.isEnabled ? next(accounts, { isEnabled: false, logins: [], secret: undefined }) : accounts;
 }
 
 /** Adds users and roles from another cluster. Existing ones are not changed. */
 export function merge(accounts: Accounts, added: Accounts): Accounts {
-  const users = { ...added.users, ...accounts.users };
+  const since = accounts.revision + 1;
+  const newUsers = Object.entries(added.users).map(([name, user]) => [name, { ...user, since }] as const);
+  const users = { ...Object.fromEntries(newUsers), ...accounts.users };
   const roles = { ...added.roles, ...accounts.roles };
   const isEnabled = accounts.isEnabled || added.isEnabled;
   const isSame =
@@ -66,7 +73,7 @@ export function merge(accounts: Accounts, added: Accounts): Accounts {
 export function addUser(accounts: Accounts, name: string, password: string | undefined): Accounts {
   if (name === "") throw etcdError("userEmpty");
   if (Object.hasOwn(accounts.users, name)) throw etcdError("userAlreadyExists");
-  return withUser(accounts, name, { password, roles: [] });
+  return withUser(accounts, name, { password, roles: [], since: accounts.revision + 1 });
 }
 
 export function deleteUser(accounts: Accounts, name: string): Accounts {
@@ -77,7 +84,11 @@ export function deleteUser(accounts: Accounts, name: string): Accounts {
 
 export function changePassword(accounts: Accounts, name: string, password: string): Accounts {
   const user = userOf(accounts, name);
-  const changed = withUser(accounts, name, { ...user, password: user.password === undefined ? undefined : password });
+  const changed = withUser(accounts, name, {
+    ...user,
+    password: user.password === undefined ? undefined : password,
+    since: accounts.revision + 1,
+  });
   return { ...changed, logins: withoutLogins(accounts, name) };
 }
 
@@ -104,9 +115,9 @@ export function addRole(accounts: Accounts, name: string): Accounts {
 export function deleteRole(accounts: Accounts, name: string): Accounts {
   if (accounts.isEnabled && name === root) throw etcdError("invalidAuthManagement");
   roleOf(accounts, name);
-  const users = Object.entries(accounts.users).map(([user, { password, roles }]) => [
-    user,
-    { password, roles: roles.filter((role) => role !== name) },
+  const users = Object.entries(accounts.users).map(([userName, user]) => [
+    userName,
+    { ...user, roles: user.roles.filter((role) => role !== name) },
   ]);
   return next(accounts, { roles: without(accounts.roles, name), users: Object.fromEntries(users) });
 }
@@ -129,8 +140,12 @@ export function revokePermission(accounts: Accounts, name: string, range: Omit<G
   return next(accounts, { roles: { ...accounts.roles, [name]: left } });
 }
 
-export function userOf({ users }: Accounts, name: string): User {
-  const user = Object.hasOwn(users, name) ? users[name] : undefined;
+export function findUser({ users }: Accounts, name: string): User | undefined {
+  return Object.hasOwn(users, name) ? users[name] : undefined;
+}
+
+export function userOf(accounts: Accounts, name: string): User {
+  const user = findUser(accounts, name);
   if (user === undefined) throw etcdError("userNotFound");
   return user;
 }
@@ -171,8 +186,9 @@ export function mayUse(
 
 /** The first key of a range, and the first key behind it; undefined when there is none behind it. */
 function rangeOf(start: Uint8Array, end: Uint8Array): { start: Uint8Array; behind: Uint8Array | undefined } {
-  if (end.length === 0) return { start, behind: Buffer.concat([start, Uint8Array.of(0)]) };
-  return { start, behind: isOpen(end) ? undefined : end };
+  if (isOpen(end)) return { start, behind: undefined };
+  // A range without keys needs the permission for its first key, like a single key.
+  return { start, behind: Buffer.compare(start, end) < 0 ? end : Buffer.concat([start, Uint8Array.of(0)]) };
 }
 
 function next(accounts: Accounts, changed: Partial<Accounts>): Accounts {
@@ -187,7 +203,7 @@ function without<Value>(all: Readonly<Record<string, Value>>, name: string): Rec
   return Object.fromEntries(Object.entries(all).filter(([each]) => each !== name));
 }
 
-function withoutLogins({ logins }: Accounts, name: string): readonly Login[] {
+function withoutLogins({ logins }: Accounts, name: string): readonly StoredLogin[] {
   return logins.filter(({ user }) => user !== name);
 }
 

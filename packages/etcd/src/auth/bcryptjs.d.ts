@@ -1,5 +1,5 @@
 /** The used part of this package. */
 declare module "bcryptjs" {
-  export function hash(password: string, cost: number): Promise<string>;
-  export function compare(password: string, hashed: string): Promise<boolean>;
+  export function hashSync(password: string, cost: number): string;
+  export function compareSync(password: string, hashed: string): boolean;
 }

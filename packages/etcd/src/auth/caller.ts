@@ -1,37 +1,63 @@
-/** The permissions of one caller. */
+/** What one caller may do. Both its certificate and its user must allow a call. */
 import { etcdError } from "../errors.ts";
 import type { KeyRange, Operation, Transaction } from "../store.ts";
-import { mayUse, noAccounts, root, type Accounts, type User } from "./accounts.ts";
+import { findUser, mayUse, root, type Accounts, type User } from "./accounts.ts";
 
-/** A caller while authentication is enabled. */
+/** The permission in a client's certificate. */
+export type Permission = "read" | "write" | "administer";
+
+/** The user of every caller while logins are off. */
+const anybody: User = { password: undefined, roles: [root] };
+
+/** The methods whose names begin with `require` throw etcd's error if the caller lacks the permission. */
 export class Caller {
+  /** Undefined without a login. */
   readonly name: string | undefined;
   readonly #accounts: Accounts;
   readonly #user: User | undefined;
+  readonly #permission: Permission;
 
-  constructor(accounts: Accounts, name: string | undefined) {
-    this.#accounts = accounts;
+  constructor(accounts: Accounts, name: string | undefined, permission: Permission) {
     this.name = name;
-    this.#user = name !== undefined && Object.hasOwn(accounts.users, name) ? accounts.users[name] : undefined;
+    this.#accounts = accounts;
+    this.#permission = permission;
+    if (!accounts.isEnabled) this.#user = anybody;
+    else if (name !== undefined) this.#user = findUser(accounts, name);
   }
 
-  /** @throws GrpcError for callers without a user */
+  /** Whether the caller may make every call of the store. */
+  get isUnrestricted(): boolean {
+    return this.isRoot && this.#permission !== "read";
+  }
+
+  get isRoot(): boolean {
+    return this.#user?.roles.includes(root) === true;
+  }
+
   requireUser(): User {
     if (this.#user === undefined) throw etcdError(this.name === undefined ? "userEmpty" : "permissionDenied");
     return this.#user;
   }
 
+  requireCertificate(permission: "write" | "administer"): void {
+    if (this.#permission !== permission && this.#permission !== "administer") throw etcdError("permissionDenied");
+  }
+
   requireAdministrator(): void {
+    this.requireCertificate("write");
     if (!this.requireUser().roles.includes(root)) throw etcdError("permissionDenied");
+  }
+
+  /** While logins are off, only the certificate decides. Otherwise any client that may write could make itself root. */
+  requireAccountChanges(): void {
+    this.requireAdministrator();
+    if (!this.#accounts.isEnabled) this.requireCertificate("administer");
   }
 
   /** Every user may use leases. */
   requireLeases(): void {
+    this.requireCertificate("write");
     this.requireUser();
-  }
-
-  get isAdministrator(): boolean {
-    return this.#user?.roles.includes(root) === true;
   }
 
   requireRead({ key, end }: KeyRange): void {
@@ -39,6 +65,7 @@ export class Caller {
   }
 
   requireWrite({ key, end }: KeyRange): void {
+    this.requireCertificate("write");
     if (!mayUse(this.#accounts, this.requireUser(), "WRITE", key, end)) throw etcdError("permissionDenied");
   }
 
@@ -56,43 +83,3 @@ export class Caller {
     if (operation.previous === true) this.requireRead(range);
   }
 }
-
-/** Every caller while authentication is disabled. */
-class Anybody extends Caller {
-  override requireUser(): User {
-    return { password: undefined, roles: [root] };
-  }
-
-  override get isAdministrator(): boolean {
-    return true;
-  }
-}
-
-export const anybody = new Anybody(noAccounts, undefined);
-
-/** A caller whose certificate allows only reading, whatever its user may do. */
-export class Reader extends Caller {
-  override requireLeases(): void {
-    throw etcdError("permissionDenied");
-  }
-
-  override requireWrite(): void {
-    throw etcdError("permissionDenied");
-  }
-
-  override requireAdministrator(): void {
-    throw etcdError("permissionDenied");
-  }
-
-  override get isAdministrator(): boolean {
-    return false;
-  }
-}
-
-class AnyReader extends Reader {
-  override requireUser(): User {
-    return { password: undefined, roles: [root] };
-  }
-}
-
-export const anyReader = new AnyReader(noAccounts, undefined);

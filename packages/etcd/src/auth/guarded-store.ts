@@ -1,5 +1,6 @@
 /** The store with the permissions of one user: each call is checked before it is made. */
-import type { EtcdStore, Operation, Transaction } from "../store.ts";
+import { StoreError } from "@synod/client";
+import type { CallOptions, EtcdStore, Operation, Transaction } from "../store.ts";
 import type { Caller } from "./caller.ts";
 
 type Given<Name extends keyof EtcdStore> = Parameters<EtcdStore[Name]>;
@@ -22,7 +23,7 @@ export class GuardedStore implements EtcdStore {
   async transact(...[transaction, options]: Given<"transact">): Answer<"transact"> {
     this.#caller.requireTransaction(transaction);
     // A lease deletes its keys when it ends, so the user needs permission for all keys that it already has.
-    for (const lease of leasesIn(transaction)) await this.#requireLease(lease);
+    for (const lease of new Set(leasesIn(transaction))) await this.#requireLease(lease, options);
     return this.#store.transact(transaction, options);
   }
 
@@ -37,12 +38,12 @@ export class GuardedStore implements EtcdStore {
   }
 
   async revokeLease(...[id, options]: Given<"revokeLease">): Answer<"revokeLease"> {
-    await this.#requireLease(id);
+    await this.#requireLease(id, options);
     return this.#store.revokeLease(id, options);
   }
 
   async renewLease(...[id, options]: Given<"renewLease">): Answer<"renewLease"> {
-    await this.#requireLease(id);
+    await this.#requireLease(id, options);
     return this.#store.renewLease(id, options);
   }
 
@@ -56,7 +57,8 @@ export class GuardedStore implements EtcdStore {
   async leases(...[options]: Given<"leases">): Answer<"leases"> {
     this.#caller.requireUser();
     const leases = await this.#store.leases(options);
-    if (!this.#caller.isAdministrator) for (const id of leases) await this.lease(id, { ...options, keys: true });
+    if (this.#caller.isRoot) return leases;
+    for (const id of leases) for (const key of await this.#keysOf(id, options)) this.#caller.requireRead({ key });
     return leases;
   }
 
@@ -66,11 +68,19 @@ export class GuardedStore implements EtcdStore {
   }
 
   /** The keys of a lease are deleted with it, so changing a lease needs permission to write these keys. */
-  async #requireLease(id: bigint): Promise<void> {
+  async #requireLease(id: bigint, options: CallOptions | undefined): Promise<void> {
     this.#caller.requireLeases();
-    if (this.#caller.isAdministrator) return;
-    const { keys } = await this.#store.lease(id, { keys: true });
-    for (const key of keys) this.#caller.requireWrite({ key });
+    for (const key of await this.#keysOf(id, options)) this.#caller.requireWrite({ key });
+  }
+
+  /** A lease that does not exist has no keys. The call itself reports that it is missing, if that matters. */
+  async #keysOf(id: bigint, options: CallOptions | undefined): Promise<readonly Uint8Array[]> {
+    try {
+      return (await this.#store.lease(id, { ...options, keys: true })).keys;
+    } catch (failure) {
+      if (failure instanceof StoreError && failure.reason === "noLease") return [];
+      throw failure;
+    }
   }
 }
 

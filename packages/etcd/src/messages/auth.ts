@@ -18,10 +18,15 @@ export const AuthUserAddRequest = message({
   name: string(1),
   password: string(2),
   options: nested(3, message({ no_password: bool(1) })),
+  hashedPassword: string(4),
 });
 /** A request that contains only the name of a user. */
 export const NameRequest = message({ name: string(1) });
-export const AuthUserChangePasswordRequest = message({ name: string(1), password: string(2) });
+export const AuthUserChangePasswordRequest = message({
+  name: string(1),
+  password: string(2),
+  hashedPassword: string(3),
+});
 export const AuthUserGrantRoleRequest = message({ user: string(1), role: string(2) });
 export const AuthUserRevokeRoleRequest = message({ name: string(1), role: string(2) });
 export const AuthUserGetResponse = message({ header, roles: repeated(string(2)) });

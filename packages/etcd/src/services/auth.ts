@@ -18,7 +18,8 @@ import {
   userOf,
   type Accounts,
 } from "../auth/accounts.ts";
-import { hashedPassword } from "../auth/passwords.ts";
+import type { Change } from "../auth/known-accounts.ts";
+import { givenHash } from "../auth/passwords.ts";
 import { etcdError } from "../errors.ts";
 import {
   AuthenticateRequest,
@@ -46,27 +47,39 @@ const path = "/etcdserverpb.Auth";
 
 export function authMethods(backing: Backing): readonly Method[] {
   const { access } = backing;
+  /** The accounts with all acknowledged changes, and what they allow the caller. */
+  const newest = async (call: Call) => {
+    const accounts = await access.refresh();
+    return { accounts, caller: access.callerIn(accounts, call) };
+  };
   /** A method that changes the accounts. Only the root role may use it. */
   const changing = <Request>(
     name: string,
     route: string,
     type: MessageType<Request, unknown>,
-    prepare: (request: Request) => Promise<(accounts: Accounts) => Accounts> | ((accounts: Accounts) => Accounts),
+    prepare: (request: Request) => Promise<Change> | Change,
   ): Method =>
     unary(`${path}/${name}`, [`/v3/auth/${route}`], type, HeaderOnly, async (request, call) => {
-      (await access.of(call)).requireAdministrator();
-      await access.change(await prepare(request));
+      (await newest(call)).caller.requireAccountChanges();
+      const change = await prepare(request);
+      await access.change((accounts) => {
+        // The caller may have lost the permission while a password was hashed.
+        access.callerIn(accounts, call).requireAccountChanges();
+        return change(accounts);
+      });
       return { header: await backing.headerNow(call) };
     });
   const asAdministrator = async (call: Call): Promise<Accounts> => {
-    (await access.of(call)).requireAdministrator();
-    return access.accounts;
+    const { accounts, caller } = await newest(call);
+    caller.requireAdministrator();
+    return accounts;
   };
   return [
     changing("AuthEnable", "enable", Nothing, () => enable),
     changing("AuthDisable", "disable", Nothing, () => disable),
     unary(`${path}/AuthStatus`, ["/v3/auth/status"], Nothing, AuthStatusResponse, async (_, call) => {
-      const { isEnabled, revision } = await asAdministrator(call);
+      // As in etcd, this needs no login.
+      const { isEnabled, revision } = (await newest(call)).accounts;
       return { header: await backing.headerNow(call), enabled: isEnabled, authRevision: revision };
     }),
     unary(
@@ -75,19 +88,20 @@ export function authMethods(backing: Backing): readonly Method[] {
       AuthenticateRequest,
       AuthenticateResponse,
       async ({ name, password }, call) => {
-        await access.ready();
         const token = await access.login(name, password);
         return { header: await backing.headerNow(call), token };
       },
     ),
-    changing("UserAdd", "user/add", AuthUserAddRequest, async ({ name, password, options }) => {
-      const hashed = options?.no_password === true ? undefined : await hashedPassword(password);
+    changing("UserAdd", "user/add", AuthUserAddRequest, async ({ name, password, hashedPassword, options }) => {
+      if (options?.no_password === true) return (accounts) => addUser(accounts, name, undefined);
+      const isHashed = password === "" && hashedPassword !== "";
+      const hashed = isHashed ? givenHash(hashedPassword) : await access.passwords.hash(password);
       return (accounts) => addUser(accounts, name, hashed);
     }),
     unary(`${path}/UserGet`, ["/v3/auth/user/get"], NameRequest, AuthUserGetResponse, async ({ name }, call) => {
-      const caller = await access.of(call);
+      const { accounts, caller } = await newest(call);
       if (caller.name !== name) caller.requireAdministrator();
-      return { header: await backing.headerNow(call), roles: userOf(access.accounts, name).roles };
+      return { header: await backing.headerNow(call), roles: userOf(accounts, name).roles };
     }),
     unary(`${path}/UserList`, ["/v3/auth/user/list"], Nothing, AuthUserListResponse, async (_, call) => {
       const { users } = await asAdministrator(call);
@@ -101,8 +115,10 @@ export function authMethods(backing: Backing): readonly Method[] {
         (accounts) =>
           deleteUser(accounts, name),
     ),
-    changing("UserChangePassword", "user/changepw", AuthUserChangePasswordRequest, async ({ name, password }) => {
-      const hashed = await hashedPassword(password);
+    changing("UserChangePassword", "user/changepw", AuthUserChangePasswordRequest, async (request) => {
+      const { name, password, hashedPassword } = request;
+      // As in etcd, no password matches afterwards if the request has neither.
+      const hashed = password === "" ? givenHash(hashedPassword) : await access.passwords.hash(password);
       return (accounts) => changePassword(accounts, name, hashed);
     }),
     changing("UserGrantRole", "user/grant", AuthUserGrantRoleRequest, ({ user, role }) => (accounts) => {
@@ -120,9 +136,9 @@ export function authMethods(backing: Backing): readonly Method[] {
           addRole(accounts, name),
     ),
     unary(`${path}/RoleGet`, ["/v3/auth/role/get"], RoleRequest, AuthRoleGetResponse, async ({ role }, call) => {
-      const caller = await access.of(call);
-      if (!caller.isAdministrator && !caller.requireUser().roles.includes(role)) throw etcdError("permissionDenied");
-      const grants = roleOf(access.accounts, role);
+      const { accounts, caller } = await newest(call);
+      if (!caller.isRoot && !caller.requireUser().roles.includes(role)) throw etcdError("permissionDenied");
+      const grants = roleOf(accounts, role);
       // The root role may use all keys, whatever it was granted.
       const perm =
         role === root

@@ -28,7 +28,10 @@ export function clusterMethods(backing: Backing): readonly Method[] {
     return member;
   };
   return [
-    unary(`${path}/MemberList`, ["/v3/cluster/member/list"], MemberListRequest, MembersResponse, members),
+    unary(`${path}/MemberList`, ["/v3/cluster/member/list"], MemberListRequest, MembersResponse, async (_, call) => {
+      (await backing.access.of(call)).requireUser();
+      return members();
+    }),
     unary(
       `${path}/MemberAdd`,
       ["/v3/cluster/member/add"],

@@ -12,88 +12,71 @@ import {
   ResignResponse,
 } from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
-import { firstOf, stream, unary, type Call, type Method, type Send } from "../server/method.ts";
-import type { KeyRecord, Operation } from "../store.ts";
+import { firstOf, stream, unary, type Call, type Method } from "../server/method.ts";
+import type { KeyRecord } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { keyValueOf } from "./conversions.ts";
-import { below, Turns } from "./turns.ts";
+import { queueOf, storeForKey, takeTurn } from "./turns.ts";
 
 const path = "/v3electionpb.Election";
 
 export function electionMethods(backing: Backing): readonly Method[] {
-  const turns = new Turns(backing);
   return [
     unary(`${path}/Campaign`, ["/v3/election/campaign"], CampaignRequest, CampaignResponse, async (request, call) => {
-      const { name, lease: wanted, value } = request;
-      const turn = await turns.enter(name, wanted, value, call);
-      const { key, created: rev, lease } = turn;
-      const leader = { name, key, rev, lease };
-      let { revision } = turn;
-      if (turn.value !== undefined && Buffer.compare(turn.value, value) !== 0) {
-        revision = await asLeader(leader, { kind: "put", key, value, lease }, call);
-      }
-      await turns.wait(name, turn, call);
-      return { header: backing.header(revision), leader };
+      const turn = await takeTurn(backing, request, call);
+      if (turn === undefined) throw notLeader();
+      const { key, token: rev, lease, revision } = turn;
+      return { header: backing.header(revision), leader: { name: request.name, key, rev, lease } };
     }),
     unary(`${path}/Proclaim`, ["/v3/election/proclaim"], ProclaimRequest, ProclaimResponse, async (request, call) => {
-      const leader = required(request.leader);
-      const { key, lease } = leader;
-      const revision = await asLeader(leader, { kind: "put", key, value: request.value, lease }, call);
+      const { queue, entry } = await entryOf(request.leader, call);
+      const { exists, revision } = await asked(queue.write(entry, request.value, optionsOf(call)));
+      if (!exists) throw notLeader();
       return { header: backing.header(revision) };
     }),
     unary(`${path}/Leader`, ["/v3/election/leader"], LeaderRequest, LeaderResponse, async ({ name }, call) => {
-      const { record, revision } = await turns.first(name, call);
-      if (record === undefined) throw new GrpcError(codes.unknown, "election: no leader");
-      return { header: backing.header(revision), kv: keyValueOf(record) };
+      const queue = queueOf(await backing.storeFor(call), name);
+      const { records, revision } = await asked(queue.list({ limit: 1 }, optionsOf(call)));
+      if (records[0] === undefined) throw new GrpcError(codes.unknown, "election: no leader");
+      return { header: backing.header(revision), kv: keyValueOf(records[0]) };
     }),
     stream(`${path}/Observe`, ["/v3/election/observe"], LeaderRequest, LeaderResponse, async (requests, send, call) => {
       const { name } = await firstOf(requests);
-      while (!call.signal.aborted) await observeOne(name, send, call);
+      let sent: KeyRecord | undefined;
+      const tell = async (record: KeyRecord, revision: number): Promise<void> => {
+        // After a compaction, the same leader is read again.
+        if (record.modRevision === sent?.modRevision && Buffer.compare(record.key, sent.key) === 0) return;
+        sent = record;
+        await send({ header: backing.header(revision), kv: keyValueOf(record) });
+      };
+      while (!call.signal.aborted) await asked(observeOne(name, tell, call));
     }),
     unary(`${path}/Resign`, ["/v3/election/resign"], ResignRequest, ResignResponse, async (request, call) => {
-      const leader = required(request.leader);
-      const { revision } = await ifLeader(leader, { kind: "delete", key: leader.key }, call);
-      return { header: backing.header(revision) };
+      const { queue, entry } = await entryOf(request.leader, call);
+      return { header: backing.header((await asked(queue.leave(entry, optionsOf(call)))).revision) };
     }),
   ];
 
-  /** Runs an operation if the key of the leader is still the one that it created. */
-  async function ifLeader({ key, rev }: Message<typeof LeaderKey>, operation: Operation, call: Call) {
-    const compare = [{ key, target: "createRevision", is: "equal", operand: rev } as const];
-    return asked(
-      (await backing.storeFor(call)).transact({ compare, success: [operation], failure: [] }, optionsOf(call)),
-    );
+  async function entryOf(leader: Message<typeof LeaderKey> | undefined, call: Call) {
+    if (leader === undefined) throw new GrpcError(codes.unknown, '"leader" field must be provided');
+    const { name, key, rev: token } = leader;
+    return { queue: queueOf(await storeForKey(backing, key, call), name), entry: { key, token } };
   }
 
-  async function asLeader(leader: Message<typeof LeaderKey>, operation: Operation, call: Call): Promise<number> {
-    const { succeeded, revision } = await ifLeader(leader, operation, call);
-    if (!succeeded) throw new GrpcError(codes.unknown, "election: not leader");
-    return revision;
-  }
-
-  /** Sends the proclamations of one leader, until it is no longer the leader. */
-  async function observeOne(name: Uint8Array, send: Send<object>, call: Call): Promise<void> {
-    const { signal } = call;
-    const tell = (record: KeyRecord, revision: number) =>
-      send({ header: backing.header(revision), kv: keyValueOf(record) });
-    const { record: leader, revision } = await turns.first(name, call);
-    if (leader === undefined) {
-      const candidates = (await backing.storeFor(call)).changes({
-        ...below(name),
-        from: revision + 1,
-        only: "put",
-        signal,
-      });
-      for await (const { changes } of candidates) if (changes.length > 0) return;
-      return;
-    }
+  /** Tells the proclamations of one leader until it is no longer the leader. Without a leader, waits for a candidate. */
+  async function observeOne(
+    name: Uint8Array,
+    tell: (record: KeyRecord, revision: number) => Promise<void>,
+    call: Call,
+  ) {
+    const queue = queueOf(await backing.storeFor(call), name);
+    const { records, revision } = await queue.list({ limit: 1 }, optionsOf(call));
+    const [leader] = records;
+    const after = { from: revision + 1, signal: call.signal };
+    if (leader === undefined) return queue.nextChange({ only: "put", ...after });
     await tell(leader, revision);
-    for await (const { changes, revision: now } of (await backing.storeFor(call)).changes({
-      key: leader.key,
-      from: revision + 1,
-      signal,
-    })) {
+    for await (const { changes, revision: now } of queue.changes({ key: leader.key, ...after })) {
       for (const { kind, record } of changes) {
         if (kind === "delete") return;
         await tell(record, now);
@@ -102,7 +85,6 @@ export function electionMethods(backing: Backing): readonly Method[] {
   }
 }
 
-function required(leader: Message<typeof LeaderKey> | undefined): Message<typeof LeaderKey> {
-  if (leader === undefined) throw new GrpcError(codes.unknown, '"leader" field must be provided');
-  return leader;
+function notLeader(): GrpcError {
+  return new GrpcError(codes.unknown, "election: not leader");
 }

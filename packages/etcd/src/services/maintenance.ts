@@ -66,6 +66,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     // An alarm ends only with its cause. Clients can neither raise nor clear one.
     unary(`${path}/Alarm`, ["/v3/maintenance/alarm"], AlarmRequest, AlarmResponse, async ({ action }, call) => {
+      if (action !== "GET") await requireAdministrator(call);
       const { alarms, revision } = await stateFor(backing, call);
       const told = action === "GET" ? alarms.map(({ memberId: memberID, alarm }) => ({ memberID, alarm })) : [];
       return { header: backing.header(revision), alarms: told };
@@ -115,7 +116,8 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       ["/v3/maintenance/downgrade"],
       DowngradeRequest,
       DowngradeResponse,
-      async ({ action, version }) => {
+      async ({ action, version }, call) => {
+        await requireAdministrator(call);
         if (action !== "CANCEL") throw downgradeRefusal(version);
         // Like etcd, it reports success although no downgrade is under way.
         return { header: backing.header((await stateOf(backing)).revision), version: clusterVersion };

@@ -1,100 +1,64 @@
 /**
- * Keys below a prefix whose owners take turns, in the order in which the keys were created. Locks and elections are
- * based on this. The keys are the same as those of etcd's Go client, so programs that use that client and programs that
- * call the services respect each other.
+ * What etcd's locks and elections share: clients take turns in a queue below a name. The keys are those of etcd's Go
+ * client, so programs that use that client and programs that call the services respect each other.
  */
-import { codes, GrpcError } from "../errors.ts";
+import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
+import { codes, etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { KeyRange, KeyRecord, Operation } from "../store.ts";
+import type { EtcdStore } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 
 /** The length of the lease that the server grants to a client without one, in seconds. */
-const usualSeconds = 60;
+const defaultSeconds = 60;
 
-export interface Turn {
-  readonly key: Uint8Array;
-  /** The revision in which the key was created. The lowest one has the first turn. */
-  readonly created: number;
-  /** The value that the key already had. */
-  readonly value: Uint8Array | undefined;
+export interface Turn extends QueueEntry {
   readonly lease: bigint;
+  /** A revision in which the client had its turn. */
   readonly revision: number;
 }
 
-export class Turns {
-  readonly #backing: Backing;
+/** For example, "jobs/1" is in the queue of "jobs". */
+export function queueOf(store: EtcdStore, name: Uint8Array): LeaseQueue {
+  return new LeaseQueue(store, Buffer.concat([name, Buffer.from("/")]));
+}
 
-  constructor(backing: Backing) {
-    this.#backing = backing;
-  }
-
-  /** Creates the key for this lease below the prefix, unless it exists. */
-  async enter(name: Uint8Array, lease: bigint, value: Uint8Array, call: Call): Promise<Turn> {
-    const store = await this.#backing.storeFor(call);
-    const options = optionsOf(call);
-    const id = lease === 0n ? (await asked(store.grantLease({ ttlSeconds: usualSeconds }, options))).id : lease;
-    const key = Buffer.concat([name, Buffer.from(`/${BigInt.asUintN(64, id).toString(16)}`)]);
-    const put: Operation = { kind: "put", key, value, lease: id };
-    const { revision, succeeded, replies } = await asked(
-      store.transact(
-        {
-          compare: [{ key, target: "createRevision", is: "equal", operand: 0 }],
-          success: [put],
-          failure: [{ kind: "range", key }],
-        },
-        options,
-      ),
-    );
-    const [reply] = replies;
-    const found = !succeeded && reply?.kind === "range" ? reply.records[0] : undefined;
-    return { key, created: found?.createRevision ?? revision, value: found?.value, lease: id, revision };
-  }
-
-  /** Resolves when no key below the prefix is older. If the client stops waiting, its key is deleted. */
-  async wait(name: Uint8Array, { key, created }: Turn, call: Call): Promise<void> {
-    try {
-      for (;;) {
-        const older = await this.#find(name, { descending: true, before: created }, call);
-        if (older.record === undefined) return;
-        await this.#deleted(older.record.key, older.revision, call);
-      }
-    } catch (failure) {
-      await this.leave(key, call).catch(() => undefined);
-      throw failure;
+/**
+ * Resolves when no client is ahead in the queue; with undefined if the lease has ended meanwhile. If the call fails or is
+ * cancelled, the client leaves the queue. Without a `value`, an entry that exists keeps its own.
+ */
+export async function takeTurn(
+  backing: Backing,
+  { name, lease: given, value }: { readonly name: Uint8Array; readonly lease: bigint; readonly value?: Uint8Array },
+  call: Call,
+): Promise<Turn | undefined> {
+  const store = await backing.storeFor(call);
+  const queue = queueOf(store, name);
+  const options = optionsOf(call);
+  const lease = given === 0n ? (await asked(store.grantLease({ ttlSeconds: defaultSeconds }, options))).id : given;
+  // Go writes the id with its sign.
+  const id = BigInt.asIntN(64, lease).toString(16);
+  const joining = { lease: BigInt.asUintN(64, lease), id, value: value ?? new Uint8Array() };
+  const { earlierValue, ...entry } = await asked(queue.join(joining, options));
+  try {
+    if (value !== undefined && earlierValue !== undefined && Buffer.compare(value, earlierValue) !== 0) {
+      await asked(queue.write(entry, value, options));
     }
-  }
-
-  /** The key below the prefix that has its turn. */
-  first(name: Uint8Array, call: Call): Promise<{ record: KeyRecord | undefined; revision: number }> {
-    return this.#find(name, { descending: false }, call);
-  }
-
-  async leave(key: Uint8Array, call: Call): Promise<number> {
-    const transaction = { compare: [], success: [{ kind: "delete", key } as const], failure: [] };
-    return (await asked((await this.#backing.storeFor(call)).transact(transaction, optionsOf(call)))).revision;
-  }
-
-  async #find(name: Uint8Array, { descending, before }: { descending: boolean; before?: number }, call: Call) {
-    const request = {
-      ...below(name),
-      order: { by: "createRevision", descending } as const,
-      limit: 1,
-      ...(before === undefined ? {} : { maxCreateRevision: before - 1 }),
-    };
-    const { records, revision } = await asked((await this.#backing.storeFor(call)).range(request, optionsOf(call)));
-    return { record: records[0], revision };
-  }
-
-  async #deleted(key: Uint8Array, revision: number, call: Call): Promise<void> {
-    const { signal } = call;
-    const changes = (await this.#backing.storeFor(call)).changes({ key, from: revision + 1, only: "delete", signal });
-    for await (const { changes: deleted } of changes) if (deleted.length > 0) return;
-    throw new GrpcError(codes.cancelled, "context canceled");
+    await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal: call.signal }));
+    const { exists, revision } = await asked(queue.confirm(entry, options));
+    return exists ? { ...entry, lease, revision } : undefined;
+  } catch (failure) {
+    await queue.leave(entry).catch(leaveToLease);
+    throw call.signal.aborted ? new GrpcError(codes.cancelled, "context canceled") : failure;
   }
 }
 
-/** The range of all keys below a name. For example, "jobs/1" is below "jobs". */
-export function below(name: Uint8Array): KeyRange {
-  return { key: Buffer.concat([name, Buffer.from("/")]), end: Buffer.concat([name, Buffer.from("0")]) };
+/** The store for a call that changes the key which its request names. */
+export async function storeForKey(backing: Backing, key: Uint8Array, call: Call): Promise<EtcdStore> {
+  (await backing.access.of(call)).requireCertificate("write");
+  if (key.length === 0) throw etcdError("emptyKey");
+  return backing.storeFor(call);
 }
+
+/** An entry that could not be deleted ends with its lease. */
+const leaveToLease = (): void => undefined;

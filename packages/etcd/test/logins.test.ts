@@ -1,0 +1,132 @@
+/** Passwords, logins and the permission of each method. The expected errors are those of etcd 3.7. */
+import { hashSync } from "bcryptjs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { base64, enableLogins, login, post, readError } from "./json-calls.ts";
+import { startSynod, type SynodServer } from "./synod-server.ts";
+
+const invalidToken = "etcdserver: invalid auth token";
+const denied = "etcdserver: permission denied";
+const failed = "etcdserver: authentication failed, invalid user ID or password";
+
+let server: SynodServer;
+let token: string;
+let guest: string;
+
+/** The lowest cost keeps the tests short. */
+const hashed = (password: string): string => base64(hashSync(password, 4));
+const asRoot = (route: string, body: object) => post(server, route, body, token);
+
+async function newUser(name: string, hashedPassword = hashed("old")) {
+  expect((await asRoot("auth/user/add", { name, hashedPassword })).error).toBeUndefined();
+  return { name, password: "old" };
+}
+
+beforeAll(async () => {
+  server = await startSynod();
+  token = await enableLogins(server);
+  guest = await login(server, await newUser("guest"));
+});
+afterAll(() => server[Symbol.asyncDispose]());
+
+const key = base64("a");
+const member = { ID: 1, peerURLs: ["http://127.0.0.1:1"] };
+
+test.for([
+  ["auth/status", {}, "anybody"],
+  ["cluster/member/list", {}, "user"],
+  ["maintenance/status", {}, "user"],
+  ["maintenance/alarm", { action: "GET" }, "user"],
+  ["lease/grant", { TTL: 60 }, "user"],
+  ["lease/timetolive", { ID: 99 }, "user"],
+  ["lease/leases", {}, "user"],
+  ["kv/range", { key }, "root"],
+  ["kv/range", { key: base64("b"), range_end: key }, "root"],
+  ["kv/put", { key }, "root"],
+  ["kv/deleterange", { key }, "root"],
+  ["kv/txn", { compare: [{ key }] }, "root"],
+  ["kv/compaction", { revision: 1 }, "root"],
+  ["lock/lock", { name: key }, "root"],
+  ["lock/unlock", { key }, "root"],
+  ["election/campaign", { name: key }, "root"],
+  ["election/leader", { name: key }, "root"],
+  ["election/proclaim", { leader: { key } }, "root"],
+  ["election/resign", { leader: { key } }, "root"],
+  ["maintenance/alarm", { action: "DEACTIVATE" }, "root"],
+  ["maintenance/downgrade", { action: "CANCEL" }, "root"],
+  ["maintenance/defragment", {}, "root"],
+  ["maintenance/hash", {}, "root"],
+  ["maintenance/hashkv", {}, "root"],
+  ["maintenance/transfer-leadership", {}, "root"],
+  ...["add", "remove", "update", "promote"].map((verb) => [`cluster/member/${verb}`, member, "root"] as const),
+  ...["enable", "disable", "user/add", "user/get", "user/list", "user/delete", "user/changepw", "user/grant"]
+    .concat("user/revoke", "role/add", "role/get", "role/list", "role/delete", "role/grant", "role/revoke")
+    .map((route) => [`auth/${route}`, { name: "x" }, "root"] as const),
+] as const)("%s %j is open to %s", async ([route, body, who]) => {
+  expect((await post(server, route, body)).error).toBe(
+    who === "anybody" ? undefined : "etcdserver: user name is empty",
+  );
+  expect((await post(server, route, body, guest)).error).toBe(who === "root" ? denied : undefined);
+  expect((await post(server, route, body, "invented")).error).toBe(invalidToken);
+});
+
+test("a missing lease in the list of a transaction that does not run is no error", async () => {
+  await asRoot("auth/role/add", { name: "writer" });
+  await asRoot("auth/role/grant", { name: "writer", perm: { permType: "READWRITE", key } });
+  const user = await newUser("writer");
+  await asRoot("auth/user/grant", { user: "writer", role: "writer" });
+  const transaction = { failure: [{ request_put: { key, lease: 99 } }] };
+  expect(await post(server, "kv/txn", transaction, await login(server, user))).toMatchObject({ succeeded: true });
+});
+
+test("a hashed password can be added and changed, and never sets the empty password", async () => {
+  const { name } = await newUser("hashed");
+  await expect(login(server, { name, password: "" })).rejects.toThrow(failed);
+  await asRoot("auth/user/changepw", { name, hashedPassword: hashed("new") });
+  await login(server, { name, password: "new" });
+  for (const hashedPassword of [hashed("other"), base64("no hash"), base64(`$2a$00$${"a".repeat(53)}`), ""]) {
+    expect((await asRoot("auth/user/changepw", { name, hashedPassword })).error).toBeUndefined();
+    for (const password of ["", "new"]) await expect(login(server, { name, password })).rejects.toThrow(failed);
+  }
+});
+
+test.for([
+  [{ hashedPassword: "no base64" }, "password was given for no password user"],
+  [{ hashedPassword: base64(`$2a$31$${"a".repeat(53)}`) }, "bcrypt cost 31 (at most 16)"],
+  [{ password: "a".repeat(73) }, "bcrypt: password length exceeds 72 bytes"],
+] as const)("%j is refused", async ([given, error]) => {
+  expect((await asRoot("auth/user/changepw", { name: "guest", ...given })).error).toContain(error);
+});
+
+test("a login that overlaps a change of the password gets no valid token", async () => {
+  const user = await newUser("slow", base64(hashSync("old", 11)));
+  const overlapping = post(server, "auth/authenticate", user);
+  await readError(server, token);
+  await asRoot("auth/user/changepw", { name: user.name, hashedPassword: hashed("new") });
+  expect(await readError(server, (await overlapping).token ?? "none")).toBe(invalidToken);
+});
+
+test("tokens end with the password and with the user, also if the same ones are set again", async () => {
+  const hashedPassword = hashed("old");
+  const user = await newUser("ada", hashedPassword);
+  const first = await login(server, user);
+  await asRoot("auth/user/changepw", { name: "ada", hashedPassword });
+  const second = await login(server, user);
+  expect([await readError(server, first), await readError(server, second)]).toEqual([invalidToken, denied]);
+  await asRoot("auth/user/delete", { name: "ada" });
+  await newUser("ada", hashedPassword);
+  expect(await readError(server, second)).toBe(invalidToken);
+});
+
+test("150 users can be added at once, and log in at once", async () => {
+  const users = await Promise.all(Array.from({ length: 150 }, (_, number) => newUser(`many${number}`)));
+  const tokens = await Promise.all(users.map((user) => login(server, user)));
+  expect(new Set(await Promise.all(tokens.map((each) => readError(server, each))))).toEqual(new Set([denied]));
+});
+
+test("tokens end when logins are turned off", async () => {
+  await asRoot("auth/disable", {});
+  await post(server, "auth/enable");
+  expect(await readError(server, token)).toBe(invalidToken);
+  token = await login(server);
+  expect(await readError(server, token)).toBeUndefined();
+});

@@ -1,0 +1,80 @@
+/** etcd's locks and elections. The names of the keys are those of `concurrency` in etcd's Go client. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { base64, post } from "./json-calls.ts";
+import { startSynod, type SynodServer } from "./synod-server.ts";
+
+let server: SynodServer;
+beforeAll(async () => void (server = await startSynod()));
+afterAll(() => server[Symbol.asyncDispose]());
+
+const grant = async (ID?: number) => (await post(server, "lease/grant", { TTL: 600, ID }))["ID"];
+const queued = (name: string, count: number) =>
+  expect.poll(() => server.store.count(`${name}/`), { interval: 5 }).toBe(count);
+
+test.for([
+  ["lock/unlock", {}],
+  ["election/proclaim", { leader: {}, value: base64("a") }],
+  ["election/resign", { leader: {} }],
+] as const)("%s refuses an empty key, and leaves it alone", async ([route, body]) => {
+  const { revision } = await server.store.range({ key: new Uint8Array() });
+  expect((await post(server, route, body)).error).toBe("etcdserver: key is not provided");
+  expect(await server.store.range({ key: new Uint8Array() })).toMatchObject({ revision });
+});
+
+test.for([
+  ["lock/lock", "mutex: session is expired"],
+  ["election/campaign", "election: not leader"],
+] as const)("%s fails for a waiter whose lease has ended, even if its id is used again", async ([route, error]) => {
+  const name = route.replace("/", "-");
+  const [first, second] = [await grant(), await grant()];
+  await post(server, route, { name: base64(name), lease: first });
+  const waiting = post(server, route, { name: base64(name), lease: second });
+  await queued(name, 2);
+  await post(server, "lease/revoke", { ID: second });
+  await post(server, "lease/grant", { ID: second, TTL: 600 });
+  await post(server, "kv/put", { key: base64(`${name}/${BigInt(String(second)).toString(16)}`), lease: second });
+  await post(server, "lease/revoke", { ID: first });
+  expect((await waiting).error).toBe(error);
+  await queued(name, 1);
+});
+
+test("waiters get the lock in the order of their calls, and one that gives up leaves the queue", async () => {
+  const name = base64("order");
+  const holder = await post(server, "lock/lock", { name, lease: await grant() });
+  const giving = new AbortController();
+  const body = JSON.stringify({ name, lease: await grant() });
+  const given = fetch(`http://127.0.0.1:${server.port}/v3/lock/lock`, { method: "POST", body, signal: giving.signal });
+  await queued("order", 2);
+  const second = post(server, "lock/lock", { name, lease: await grant() });
+  await queued("order", 3);
+  const third = post(server, "lock/lock", { name, lease: await grant() });
+  await queued("order", 4);
+  giving.abort();
+  await expect(given).rejects.toThrow("aborted");
+  await queued("order", 3);
+  const unlocked = await post(server, "lock/unlock", { key: holder["key"] });
+  expect((await second).header?.revision).toBe(unlocked.header?.revision);
+  const again = await post(server, "lock/unlock", { key: (await second)["key"] });
+  expect((await third).header?.revision).toBe(again.header?.revision);
+});
+
+test("a leader stays on its lease, also when a proclamation names none, and campaigns again with a new value", async () => {
+  const [name, lease] = [base64("leader"), await grant()];
+  const { leader } = await post(server, "election/campaign", { name, lease, value: base64("one") });
+  await post(server, "election/proclaim", { leader: { ...Object(leader), lease: 0 }, value: base64("two") });
+  expect(await post(server, "election/leader", { name })).toMatchObject({ kv: { value: base64("two"), lease } });
+  expect(await post(server, "election/campaign", { name, lease, value: base64("three") })).toMatchObject({ leader });
+  expect(await post(server, "election/leader", { name })).toMatchObject({ kv: { value: base64("three") } });
+});
+
+test("a proclamation does not create a key that is missing", async () => {
+  const answer = await post(server, "election/proclaim", { leader: { key: base64("nobody/1") } });
+  expect(answer.error).toBe("election: not leader");
+});
+
+test("the key of a negative lease has a sign, as Go writes it", async () => {
+  const { key } = await post(server, "lock/lock", { name: base64("signed"), lease: await grant(-26) });
+  expect(key).toBe(base64("signed/-1a"));
+  const { leader } = await post(server, "election/campaign", { name: base64("signs"), lease: -26 });
+  expect(leader).toMatchObject({ key: base64("signs/-1a"), lease: "-26" });
+});
