@@ -120,7 +120,10 @@ export default tseslint.config(
     rules: { "no-restricted-imports": ["error", { patterns: [partsOfEffect] }] },
   },
   sources(["driver", "etcd", "signatures", "storage", "transports"], [noEffect]),
-  sources(["wire", "linearizability", "machines", "stage", "world", "museum", "simulator"], [noEffect, noNode]),
+  sources(
+    ["wire", "linearizability", "replica", "store", "machines", "stage", "world", "museum", "simulator"],
+    [noEffect, noNode],
+  ),
   {
     files: ["actors", "client", "cluster", "etcd", "node", "transports"].map((name) => `packages/${name}/src/**/*.ts`),
     rules: { "no-restricted-globals": ["error", ...noFakeTime] },

@@ -6,7 +6,7 @@
  * A case throws when the machine breaks its rule.
  */
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
-import type { StateMachine } from "./machine.ts";
+import type { StateMachine } from "@synod/replica/internal";
 
 /** The state machine to test, with commands for the tests. */
 export interface Subject {

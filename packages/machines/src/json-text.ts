@@ -3,8 +3,7 @@
  * of being left out. Received text may contain anything.
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { RefusalError } from "./machine.ts";
-import { textOf, writeText } from "./utf8.ts";
+import { RefusalError, textOf, writeText } from "@synod/replica/internal";
 
 /** Values with at most this many levels can be walked through without running out of stack. */
 const mostLevels = 500;

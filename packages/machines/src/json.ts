@@ -4,11 +4,18 @@
  */
 import { ByteWriter } from "@synod/wire";
 import { encodeAnswer, readSent } from "./json-text.ts";
-import { isExhaustion, RefusalError, ReplyError, type StateMachine } from "./machine.ts";
-import { partBytes, PartsReader } from "./parts.ts";
+import {
+  isExhaustion,
+  messageOf,
+  partBytes,
+  PartsReader,
+  RefusalError,
+  ReplyError,
+  textOf,
+  utf8,
+  type StateMachine,
+} from "@synod/replica/internal";
 import { Unfinished, UndoableState } from "./undoable.ts";
-import { textOf, utf8 } from "./utf8.ts";
-import { messageOf } from "./error-message.ts";
 
 /**
  * The parts of a state machine of your own. All of them must be deterministic: no clock, no randomness, nothing that

@@ -2,7 +2,7 @@
  * Finds out what a command does before its first change. The command gets a read-only view of the state, and is ended
  * at its first change. So a command that only reads and then throws is known to have changed nothing.
  */
-import { messageOf } from "./error-message.ts";
+import { messageOf } from "@synod/replica/internal";
 
 /** The message of an error thrown before the first change; undefined when the command changes something or succeeds. */
 export function thrownUnchanged<State>(state: State, act: (state: State) => unknown): string | undefined {

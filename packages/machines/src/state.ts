@@ -10,7 +10,7 @@
  * None of these functions is recursive, so the remaining stack of a thread never decides whether a state can be read.
  */
 import { DecodeError } from "@synod/wire";
-import { messageOf } from "./error-message.ts";
+import { messageOf } from "@synod/replica/internal";
 
 const format = "state/1";
 

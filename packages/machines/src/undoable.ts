@@ -8,10 +8,9 @@
  * that throws before it changes anything costs little more than a successful one.
  */
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { isExhaustion } from "./machine.ts";
+import { isExhaustion, messageOf } from "@synod/replica/internal";
 import { thrownUnchanged } from "./rehearsal.ts";
 import { decodeState, encodeState } from "./state.ts";
-import { messageOf } from "./error-message.ts";
 
 /** The commands of a machine. They must always have the same effect on the same state. */
 export interface Behaviour<State, Command> {

@@ -1,6 +1,6 @@
 /**
  * The bytes of requests and answers, as far as exhibits change them. The formats are in
- * packages/machines/src/entries.ts and replies.ts.
+ * packages/replica/src/entries.ts and replies.ts.
  */
 import { ByteReader } from "@synod/wire";
 

@@ -1,4 +1,4 @@
-/** Reads and changes the bytes of a replica's snapshot. packages/machines/src/replica-snapshot.ts writes them. */
+/** Reads and changes the bytes of a replica's snapshot. packages/replica/src/replica-snapshot.ts writes them. */
 import { ByteReader, ByteWriter } from "@synod/wire";
 
 /** A session in a snapshot. */

@@ -1,0 +1,11 @@
+/** Names that only Synod's own packages use. They may change in any release. */
+export * from "./index.ts";
+export type { DueCommand } from "./due-commands.ts";
+export { messageOf } from "./error-message.ts";
+export { LastWrites } from "./last-writes.ts";
+export { tooLargeToStore } from "./limit-error.ts";
+export * from "./parts.ts";
+export { readSnapshotStart, replicaParts, restOf, startParts } from "./replica-snapshot.ts";
+export { Sessions } from "./sessions.ts";
+export * from "./utf8.ts";
+export { WaitingReads } from "./waiting-reads.ts";

@@ -1,0 +1,274 @@
+/**
+ * Snapshots of the store. Until it has revisions:
+ *
+ *     (key bytes | value bytes) for each key | 0xffffffff u32
+ *
+ * From then on:
+ *
+ *     0xfffffffe u32 | 1 u32 | first, current and compacted revision, changes, bytes and seconds to keep, last renewal: an integer each
+ *     count u32 | (lease number | seconds to live, renewal: an integer each) for each lease
+ *     count u32 of the changes that are remembered
+ *     version for each key | 0xffffffff u32
+ *     (revision integer | 1 u32 if it deleted the key | 1 u32 if the key was there before | that version, if so) for each change
+ *
+ *     version    key bytes | value bytes | created, modified, version: an integer each | lease number
+ *                | which of the changes has written it, from 1 u32; 0 for none
+ *
+ * Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
+ */
+import { limits } from "@synod/protocol";
+import { ByteWriter } from "@synod/wire";
+import { none, type ChangesLog } from "../revisions/changes-log.ts";
+import { absent } from "../memory/key-table.ts";
+import { KeyValueState } from "../memory/key-value-state.ts";
+import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from "@synod/replica/internal";
+import { Revisions } from "../revisions/revisions.ts";
+import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
+import { numberOf } from "./transactions.ts";
+import { newStamp, readStampAt, writeEntry, type Stamp, type VersionElsewhere } from "../memory/stored-entries.ts";
+
+/** Replaces the length of a key after the last entry. */
+const lastEntry = 0xffffffff;
+/** Replaces the length of a key at the beginning of a snapshot with revisions. */
+const revisionsMark = 0xfffffffe;
+const formatVersion = 1;
+
+/** How many entries are sorted at a time for a snapshot. */
+const stepKeys = 16 * 1024;
+
+/** A snapshot of the present entries, without revisions. */
+export function plainParts(state: KeyValueState, nextPart: NextPart): IterableIterator<Uint8Array> {
+  const captured = state.capture();
+  return partsOf(
+    withSpareWriter((writer) => entryParts(writer, captured, nextPart)),
+    () => state.release(captured),
+  );
+}
+
+/** A snapshot of the present store, with its revisions. */
+export function revisedParts(revisions: Revisions, nextPart: NextPart): IterableIterator<Uint8Array> {
+  const { state } = revisions;
+  const captured = state.capture();
+  // The revisions and leases at the start of the snapshot are written now, because the store goes on changing.
+  const start = new ByteWriter();
+  writeStart(revisions, start);
+  const versions = new Versions(revisions, captured);
+  const parts = withSpareWriter((writer) => {
+    writer.raw(start.view());
+    return versionParts(writer, captured, versions, nextPart);
+  });
+  return partsOf(parts, () => state.release(captured));
+}
+
+/** Reads a snapshot. `revisions` is undefined when it has none. @throws DecodeError */
+export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueState; revisions: Revisions | undefined } {
+  const reader = new PartsReader(parts);
+  const start = reader.u32("key length");
+  const state = new KeyValueState();
+  const revisions = start === revisionsMark ? readRevisions(reader, state) : undefined;
+  if (revisions === undefined) readEntries(reader, start, state);
+  reader.end("key-value snapshot");
+  return { state, revisions };
+}
+
+/** While the entries are being sorted, the parts are empty, so that commands can run in between. */
+function* entryParts(writer: ByteWriter, captured: Captured, nextPart: NextPart): Generator<Uint8Array, undefined> {
+  const order = new SnapshotOrder(captured);
+  while (!order.advance(stepKeys)) yield new Uint8Array(0);
+  for (const place of order.places) {
+    writeEntry(captured.chunks, place, writer);
+    if (writer.length >= partBytes) yield* nextPart(writer);
+  }
+  writer.u32(lastEntry);
+  yield* nextPart(writer);
+  return undefined;
+}
+
+function writeStart({ first, current, compacted, retention, leases }: Revisions, writer: ByteWriter): void {
+  writer.u32(revisionsMark);
+  writer.u32(formatVersion);
+  for (const number of [
+    first,
+    current,
+    compacted,
+    retention.changes,
+    retention.sizeBytes,
+    retention.seconds ?? 0,
+    leases.renewals,
+  ]) {
+    writer.integer(number);
+  }
+  writer.u32(leases.size);
+  for (const { id, ttlSeconds, renewal } of leases.all()) {
+    writer.u32(Number(id & 0xffffffffn));
+    writer.u32(Number(id >> 32n));
+    writer.integer(ttlSeconds);
+    writer.integer(renewal);
+  }
+}
+
+/** Writes versions of the captured state. */
+class Versions {
+  readonly log: ChangesLog;
+  readonly #captured: Captured;
+  readonly #first: number;
+  /** The first revision whose changes are remembered. */
+  readonly #oldest: number;
+  readonly #stamp = newStamp();
+
+  constructor({ log, first, compacted }: Revisions, captured: Captured) {
+    this.log = log.capture(captured.chunks);
+    this.#captured = captured;
+    this.#first = first;
+    this.#oldest = Math.max(compacted, first + 1);
+  }
+
+  write(place: number, writer: ByteWriter): void {
+    const stamp = this.#stamp;
+    writeEntry(this.#captured.chunks, place, writer);
+    readStampAt(this.#captured.chunks, place, stamp);
+    // Versions from before the first revision have no stamp.
+    const isStamped = stamp.modified !== 0;
+    writer.integer(isStamped ? stamp.created : this.#first);
+    writer.integer(isStamped ? stamp.modified : this.#first);
+    writer.integer(isStamped ? stamp.version : 1);
+    writer.u32(stamp.leaseLow);
+    writer.u32(stamp.leaseHigh);
+    writer.u32(stamp.modified >= this.#oldest ? this.log.numberOf(stamp.change) - this.log.kept + 1 : 0);
+  }
+}
+
+function* versionParts(
+  writer: ByteWriter,
+  captured: Captured,
+  versions: Versions,
+  nextPart: NextPart,
+): Generator<Uint8Array, undefined> {
+  const { log } = versions;
+  writer.u32(log.next - log.kept);
+  const order = new SnapshotOrder(captured);
+  while (!order.advance(stepKeys)) yield new Uint8Array(0);
+  for (const place of order.places) {
+    versions.write(place, writer);
+    if (writer.length >= partBytes) yield* nextPart(writer);
+  }
+  writer.u32(lastEntry);
+  for (let change = log.kept; change < log.next; change++) {
+    const before = log.before(change);
+    writer.integer(log.revision(change));
+    writer.u32(log.isDeletion(change) ? 1 : 0);
+    writer.u32(before === none ? 0 : 1);
+    if (before !== none) versions.write(before, writer);
+    if (writer.length >= partBytes) yield* nextPart(writer);
+  }
+  yield* nextPart(writer);
+  return undefined;
+}
+
+function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValueState): void {
+  const entry = new ByteWriter();
+  for (let keyBytes = firstKeyBytes; keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
+    readEntry(reader, keyBytes, entry);
+    const bytes = entry.view();
+    state.put(state.find(bytes, 0, keyBytes), bytes, 0, keyBytes, keyBytes, bytes.length);
+  }
+}
+
+/** Reads a key, whose length is already known, and a value. */
+function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): void {
+  if (keyBytes > limits.keyBytes) throw reader.error("key", `at most ${limits.keyBytes} bytes, got ${keyBytes}`);
+  entry.clear();
+  entry.raw(reader.raw(keyBytes, "key"));
+  const valueBytes = reader.u32("value length");
+  if (valueBytes > limits.largeStoredBytes) {
+    throw reader.error("value", `at most ${limits.largeStoredBytes} bytes, got ${valueBytes}`);
+  }
+  entry.raw(reader.raw(valueBytes, "value"));
+}
+
+function readRevisions(reader: PartsReader, state: KeyValueState): Revisions {
+  const version = reader.u32("version of the revisions");
+  if (version !== formatVersion) throw reader.error("version of the revisions", `${formatVersion}, got ${version}`);
+  const [first, current, compacted] = [reader.integer("first"), reader.integer("current"), reader.integer("compacted")];
+  const revisions = new Revisions(state, first, current, compacted);
+  revisions.retention = {
+    changes: reader.integer("changes to keep"),
+    sizeBytes: reader.integer("bytes to keep"),
+    seconds: reader.integer("seconds to keep"),
+  };
+  const { leases } = revisions;
+  leases.renewals = reader.integer("last renewal");
+  for (let left = reader.u32("count of leases"); left > 0; left--) {
+    const [low, high] = [reader.u32("lease"), reader.u32("lease")];
+    leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));
+  }
+  new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
+  return revisions;
+}
+
+class VersionsReader {
+  readonly #reader: PartsReader;
+  readonly #revisions: Revisions;
+  readonly #changes: number;
+  /** For each change, the present entry of its key. */
+  readonly #present = new Map<number, number>();
+  readonly #entry = new ByteWriter();
+  readonly #stamp = newStamp();
+  /** The change that wrote the last version; -1 for none. */
+  #writtenBy = -1;
+
+  constructor(reader: PartsReader, revisions: Revisions, changes: number) {
+    this.#reader = reader;
+    this.#revisions = revisions;
+    this.#changes = changes;
+  }
+
+  read(): void {
+    const reader = this.#reader;
+    const { state, leases } = this.#revisions;
+    for (let keyBytes = reader.u32("key length"); keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
+      const { leaseLow, leaseHigh } = this.#readVersion(keyBytes, this.#changes);
+      const bytes = this.#entry.view();
+      if (state.find(bytes, 0, keyBytes) !== absent) throw reader.error("key", "each key once");
+      const entry = state.add(bytes, 0, keyBytes, bytes, keyBytes, bytes.length);
+      state.entries.stamp(entry, this.#stamp);
+      if (this.#writtenBy >= 0) this.#present.set(this.#writtenBy, entry);
+      if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);
+    }
+    for (let change = 0; change < this.#changes; change++) this.#readChange(change);
+    if (!this.#revisions.log.isWhole) throw reader.error("change", "one whose version is there");
+  }
+
+  #readChange(change: number): void {
+    const reader = this.#reader;
+    const revision = reader.integer("revision");
+    const [isDeletion, isThere] = [reader.u32("deleted the key") === 1, reader.u32("was there before") === 1];
+    const written = { isDeletion, entry: this.#present.get(change) };
+    this.#revisions.log.addRead(revision, written, isThere ? this.#readBefore(change) : undefined);
+  }
+
+  #readBefore(change: number): VersionElsewhere {
+    const keyBytes = this.#reader.u32("key length");
+    const stamp = this.#readVersion(keyBytes, change);
+    return { bytes: this.#entry.view(), keyBytes, stamp };
+  }
+
+  /**
+   * Reads a version with a key of this length into `#entry` and `#stamp`. A change below `changes` must have written
+   * it.
+   */
+  #readVersion(keyBytes: number, changes: number): Stamp {
+    const [reader, stamp] = [this.#reader, this.#stamp];
+    readEntry(reader, keyBytes, this.#entry);
+    stamp.created = reader.integer("created");
+    stamp.modified = reader.integer("modified");
+    stamp.version = reader.integer("version");
+    stamp.leaseLow = reader.u32("lease");
+    stamp.leaseHigh = reader.u32("lease");
+    const writtenBy = reader.u32("written by");
+    if (writtenBy > changes) throw reader.error("written by", `at most ${changes}, got ${writtenBy}`);
+    stamp.change = writtenBy === 0 ? 0 : writtenBy - 1;
+    this.#writtenBy = writtenBy - 1;
+    return stamp;
+  }
+}

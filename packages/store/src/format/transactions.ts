@@ -1,0 +1,230 @@
+/**
+ * The transactions and ranges of the store in bytes:
+ *
+ *     transaction    count u32 | comparisons | count u32 | operations on success | count u32 | operations on failure
+ *     comparison     key range | target u8 | relation u8 | operand: bytes for a value, else a number
+ *     put            0 u8 | key bytes | value bytes | flags u8 | lease number
+ *     delete         1 u8 | key range | flags u8
+ *     range          2 u8 | range request
+ *     transaction    3 u8 | transaction
+ *
+ *     key range      key bytes | 0 or 1: it has an end | end bytes, if so
+ *     range request  key range | flags u8 | order u8 | revision, limit, skipped, least and most of the revision of the last
+ *                    change, and of the creation: an integer each
+ *
+ * `bytes` are a length of 4 bytes and the bytes; a `number` is one of 64 bits.
+ */
+import { limits } from "@synod/protocol";
+import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { keyData, largeValueData } from "./data.ts";
+import type { Comparison, KeyRange, Operation, OrderBy, RangeRequest, Transaction } from "./types.ts";
+
+export const targets = ["value", "version", "createRevision", "modRevision", "lease"] as const;
+export const relations = ["equal", "notEqual", "greater", "less"] as const;
+const orders = ["key", "version", "createRevision", "modRevision", "value"] as const satisfies readonly OrderBy[];
+
+const operationKind = { put: 0, delete: 1, range: 2, transaction: 3 } as const;
+const putFlag = { previous: 1, keepValue: 2, keepLease: 4 } as const;
+const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4 } as const;
+
+/** The limit for transactions within transactions. More levels could exhaust the stack of a replica. */
+const mostNested = 16;
+/** The largest number of operations in a transaction, including nested ones. */
+const mostOperations = 4096;
+
+/** The number of operations that were read so far. */
+interface Taken {
+  operations: number;
+}
+
+/** Requests one page of a range. */
+export interface PageRequest extends RangeRequest {
+  /** Skips this many records, in the requested order. */
+  readonly skip?: number | undefined;
+}
+
+/** @throws LimitError, TypeError, RangeError */
+export function writeTransaction(writer: ByteWriter, { compare, success, failure }: Transaction, depth = 1): void {
+  if (depth > mostNested) throw new RangeError(`transaction: expected at most ${mostNested} within each other`);
+  writer.u32(compare.length);
+  for (const each of compare) writeComparison(writer, each);
+  for (const operations of [success, failure]) {
+    writer.u32(operations.length);
+    for (const each of operations) writeOperation(writer, each, depth);
+  }
+}
+
+/** Keys and values are views of the source. @throws DecodeError */
+export function readTransaction(reader: ByteReader, depth = 1, taken: Taken = { operations: 0 }): Transaction {
+  if (depth > mostNested)
+    throw new DecodeError("transaction", reader.offset, `at most ${mostNested} within each other`);
+  const compare = readList(reader, "comparisons", readComparison);
+  const read = (): Operation => {
+    taken.operations += 1;
+    if (taken.operations > mostOperations)
+      throw new DecodeError("operations", reader.offset, `at most ${mostOperations}`);
+    return readOperation(reader, depth, taken);
+  };
+  return { compare, success: readList(reader, "operations", read), failure: readList(reader, "operations", read) };
+}
+
+function writeComparison(writer: ByteWriter, { target, is, operand, ...range }: Comparison): void {
+  writeKeyRange(writer, range);
+  writer.u8(indexOf(targets, target, "target"));
+  writer.u8(indexOf(relations, is, "is"));
+  if (target === "value") writer.bytes(largeValueData(operand as Uint8Array, "operand"));
+  else if (typeof operand === "object") throw new TypeError(`operand: expected a number for ${target}, got bytes`);
+  else writeNumber(writer, BigInt(operand), "operand");
+}
+
+function readComparison(reader: ByteReader): Comparison {
+  const range = readKeyRange(reader);
+  const target = named(targets, reader, "target");
+  const is = named(relations, reader, "relation");
+  const operand = target === "value" ? reader.bytes("operand") : readNumber(reader, "operand");
+  return { ...range, target, is, operand };
+}
+
+function writeOperation(writer: ByteWriter, operation: Operation, depth: number): void {
+  writer.u8(operationKind[operation.kind]);
+  switch (operation.kind) {
+    case "put": {
+      const { key, value, lease = 0n, previous, keepValue, keepLease } = operation;
+      writer.bytes(keyData(key));
+      writer.bytes(keepValue === true ? new Uint8Array(0) : largeValueData(value));
+      writer.u8(flags([putFlag.previous, previous], [putFlag.keepValue, keepValue], [putFlag.keepLease, keepLease]));
+      return writeNumber(writer, lease, "lease");
+    }
+    case "delete":
+      writeKeyRange(writer, operation);
+      return writer.u8(operation.previous === true ? 1 : 0);
+    case "range":
+      return writeRange(writer, operation);
+    case "transaction":
+      return writeTransaction(writer, operation.transaction, depth + 1);
+  }
+}
+
+function readOperation(reader: ByteReader, depth: number, taken: Taken): Operation {
+  const at = reader.offset;
+  const kind = reader.u8("operation");
+  switch (kind) {
+    case operationKind.put: {
+      const [key, value, flag] = [readKey(reader, "key"), reader.bytes("value"), reader.u8("flags")];
+      const has = (each: number): boolean => (flag & each) !== 0;
+      return {
+        kind: "put",
+        key,
+        value,
+        previous: has(putFlag.previous),
+        keepValue: has(putFlag.keepValue),
+        keepLease: has(putFlag.keepLease),
+        lease: readNumber(reader, "lease"),
+      };
+    }
+    case operationKind.delete:
+      return { kind: "delete", ...readKeyRange(reader), previous: reader.flag("previous") };
+    case operationKind.range:
+      return { kind: "range", ...readRange(reader) };
+    case operationKind.transaction:
+      return { kind: "transaction", transaction: readTransaction(reader, depth + 1, taken) };
+    default:
+      throw new DecodeError("operation", at, `0 to ${operationKind.transaction}, got ${kind}`);
+  }
+}
+
+/** @throws LimitError, TypeError, RangeError */
+export function writeRange(writer: ByteWriter, request: PageRequest): void {
+  const { keysOnly, countOnly, order, revision, limit, skip } = request;
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  writeKeyRange(writer, request);
+  const { keysOnly: noValues, countOnly: noRecords, descending } = rangeFlag;
+  writer.u8(flags([noValues, keysOnly], [noRecords, countOnly], [descending, order?.descending]));
+  writer.u8(indexOf(orders, order?.by ?? "key", "order"));
+  const numbers = { revision, limit, skip, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
+  for (const [name, value = 0] of Object.entries(numbers)) {
+    if (!Number.isSafeInteger(value) || value < 0)
+      throw new RangeError(`${name}: expected an integer from 0, got ${value}`);
+    writer.integer(value);
+  }
+}
+
+export function readRange(reader: ByteReader): PageRequest {
+  const range = readKeyRange(reader);
+  const flag = reader.u8("flags");
+  const by = named(orders, reader, "order");
+  return {
+    ...range,
+    keysOnly: (flag & rangeFlag.keysOnly) !== 0,
+    countOnly: (flag & rangeFlag.countOnly) !== 0,
+    order: { by, descending: (flag & rangeFlag.descending) !== 0 },
+    revision: reader.integer("revision"),
+    limit: reader.integer("limit"),
+    skip: reader.integer("skipped"),
+    minModRevision: reader.integer("least revision of the last change"),
+    maxModRevision: reader.integer("most revision of the last change"),
+    minCreateRevision: reader.integer("least revision of the creation"),
+    maxCreateRevision: reader.integer("most revision of the creation"),
+  };
+}
+
+/** @throws LimitError, TypeError */
+export function writeKeyRange(writer: ByteWriter, { key, end }: KeyRange): void {
+  writer.bytes(keyData(key));
+  writer.u8(end === undefined ? 0 : 1);
+  if (end !== undefined) writer.bytes(keyData(end, "end"));
+}
+
+export function readKeyRange(reader: ByteReader): KeyRange {
+  const key = readKey(reader, "key");
+  return reader.flag("has an end") ? { key, end: readKey(reader, "end") } : { key };
+}
+
+/** A number of 64 bits that is not negative. @throws RangeError */
+export function writeNumber(writer: ByteWriter, value: bigint, field: string): void {
+  if (value < 0n || value >> 64n !== 0n)
+    throw new RangeError(`${field}: expected an integer of 64 bits from 0, got ${value}`);
+  writer.u32(Number(value & 0xffffffffn));
+  writer.u32(Number(value >> 32n));
+}
+
+export function readNumber(reader: ByteReader, field: string): bigint {
+  const low = reader.u32(field);
+  return numberOf(low, reader.u32(field));
+}
+
+/** Joins the two halves of a number. */
+export function numberOf(low: number, high: number): bigint {
+  return (BigInt(high) << 32n) | BigInt(low);
+}
+
+function readKey(reader: ByteReader, field: string): Uint8Array {
+  const at = reader.offset;
+  const key = reader.bytes(field);
+  if (key.length > limits.keyBytes)
+    throw new DecodeError(field, at, `at most ${limits.keyBytes} bytes, got ${key.length}`);
+  return key;
+}
+
+function readList<Item>(reader: ByteReader, field: string, read: (reader: ByteReader) => Item): Item[] {
+  const items: Item[] = [];
+  for (let left = reader.u32(field); left > 0; left--) items.push(read(reader));
+  return items;
+}
+
+function flags(...given: readonly (readonly [flag: number, isSet: boolean | undefined])[]): number {
+  return given.reduce((all, [flag, isSet]) => (isSet === true ? all | flag : all), 0);
+}
+
+function indexOf<Name extends string>(names: readonly Name[], name: Name, field: string): number {
+  const index = names.indexOf(name);
+  if (index === -1) throw new RangeError(`${field}: expected ${names.join(", ")}, got ${String(name)}`);
+  return index;
+}
+
+function named<Name extends string>(names: readonly Name[], reader: ByteReader, field: string): Name {
+  const at = reader.offset;
+  const name = names[reader.u8(field)];
+  if (name === undefined) throw new DecodeError(field, at, names.join(", "));
+  return name;
+}

@@ -1,0 +1,223 @@
+/**
+ * Reads ranges of keys, as they are now or as they were after an earlier revision.
+ */
+import { limits } from "@synod/protocol";
+import type { ByteWriter } from "@synod/wire";
+import { none } from "./changes-log.ts";
+import { absent } from "../memory/key-table.ts";
+import type { Revisions } from "./revisions.ts";
+import { compareBytes } from "../memory/sorted-keys.ts";
+import { StoreError } from "../format/store-error.ts";
+import type { PageRequest } from "../format/transactions.ts";
+import type { KeyRange, OrderBy } from "../format/types.ts";
+import { newStamp, type Stamp } from "../memory/stored-entries.ts";
+
+/** A page of records ends when it has this many bytes. One more record still fits. */
+const pageBytes = limits.answerBytes / 4;
+
+/** A range: its first key, and the first key after it. `end` is undefined if the range has no end. */
+export interface Bounds {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array | undefined;
+}
+
+export function boundsOf({ key, end }: KeyRange): Bounds {
+  if (end === undefined) {
+    const behind = new Uint8Array(key.length + 1);
+    behind.set(key);
+    return { start: key, end: behind };
+  }
+  return { start: key, end: end.length === 1 && end[0] === 0 ? undefined : end };
+}
+
+/** Whether a key is within a range. */
+export function isWithin({ start, end }: Bounds, key: Uint8Array): boolean {
+  return (
+    compareBytes(key, start, 0, start.length) >= 0 && (end === undefined || compareBytes(key, end, 0, end.length) < 0)
+  );
+}
+
+export class Ranges {
+  readonly #revisions: Revisions;
+  readonly #stamp = newStamp();
+  readonly #other = newStamp();
+
+  constructor(revisions: Revisions) {
+    this.#revisions = revisions;
+  }
+
+  /** The entries of the present keys in a range, in order. */
+  now(range: KeyRange): Iterable<number> {
+    const { state } = this.#revisions;
+    if (range.end !== undefined) return state.range(range.key, boundsOf(range).end);
+    const found = state.find(range.key, 0, range.key.length);
+    return found === absent ? [] : [found];
+  }
+
+  /** @throws StoreError for a revision that is compacted or does not exist yet */
+  requireRevision(revision: number | undefined): void {
+    const { visible, compacted } = this.#revisions;
+    if (revision === undefined || revision === 0) return;
+    if (revision > visible) throw new StoreError("futureRevision", visible);
+    if (revision < compacted) throw new StoreError("compacted", compacted);
+  }
+
+  /** Writes the result for a range: the number of keys, and the requested records. @throws StoreError */
+  write(request: PageRequest, reply: ByteWriter, mostBytes = pageBytes): void {
+    this.requireRevision(request.revision);
+    const { visible } = this.#revisions;
+    const { limit = 0, skip = 0, countOnly, keysOnly } = request;
+    const revision = request.revision === undefined || request.revision === 0 ? visible : request.revision;
+    reply.integer(visible);
+    reply.integer(this.#count(request, revision));
+    const flagsAt = reply.length;
+    reply.u8(0);
+    reply.u8(0);
+    const countAt = reply.length;
+    reply.u32(0);
+    if (countOnly === true) return;
+    let [seen, written] = [0, 0];
+    for (const place of this.#inOrder(request, revision)) {
+      seen += 1;
+      if (seen <= skip) continue;
+      const isAll = limit > 0 && written === limit;
+      if (isAll || reply.length - countAt >= mostBytes) {
+        reply.setU8(flagsAt, 1);
+        reply.setU8(flagsAt + 1, isAll ? 0 : 1);
+        break;
+      }
+      this.writeRecord(place, reply, keysOnly !== true);
+      written += 1;
+    }
+    reply.setU32(countAt, written);
+  }
+
+  /** Writes the version at a place as a record. */
+  writeRecord(place: number, reply: ByteWriter, withValue = true): void {
+    const { versions } = this.#revisions.state.entries;
+    reply.u32(versions.keyBytes(place));
+    versions.writeKey(place, reply);
+    reply.u32(withValue ? versions.valueBytes(place) : 0);
+    if (withValue) versions.writeValue(place, reply);
+    const stamp = this.#stamp;
+    this.#revisions.readStamp(place, stamp);
+    reply.integer(stamp.created);
+    reply.integer(stamp.modified);
+    reply.integer(stamp.version);
+    reply.u32(stamp.leaseLow);
+    reply.u32(stamp.leaseHigh);
+  }
+
+  /** Whether the key of the version at a place is within a range. */
+  isWithin({ start, end }: Bounds, place: number): boolean {
+    const { versions } = this.#revisions.state.entries;
+    if (versions.compareKey(place, start, 0, start.length) < 0) return false;
+    return end === undefined || versions.compareKey(place, end, 0, end.length) < 0;
+  }
+
+  /** The number of keys that a range had after a revision. */
+  #count(range: KeyRange, revision: number): number {
+    const { state, log, visible } = this.#revisions;
+    const bounds = boundsOf(range);
+    let count = state.countRange(bounds.start, bounds.end);
+    if (revision === visible) return count;
+    for (let change = log.after(revision); change < log.next; change++) {
+      const isDeletion = log.isDeletion(change);
+      if (!isDeletion && log.before(change) !== none) continue;
+      if (this.isWithin(bounds, log.keyOf(change))) count += isDeletion ? 1 : -1;
+    }
+    return count;
+  }
+
+  /** The places of a range's versions in the requested order. */
+  #inOrder(request: PageRequest, revision: number): Iterable<number> {
+    const { order } = request;
+    const wanted = this.#filtered(request, revision);
+    if (order === undefined || (order.by === "key" && order.descending !== true)) return wanted;
+    const sorted = [...wanted];
+    const { by, descending } = order;
+    if (by !== "key") sorted.sort((one, other) => this.#compare(by, one, other) * (descending === true ? -1 : 1));
+    else sorted.reverse();
+    return sorted;
+  }
+
+  *#filtered(request: PageRequest, revision: number): Generator<number, undefined> {
+    const { minModRevision = 0, minCreateRevision = 0 } = request;
+    const maxModRevision = request.maxModRevision || Infinity;
+    const maxCreateRevision = request.maxCreateRevision || Infinity;
+    const isFiltered = minModRevision + minCreateRevision > 0 || Math.min(maxModRevision, maxCreateRevision) < Infinity;
+    const stamp = this.#other;
+    for (const place of this.#at(request, revision)) {
+      if (isFiltered) {
+        this.#revisions.readStamp(place, stamp);
+        if (stamp.modified < minModRevision || stamp.modified > maxModRevision) continue;
+        if (stamp.created < minCreateRevision || stamp.created > maxCreateRevision) continue;
+      }
+      yield place;
+    }
+    return undefined;
+  }
+
+  #at(range: KeyRange, revision: number): Iterable<number> {
+    return revision === this.#revisions.visible ? this.#placesNow(range) : this.#past(range, revision);
+  }
+
+  *#placesNow(range: KeyRange): Generator<number, undefined> {
+    const { entries } = this.#revisions.state;
+    for (const entry of this.now(range)) yield entries.place(entry);
+    return undefined;
+  }
+
+  /**
+   * The versions of a range at an earlier revision: those of present keys, and those of keys that were deleted since.
+   */
+  *#past(range: KeyRange, revision: number): Generator<number, undefined> {
+    const revisions = this.#revisions;
+    const { entries } = revisions.state;
+    const gone = this.#gone(range, revision);
+    let next = 0;
+    for (const entry of this.now(range)) {
+      for (let one = gone[next]; one !== undefined; one = gone[++next]) {
+        const key = entries.versions.key(one);
+        if (entries.compareKey(entry, key, 0, key.length) <= 0) break;
+        yield one;
+      }
+      const version = revisions.versionAt(entries.place(entry), revision);
+      if (version !== none) yield version;
+    }
+    yield* gone.slice(next);
+    return undefined;
+  }
+
+  /** Keys that existed at a revision and were deleted after it, in order. A key may exist again since. */
+  #gone(range: KeyRange, revision: number): readonly number[] {
+    const revisions = this.#revisions;
+    const { log } = revisions;
+    const { versions } = revisions.state.entries;
+    const bounds = boundsOf(range);
+    const gone: number[] = [];
+    for (let change = log.after(revision); change < log.next; change++) {
+      if (!log.isDeletion(change) || !this.isWithin(bounds, log.before(change))) continue;
+      const version = revisions.versionAt(log.before(change), revision);
+      if (version !== none) gone.push(version);
+    }
+    return gone.sort((one, other) => {
+      const key = versions.key(other);
+      return versions.compareKey(one, key, 0, key.length);
+    });
+  }
+
+  #compare(by: Exclude<OrderBy, "key">, one: number, other: number): number {
+    const { versions } = this.#revisions.state.entries;
+    if (by === "value") return versions.compareValue(one, versions.value(other));
+    const [first, second] = [this.#stamp, this.#other];
+    this.#revisions.readStamp(one, first);
+    this.#revisions.readStamp(other, second);
+    return stamped(by, first) - stamped(by, second);
+  }
+}
+
+function stamped(by: "version" | "createRevision" | "modRevision", stamp: Stamp): number {
+  if (by === "version") return stamp.version;
+  return by === "createRevision" ? stamp.created : stamp.modified;
+}

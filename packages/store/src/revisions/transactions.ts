@@ -1,0 +1,163 @@
+/** Applies transactions. Everything in a transaction is checked first, so that a refused one changes nothing. */
+import { limits } from "@synod/protocol";
+import type { ByteWriter } from "@synod/wire";
+import { absent } from "../memory/key-table.ts";
+import { tooLargeToStore } from "@synod/replica/internal";
+import type { Ranges } from "./ranges.ts";
+import type { Revisions } from "./revisions.ts";
+import { StoreError } from "../format/store-error.ts";
+import { numberOf } from "../format/transactions.ts";
+import { operationReply } from "../format/replies.ts";
+import type { Comparison, DeleteOperation, Operation, PutOperation, Transaction } from "../format/types.ts";
+import { newStamp } from "../memory/stored-entries.ts";
+import { requireSingleWrites } from "./transaction-writes.ts";
+
+/** A transaction with the list of operations to run, which the comparisons have chosen before anything changes. */
+interface Chosen {
+  readonly succeeded: boolean;
+  readonly operations: readonly Operation[];
+  /** The same for each transaction among the operations. */
+  readonly nested: ReadonlyMap<Transaction, Chosen>;
+}
+
+export class Transactions {
+  readonly #revisions: Revisions;
+  readonly #ranges: Ranges;
+  readonly #stamp = newStamp();
+
+  constructor(revisions: Revisions, ranges: Ranges) {
+    this.#revisions = revisions;
+    this.#ranges = ranges;
+  }
+
+  /** @throws StoreError, LimitError when it is refused */
+  apply(transaction: Transaction, reply: ByteWriter): void {
+    requireSingleWrites(transaction);
+    const chosen = this.#choose(transaction);
+    this.#require(chosen);
+    this.#run(chosen, reply, reply.length + limits.answerBytes);
+    this.#revisions.commit();
+  }
+
+  #choose({ compare, success, failure }: Transaction): Chosen {
+    const succeeded = compare.every((each) => this.#holds(each));
+    const operations = succeeded ? success : failure;
+    const nested = new Map<Transaction, Chosen>();
+    for (const each of operations) {
+      if (each.kind === "transaction") nested.set(each.transaction, this.#choose(each.transaction));
+    }
+    return { succeeded, operations, nested };
+  }
+
+  #holds(comparison: Comparison): boolean {
+    const { target, is, operand } = comparison;
+    let isEmpty = true;
+    for (const entry of this.#ranges.now(comparison)) {
+      isEmpty = false;
+      if (!isRelated(is, this.#compare(entry, target, operand))) return false;
+    }
+    // All numbers of a missing key are 0. A comparison with a missing value is always false.
+    return !isEmpty || (target !== "value" && isRelated(is, compareNumbers(0n, BigInt(operand as bigint))));
+  }
+
+  /** Negative when the entry has a lower value than the operand, positive when it has a higher one. */
+  #compare(entry: number, target: Comparison["target"], operand: Comparison["operand"]): number {
+    const { entries } = this.#revisions.state;
+    if (typeof operand === "object") return entries.versions.compareValue(entries.place(entry), operand);
+    const stamp = this.#stamp;
+    this.#revisions.readStamp(entries.place(entry), stamp);
+    const held = {
+      version: stamp.version,
+      createRevision: stamp.created,
+      modRevision: stamp.modified,
+      lease: numberOf(stamp.leaseLow, stamp.leaseHigh),
+      value: 0,
+    }[target];
+    return compareNumbers(BigInt(held), BigInt(operand));
+  }
+
+  /** Throws when an operation is not possible. @throws StoreError, LimitError */
+  #require({ operations, nested }: Chosen): void {
+    for (const operation of operations) {
+      if (operation.kind === "range") this.#ranges.requireRevision(operation.revision);
+      else if (operation.kind === "put") this.#requirePut(operation);
+      else if (operation.kind === "transaction") this.#require(chosenOf(nested, operation.transaction));
+    }
+  }
+
+  #requirePut({ key, value, lease = 0n, keepValue, keepLease }: PutOperation): void {
+    if (value.length > limits.largeStoredBytes) throw tooLargeToStore(value.length);
+    const { state, leases } = this.#revisions;
+    if ((keepValue === true || keepLease === true) && state.find(key, 0, key.length) === absent) {
+      throw new StoreError("noKey");
+    }
+    if (lease !== 0n && keepLease !== true && leases.get(lease) === undefined) throw new StoreError("noLease");
+  }
+
+  /**
+   * @param end the offset at which the reply is full; the rest is left out, and the replica reports that the reply is
+   *   too large
+   */
+  #run({ succeeded, operations, nested }: Chosen, reply: ByteWriter, end: number): void {
+    const revisionAt = reply.length;
+    reply.integer(0);
+    reply.u8(succeeded ? 1 : 0);
+    reply.u32(operations.length);
+    for (const operation of operations) {
+      reply.u8(operationReply[operation.kind]);
+      if (operation.kind === "put") this.#put(operation, reply);
+      else if (operation.kind === "delete") this.#delete(operation, reply, end);
+      else if (operation.kind === "range") this.#ranges.write(operation, reply, end + 1 - reply.length);
+      else this.#run(chosenOf(nested, operation.transaction), reply, end);
+    }
+    reply.setInteger(revisionAt, this.#revisions.visible);
+  }
+
+  #put(operation: PutOperation, reply: ByteWriter): void {
+    const { key, lease = 0n, previous, keepValue, keepLease } = operation;
+    const { state } = this.#revisions;
+    const found = state.find(key, 0, key.length);
+    const isTold = previous === true && found !== absent;
+    reply.u8(isTold ? 1 : 0);
+    if (isTold) this.#ranges.writeRecord(state.entries.place(found), reply);
+    let [leaseLow, leaseHigh] = [Number(lease & 0xffffffffn), Number(lease >> 32n)];
+    if (keepLease === true) {
+      this.#revisions.readStamp(state.entries.place(found), this.#stamp);
+      ({ leaseLow, leaseHigh } = this.#stamp);
+    }
+    const value = keepValue === true ? state.entries.value(found) : operation.value;
+    this.#revisions.put(found, key, 0, key.length, value, 0, value.length, leaseLow, leaseHigh);
+  }
+
+  #delete(operation: DeleteOperation, reply: ByteWriter, end: number): void {
+    const found = [...this.#ranges.now(operation)];
+    reply.integer(found.length);
+    const countAt = reply.length;
+    reply.u32(0);
+    let told = 0;
+    for (const entry of found) {
+      if (operation.previous === true && reply.length <= end) {
+        this.#ranges.writeRecord(this.#revisions.state.entries.place(entry), reply);
+        told += 1;
+      }
+      this.#revisions.deleteEntry(entry);
+    }
+    reply.setU32(countAt, told);
+  }
+}
+
+function chosenOf(nested: Chosen["nested"], transaction: Transaction): Chosen {
+  const chosen = nested.get(transaction);
+  if (chosen === undefined) throw new TypeError("a transaction that was not examined before");
+  return chosen;
+}
+
+function isRelated(is: Comparison["is"], difference: number): boolean {
+  if (is === "equal") return difference === 0;
+  if (is === "notEqual") return difference !== 0;
+  return is === "greater" ? difference > 0 : difference < 0;
+}
+
+function compareNumbers(one: bigint, other: bigint): number {
+  return one < other ? -1 : one > other ? 1 : 0;
+}

@@ -1,0 +1,150 @@
+/**
+ * Answers watches that receive each change once, from a place on. The query and its answer:
+ *
+ *     history    key range | revision integer | changes of it to skip u32 | flags u8
+ *     answer     count u32 | changes | next revision integer | returned changes of it u32 | revision of the store integer
+ *     change     revision integer | 1 u8 for a deletion | record | 0 or 1: a previous record follows | that record
+ *
+ * `store-replies.ts` describes records. The record of a deletion contains only the key.
+ */
+import { limits } from "@synod/protocol";
+import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import type { ChangesByKey } from "./changes-by-key.ts";
+import { none } from "../revisions/changes-log.ts";
+import { queryKind, replyKind, type ChangePlace } from "../format/key-value.ts";
+import type { Recent } from "@synod/replica/internal";
+import { boundsOf, type Ranges } from "../revisions/ranges.ts";
+import type { Revisions } from "../revisions/revisions.ts";
+import { StoreError } from "../format/store-error.ts";
+import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
+import { expectReply, readRecord } from "../format/replies.ts";
+import type { KeyChange, KeyRange } from "../format/types.ts";
+import { writePlace } from "../legacy/newest-values.ts";
+
+const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8 } as const;
+/** An answer ends when it has this many bytes. One more change still fits, together with the previous value. */
+const answerBytes = limits.answerBytes / 8;
+
+export interface HistoryRequest extends KeyRange {
+  /** The revision to continue at, and how many of its changes were already returned. */
+  readonly from: ChangePlace;
+  readonly previous?: boolean | undefined;
+  /** Returns only changes of this kind. */
+  readonly only?: KeyChange["kind"] | undefined;
+  /** Whether the answer waits if there are no changes yet. */
+  readonly mayWait?: boolean | undefined;
+}
+
+export interface HistoryPage {
+  readonly changes: readonly (KeyChange & { readonly revision: number })[];
+  /** The place where the next page begins. All earlier changes were returned. */
+  readonly next: ChangePlace;
+  /** The revision of the store at the time of the answer. */
+  readonly revision: number;
+}
+
+/** Writes the query. `readHistory` reads the answer. @throws LimitError, TypeError */
+export function encodeHistory(query: ByteWriter, { from, previous, only, mayWait, ...range }: HistoryRequest): void {
+  const at = query.length;
+  query.u8(queryKind.history);
+  try {
+    writeKeyRange(query, range);
+  } catch (failure) {
+    query.truncate(at);
+    throw failure;
+  }
+  query.integer(from.slot);
+  query.u32(from.index);
+  const left = only === "put" ? flag.noDeletes : only === "delete" ? flag.noPuts : 0;
+  query.u8((previous === true ? flag.previous : 0) | left | (mayWait === true ? flag.mayWait : 0));
+}
+
+/** @throws StoreError when the requested revision is compacted; DecodeError */
+export function readHistory(reply: ByteReader): HistoryPage {
+  expectReply(reply, "history");
+  const changes: HistoryPage["changes"][number][] = [];
+  for (let left = reply.u32("count of changes"); left > 0; left--) {
+    const revision = reply.integer("revision");
+    const kind = reply.flag("deleted") ? "delete" : "put";
+    const record = readRecord(reply);
+    changes.push({ revision, kind, record, ...(reply.flag("previous") ? { previous: readRecord(reply) } : {}) });
+  }
+  const next = { slot: reply.integer("next revision"), index: reply.u32("next place") };
+  return { changes, next, revision: reply.integer("revision") };
+}
+
+/** Answers the query. @throws StoreError, DecodeError */
+export function writeHistory(
+  revisions: Revisions,
+  ranges: Ranges,
+  byKey: ChangesByKey,
+  query: ByteReader,
+  recent: Recent,
+  reply: ByteWriter,
+): void {
+  const range = readKeyRange(query);
+  const asked = { slot: query.integer("from revision"), index: query.u32("from place") };
+  const flags = query.u8("flags");
+  query.end("history");
+  const { log, compacted, current } = revisions;
+  const from = revisions.placeFor(asked, recent);
+  if (from.slot < compacted) throw new StoreError("compacted", compacted);
+  const bounds = boundsOf(range);
+  reply.u8(replyKind.history);
+  const countAt = reply.length;
+  reply.u32(0);
+  let count = 0;
+  const start = log.after(from.slot - 1) + from.index;
+  const { changes, next: end } = byKey.since(byteString(sharedStart(range)), start);
+  let next = end;
+  for (const change of changes) {
+    if (reply.length - countAt >= answerBytes) {
+      next = change;
+      break;
+    }
+    if ((flags & (log.isDeletion(change) ? flag.noDeletes : flag.noPuts)) !== 0) continue;
+    if (!ranges.isWithin(bounds, log.keyOf(change))) continue;
+    count += 1;
+    writeChange(revisions, ranges, change, (flags & flag.previous) !== 0, reply);
+  }
+  reply.setU32(countAt, count);
+  writePlace(revisions, next, Math.max(from.slot, current + 1), reply);
+  reply.integer(current);
+  if (count === 0 && next >= log.next && (flags & flag.mayWait) !== 0) {
+    recent.wait(byteString(sharedStart(range)), range.end === undefined);
+  }
+}
+
+function writeChange(
+  revisions: Revisions,
+  ranges: Ranges,
+  change: number,
+  withPrevious: boolean,
+  reply: ByteWriter,
+): void {
+  const { log, state } = revisions;
+  const [written, before, revision] = [log.written(change), log.before(change), log.revision(change)];
+  reply.integer(revision);
+  reply.u8(written === none ? 1 : 0);
+  if (written !== none) ranges.writeRecord(written, reply);
+  else {
+    reply.bytes(state.entries.versions.key(before));
+    reply.u32(0);
+    for (const number of [0, revision, 0, 0]) reply.integer(number);
+  }
+  const isTold = withPrevious && before !== none;
+  reply.u8(isTold ? 1 : 0);
+  if (isTold) ranges.writeRecord(before, reply);
+}
+
+/** The longest beginning that all keys of a range must share. */
+function sharedStart({ key, end }: KeyRange): Uint8Array {
+  if (end === undefined) return key;
+  // An end of one zero byte means that the range has no end.
+  if (end.length === 1 && end[0] === 0) return new Uint8Array(0);
+  let shared = 0;
+  while (shared < key.length && key[shared] === end[shared]) shared += 1;
+  // All keys from `ab` to `ac` begin with `ab`.
+  const isPrefix = end.length === shared + 1 && (key[shared] ?? -2) + 1 === end[shared];
+  return key.subarray(0, isPrefix ? shared + 1 : shared);
+}

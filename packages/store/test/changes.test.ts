@@ -1,0 +1,289 @@
+import { addressOf, limits } from "@synod/protocol";
+import { ByteReader, type ByteWriter } from "@synod/wire";
+import { expect, test, vi } from "vitest";
+import { encodeOpen, numberRead, QueryWriter, Replica, ReplyReader, RequestWriter } from "@synod/replica";
+import {
+  encodeBegin,
+  encodeChanges,
+  encodeDelete,
+  encodeEntries,
+  encodePut,
+  encodeTransaction,
+  KeyValueMachine,
+  readChanges,
+  readEntries,
+  withoutSessions,
+  type ChangePlace,
+} from "../src/internal.ts";
+import { WaitingReads } from "@synod/replica/internal";
+
+const client = addressOf("client", 7);
+const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+type Write = (command: ByteWriter) => void;
+const put =
+  (key: string, value: string): Write =>
+  (command) =>
+    encodePut(command, key, value);
+
+class Host {
+  readonly machine = new KeyValueMachine();
+  readonly replica = new Replica({ machine: this.machine, node: 1 });
+  readonly replies: Uint8Array[] = [];
+  #sequence = 0;
+
+  constructor() {
+    this.#apply(encodeOpen({ client, replyTo: 2 }, 1));
+  }
+
+  /** Applies one request in a slot of its own. */
+  write(...commands: readonly Write[]): void {
+    this.#sequence += 1;
+    this.writeAgain(...commands);
+  }
+
+  /** Applies a request with the number of the previous one, as a client repeats it. */
+  writeAgain(...commands: readonly Write[]): void {
+    const writer = new RequestWriter();
+    writer.begin({ client, replyTo: 2, session: 1, sequence: this.#sequence, acknowledged: 1 });
+    for (const command of commands) writer.add(command);
+    this.#apply(writer.take());
+  }
+
+  /** The answer to this query, now or since the last answer. */
+  ask(sequence: number, queries: readonly Write[], isUrgent = false): ReturnType<Host["told"]> {
+    const writer = new QueryWriter();
+    writer.begin(sequence);
+    for (const query of queries) writer.add(query);
+    const read = writer.take();
+    numberRead(read, sequence, isUrgent);
+    this.replica.query(client, read, (_, reply) => void this.replies.push(reply));
+    return this.told();
+  }
+
+  changes(sequence: number, from: ChangePlace, prefix = "x/", isUrgent = false): ReturnType<Host["told"]> {
+    return this.ask(sequence, [(query) => encodeChanges(query, prefix, from, true)], isUrgent);
+  }
+
+  told() {
+    const reader = new ReplyReader();
+    return this.replies.splice(0).flatMap((bytes) => {
+      reader.read(bytes);
+      const told: ReturnType<typeof readChanges>[] = [];
+      reader.visit({ reply: (_, reply) => void told.push(readChanges(reply)), refused: () => undefined });
+      return told.map((each) => each && { next: each.next, changes: each.changes.map(show) });
+    });
+  }
+
+  #apply(value: Uint8Array): void {
+    this.replica.apply(this.replica.appliedSlot + 1, value, (_, reply) => void this.replies.push(reply));
+  }
+}
+
+const show = ({ slot, key, value }: { slot: number; key: Uint8Array; value: Uint8Array | undefined }): string =>
+  `${slot} ${text(key)}=${value === undefined ? "none" : text(value).slice(0, 9)}`;
+
+test("a query for changes is answered when a key with this prefix is written", () => {
+  const host = new Host();
+  host.write(put("x/1", "a"));
+  expect(host.changes(1, { slot: 3, index: 0 })).toEqual([]);
+  host.write(put("y/1", "b"));
+  expect(host.told()).toEqual([]);
+  host.write(put("x/2", "c"), put("y/2", "d"), (command) => encodeDelete(command, "x/1"));
+  const next = { slot: 5, index: 0 };
+  expect(host.told()).toEqual([{ next, changes: ["4 x/2=c", "4 x/1=none"] }]);
+  host.write(put("x/3", "d"));
+  expect(host.told()).toEqual([]);
+  expect(host.changes(2, next)).toEqual([{ next: { slot: 6, index: 0 }, changes: ["5 x/3=d"] }]);
+});
+
+test("a watch reports no write of a repeated or refused request", () => {
+  const host = new Host();
+  host.write(put("x/1", "a"));
+  host.write(put("x/2", "b"));
+  host.write(put("x/1", "c"));
+  host.writeAgain(put("x/1", "c"));
+  host.writeAgain(put("x/9", "never run"));
+  // The store has no revisions yet, so it refuses transactions.
+  const [key, value] = [new TextEncoder().encode("x/2"), new TextEncoder().encode("refused")];
+  const transaction = { compare: [], success: [{ kind: "put", key, value }], failure: [] } as const;
+  const refused: Write = (command) => encodeTransaction(command, transaction);
+  host.write(refused, put("x/3", "d"));
+  expect(host.changes(1, { slot: 2, index: 0 })).toEqual([
+    { next: { slot: 8, index: 0 }, changes: ["3 x/2=b", "4 x/1=c", "7 x/3=d"] },
+  ]);
+  host.changes(2, { slot: 8, index: 0 });
+  host.writeAgain(put("x/9", "never run"));
+  expect(host.told()).toEqual([]);
+});
+
+test("a repeated query is answered at once, and later ones skip the writes before that answer", () => {
+  const host = new Host();
+  host.changes(1, { slot: 2, index: 0 });
+  host.write(put("y/1", "b"));
+  const nothing = [{ next: { slot: 3, index: 0 }, changes: [] }];
+  expect(host.changes(1, { slot: 2, index: 0 }, "x/", true)).toEqual(nothing);
+  expect(host.changes(2, { slot: 3, index: 0 })).toEqual([]);
+  // This also holds if another replica was asked before.
+  expect(host.changes(3, { slot: 2, index: 0 }, "x/", true)).toEqual(nothing);
+});
+
+test("queries of one read are answered together, with the first change for any of them", () => {
+  const host = new Host();
+  const about =
+    (prefix: string): Write =>
+    (query) =>
+      encodeChanges(query, prefix, { slot: 2, index: 0 }, true);
+  expect(host.ask(1, [about("x/"), about("y/")])).toEqual([]);
+  host.write(put("y/1", "b"));
+  expect(host.told().map((each) => each?.changes)).toEqual([[], ["2 y/1=b"]]);
+});
+
+test("a key that was written several times is reported once, after earlier writes to other keys", () => {
+  const host = new Host();
+  host.write(put("x/1", "old"));
+  host.write(put("x/2", "data"));
+  host.write(put("x/1", "ready"));
+  expect(host.changes(1, { slot: 2, index: 0 })[0]?.changes).toEqual(["3 x/2=data", "4 x/1=ready"]);
+});
+
+test("changes that do not fit into one answer come in the next ones, even if one slot has written all of them", () => {
+  const host = new Host();
+  const large = "v".repeat(limits.storedBytes);
+  for (const key of ["1", "2", "3", "4", "5"]) host.write(put(`x/${key}`, large));
+  host.write(...["1", "2", "3", "4", "5"].map((key) => (command: ByteWriter) => encodeDelete(command, `y/${key}`)));
+  const seen: string[] = [];
+  let place: ChangePlace = { slot: 0, index: 0 };
+  for (let sequence = 1; place.slot <= host.replica.appliedSlot; sequence++) {
+    const [told] = host.changes(sequence, place, "");
+    place = told?.next ?? { slot: Infinity, index: 0 };
+    seen.push(...(told?.changes ?? []).map((change) => change.slice(2, 5)));
+  }
+  expect(seen).toEqual(["x/1", "x/2", "x/3", "x/4", "x/5", "y/1", "y/2", "y/3", "y/4", "y/5"]);
+});
+
+test("changes from before the last snapshot, or too long ago, are not remembered", () => {
+  const host = new Host();
+  for (let count = 0; count < 20; count++) host.write(put("x/1", "v".repeat(limits.storedBytes)));
+  expect(host.changes(1, { slot: 2, index: 0 })).toEqual([undefined]);
+  const other = new Host();
+  other.changes(1, { slot: 2, index: 0 });
+  other.replica.restore(host.replica.snapshot());
+  expect(other.changes(2, { slot: 2, index: 0 })).toEqual([undefined]);
+  expect(other.changes(3, { slot: host.replica.appliedSlot + 1, index: 0 })).toEqual([]);
+});
+
+test("one read examines a limited number of changes, and the next one continues there", () => {
+  const host = new Host();
+  for (let count = 0; count < 4; count++) host.write(put("y/1", "v".repeat(limits.storedBytes)));
+  const [first] = host.changes(1, { slot: 2, index: 0 });
+  expect(first).toEqual({ next: { slot: 4, index: 0 }, changes: [] });
+});
+
+test.each([
+  ["slots", []],
+  ["revisions", [encodeBegin]],
+])("watches cost work only for the writes that concern them: %s", (_, begin) => {
+  const workFor = (count: number): number => {
+    const host = new Host();
+    if (begin.length > 0) host.write(...begin);
+    const numbers = Array.from({ length: count }, (_, index) => index);
+    for (const watch of numbers) host.changes(watch, { slot: 2, index: 0 }, `${watch}/`);
+    // The number of commands that were read, and of names that were examined.
+    const looks = [vi.spyOn(ByteReader.prototype, "u8"), vi.spyOn(String.prototype, "startsWith")];
+    host.write(...numbers.map((key) => put(`${key}/x`, "new")));
+    expect(host.told()).toHaveLength(count);
+    // Another replica has answered these watches meanwhile.
+    for (const watch of numbers) expect(host.changes(watch, { slot: 2, index: 0 }, `${watch}/`)).toHaveLength(1);
+    const work = looks.reduce((sum, { mock }) => sum + mock.calls.length, 0);
+    for (const look of looks) look.mockRestore();
+    return work;
+  };
+  expect(workFor(800) / workFor(200)).toBeLessThan(6);
+});
+
+test("a watch of many keys reports the last write to each, even if earlier writes are forgotten", () => {
+  const host = new Host();
+  const large = "v".repeat(limits.storedBytes / 2);
+  const held = new Map<string, number>();
+  let next: ChangePlace = { slot: 2, index: 0 };
+  host.changes(1, next, "");
+  for (let write = 0; write < 200; write++) {
+    const key = `${(write * 7) % 31}`;
+    host.write(put(key, large));
+    held.delete(key);
+    held.set(key, host.replica.appliedSlot);
+    if (write % 20 > 0) continue;
+    host.told();
+    next = { slot: host.replica.appliedSlot - 9, index: 0 };
+    const expected = [...held].filter(([, slot]) => slot >= next.slot).map(([name, slot]) => `${slot} ${name}`);
+    const told: string[] = [];
+    for (let sequence = 10 * write; next.slot <= host.replica.appliedSlot && write > 0; sequence++) {
+      const [answer] = host.changes(sequence, next, "");
+      told.push(...(answer?.changes ?? []).map((change) => change.split("=")[0] ?? ""));
+      next = answer?.next ?? { slot: Infinity, index: 0 };
+    }
+    if (write > 0) expect([...new Set(told)]).toEqual(expected);
+  }
+});
+
+test("a restored store reuses no revision, and knows no revision that came after the backup", () => {
+  const old = new Host();
+  old.write(encodeBegin);
+  for (const value of ["a", "b"]) old.write(put("x/1", value));
+  const passedOver = 1e12;
+  const slot = old.replica.appliedSlot + passedOver;
+  const restored = new Host();
+  restored.replica.restore(withoutSessions([...old.replica.snapshot()], "kv/1", slot));
+  const again = new Host();
+  again.replica.restore(restored.replica.snapshot(), slot);
+  for (const host of [restored, again]) {
+    // The old store gave revisions from 4 on to its writes after the backup.
+    for (const from of [2, 4, 100]) expect(host.changes(from, { slot: from, index: 0 })).toEqual([undefined]);
+    host.replica.apply(slot + 1, encodeOpen({ client, replyTo: 2 }, 1), () => undefined);
+    host.write(put("x/1", "c"));
+    const next = 3 + passedOver + 1;
+    expect(host.changes(5, { slot: next, index: 0 })[0]?.changes).toEqual([`${next} x/1=c`]);
+  }
+});
+
+test("a replica that has halted reports no changes that it has not applied", () => {
+  const host = new Host();
+  host.write(put("x/1", "old"));
+  host.changes(1, { slot: 3, index: 0 });
+  vi.spyOn(host.machine, "apply").mockImplementation(() => {
+    throw new RangeError("Maximum call stack size exceeded");
+  });
+  host.write(put("x/1", "new"));
+  expect(host.told()).toEqual([]);
+});
+
+test("the waiting reads are limited in bytes, and the oldest are dropped", () => {
+  const reads = new WaitingReads();
+  for (let sequence = 1; sequence <= 40; sequence++) {
+    reads.add({ client, sequence, query: new Uint8Array(limits.valueBytes), parts: ["x/"] });
+  }
+  expect(reads.size).toBe(16);
+  expect([24, 25].map((sequence) => reads.take({ client, sequence }) !== undefined)).toEqual([false, true]);
+});
+
+test("entries come with the slot of the state, and the next page begins after the last key", () => {
+  const host = new Host();
+  host.write(put("x/1", "a"), put("x/2", "b"), put("y/1", "c"));
+  const pageBehind = (after?: string): ReturnType<typeof readEntries> => {
+    const writer = new QueryWriter();
+    writer.begin(1);
+    writer.add((query) => encodeEntries(query, "x/", after, 1));
+    const reader = new ReplyReader();
+    const pages: ReturnType<typeof readEntries>[] = [];
+    host.replica.query(client, writer.take(), (_, reply) => void reader.read(reply));
+    reader.visit({ reply: (_, reply) => void pages.push(readEntries(reply)), refused: () => undefined });
+    return pages[0] ?? { slot: 0, entries: [], more: false };
+  };
+  const shown = ({ slot, entries, more }: ReturnType<typeof readEntries>): unknown[] => [
+    slot,
+    ...entries.map(({ key, value }) => `${text(key)}=${text(value)}`),
+    more,
+  ];
+  expect(shown(pageBehind())).toEqual([2, "x/1=a", true]);
+  expect(shown(pageBehind("x/1"))).toEqual([2, "x/2=b", false]);
+});
