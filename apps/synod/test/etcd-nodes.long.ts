@@ -1,0 +1,133 @@
+/** Three processes that serve clients of etcd, far apart or with some of them down. */
+import { freePorts } from "@synod/transports/network";
+import { connect, type ClientHttp2Session } from "node:http2";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { json } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { openRelay, Way } from "../src/torture/network/relay.ts";
+import { newFolder, Program } from "./program.ts";
+import { runHere } from "./run-here.ts";
+
+type Answer = Readonly<Record<string, unknown>>;
+type Headers = Readonly<Record<string, string>>;
+
+class Member {
+  readonly node: Program;
+  readonly #session: ClientHttp2Session;
+
+  constructor(node: Program, port: number) {
+    this.node = node;
+    this.#session = connect(`http://127.0.0.1:${port}`).on("error", () => undefined);
+    onTestFinished(() => this.#session.destroy());
+  }
+
+  async post(path: string, body: object = {}, headers: Headers = {}): Promise<Answer> {
+    return (await json(this.#request(path, headers).end(JSON.stringify(body)))) as Answer;
+  }
+
+  async get(path: string): Promise<unknown> {
+    const request = this.#session.request({ ":path": path });
+    return new Promise((resolve) => request.resume().once("response", (headers) => resolve(headers[":status"])));
+  }
+
+  stream(path: string, headers: Headers = {}) {
+    const request = this.#request(path, headers).on("error", () => undefined);
+    const lines = createInterface({ input: request })
+      .on("error", () => undefined)
+      [Symbol.asyncIterator]();
+    return {
+      send: (bodies: readonly object[]) => request.write(bodies.map((body) => JSON.stringify(body)).join("")),
+      next: async () => JSON.parse(String((await lines.next()).value)) as { result?: Answer; error?: Answer },
+    };
+  }
+
+  #request(path: string, headers: Headers) {
+    return this.#session.request({ ":method": "POST", ":path": `/v3/${path}`, ...headers });
+  }
+}
+
+/** Returns a function that starts a node. Each message to or from a node takes `delayMs`. */
+async function newCluster(delayMs: number): Promise<(node: number) => Promise<Member>> {
+  const folder = newFolder();
+  const ports = await freePorts(9);
+  const portsOf = (node: number) => ports.slice(3 * node - 3, 3 * node) as [number, number, number];
+  const way = new Way();
+  if (delayMs > 0) way.slow(delayMs);
+  for (const node of [1, 2, 3]) {
+    const [port, target] = portsOf(node);
+    const relay = await openRelay({ port, target, waysOf: async () => ({ there: way, back: way }) });
+    onTestFinished(() => void relay.close());
+  }
+  const hosts = [1, 2, 3].flatMap((node) => ["--host", `${node}=127.0.0.1:${portsOf(node)[0]}`]);
+  expect(await runHere(["init", "--dir", folder, ...hosts])).toMatchObject({ code: 0 });
+  return async (node) => {
+    const [, listen, etcd] = portsOf(node);
+    const program = new Program(
+      ...["node", "--config", join(folder, `node${node}`, "node.yaml"), "--listen", `127.0.0.1:${listen}`],
+      ...["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${etcd}`, "--etcd-tls", "plain"],
+    );
+    await program.noticed(/clients of etcd are served/);
+    return new Member(program, etcd);
+  };
+}
+
+test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {
+  const start = await newCluster(5);
+  const [member] = await Promise.all([start(1), start(2), start(3)]);
+  await expect.poll(() => member.get("/readyz")).toBe(200);
+  for (const name of ["root", "app"]) {
+    await member.post("auth/user/add", { name, password: "secret" });
+    await member.post("auth/role/add", { name });
+    await member.post("auth/user/grant", { user: name, role: name });
+  }
+  await member.post("auth/enable");
+  const { token } = await member.post("auth/authenticate", { name: "app", password: "secret" });
+  const login = { authorization: String(token) };
+  const renewals = member.stream("lease/keepalive", login);
+  const leases: object[] = [];
+  const renewAll = async (): Promise<void> => {
+    renewals.send(leases);
+    let alive = 0;
+    for (let left = leases.length; left > 0; left--) if ((await renewals.next()).result?.["TTL"] === "10") alive += 1;
+    expect(alive).toBe(leases.length);
+  };
+  while (leases.length < 10_000) {
+    const grants = Array.from({ length: 1000 }, () => member.post("lease/grant", { TTL: 10 }, login));
+    leases.push(...(await Promise.all(grants)).map(({ ID }) => ({ ID })));
+    await renewAll();
+  }
+  const since = performance.now();
+  let rounds = 0;
+  for (; performance.now() - since < 11_000; rounds++) await renewAll();
+  await annotate(`${Math.round((1000 * rounds * leases.length) / (performance.now() - since))} renewals in 1 s`);
+});
+
+test("streams that require a leader outlast an election and end with the majority, and the status says so", async () => {
+  const start = await newCluster(0);
+  const members = await Promise.all([start(1), start(2), start(3)]);
+  await expect.poll(() => members[0].get("/readyz")).toBe(200);
+  const statuses = await Promise.all(members.map((member) => member.post("maintenance/status")));
+  const leading = statuses.findIndex(({ header, leader }) => (header as Answer)["member_id"] === leader);
+  const [leader, left, other] = [0, 1, 2].map((step) => members[(leading + step) % 3]) as [Member, Member, Member];
+  const hasLeader = { "grpc-metadata-hasleader": "true" };
+  const key = btoa("a");
+  const watch = left.stream("watch", hasLeader);
+  watch.send([{ create_request: { key } }]);
+  await watch.next();
+
+  await leader.node.signal("SIGKILL");
+  await expect.poll(() => other.post("kv/put", { key })).toHaveProperty("header");
+  expect(await watch.next()).toMatchObject({ result: { events: [{ kv: { key } }] } });
+
+  await other.node.signal("SIGKILL");
+  const message = "etcdserver: no leader";
+  expect(await watch.next()).toMatchObject({ error: { message } });
+  expect(await left.post("kv/put", { key }, hasLeader)).toMatchObject({ message });
+  expect(await left.post("maintenance/status")).toMatchObject({ errors: [message], header: { revision: "2" } });
+
+  await left.node.signal("SIGTERM");
+  const restarted = await start(members.indexOf(left) + 1);
+  expect(await restarted.post("maintenance/status")).toMatchObject({ errors: [message] });
+  expect([await restarted.get("/livez"), await restarted.get("/readyz")]).toEqual([200, 503]);
+});
