@@ -220,6 +220,25 @@ test.each([
   expect(connection.heldBytes).toBeLessThan(130 * 2 ** 20);
 });
 
+test("many large requests at once wait for each other, and all are answered", async () => {
+  let largest = 0;
+  const onStream = (stream: Http2Stream): void => {
+    const data = (): void => void (largest = Math.max(largest, stream.connection.heldBytes));
+    const end = (): void => stream.answer(ok, Buffer.alloc(0), [{ name: "x-end", value: "yes" }]);
+    if (stream.header("x-echo") === "yes") void echo(stream);
+    else stream.reader = { data, end, closed: () => undefined };
+  };
+  const listener = await Listener.open({ host: "127.0.0.1", port: 0, onStream, onRequest: () => undefined });
+  const client = connectHttp2(`http://127.0.0.1:${listener.port}`, { maxSessionMemory: 1000 });
+  const request = Buffer.alloc(2 ** 20);
+  const answers = await Promise.all(Array.from({ length: 200 }, () => ask(request, "", client)));
+  expect(answers.filter(({ end }) => end === "yes")).toHaveLength(200);
+  expect(largest).toBeLessThan(100 * 2 ** 20);
+  expect((await ask(request, "yes", client)).body).toHaveLength(request.length);
+  client.destroy();
+  await listener.close();
+});
+
 test("a large answer neither delays small ones nor refuses or resets other streams", async () => {
   const { socket, connection, opened } = newConnection();
   const room = (bytes: number): unknown => socket.emit("data", frame(frameTypes.window, 0, 0, numbers(bytes)));

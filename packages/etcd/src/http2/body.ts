@@ -2,6 +2,7 @@ import type { Http2Stream, RequestReader } from "./stream.ts";
 
 /** The body of a request. The client may send more as the parts are read. It ends early if the client cancels. */
 export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
+  readonly isStreaming = true;
   readonly #stream: Http2Stream;
   readonly #parts: Buffer[] = [];
   #isOver = false;

@@ -20,17 +20,14 @@ import {
   usualWindowBytes,
 } from "./frames.ts";
 import { HeaderReader, HeaderWriter, mostHeaderBytes } from "./headers.ts";
+import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
 import { uint32At } from "../uint32.ts";
 
 /** The first bytes of a client. */
 const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
-/**
- * How many bytes a client may send before they are read, for one stream and for all streams together. A usual request
- * fits completely.
- */
-const streamWindowBytes = 4 * 1024 * 1024;
+/** How many bytes a client may send on all streams together before they have arrived. */
 const windowBytes = 16 * 1024 * 1024;
 /** What a stream takes beside its request, and more for each byte of its headers, because one byte can name a header. */
 const streamBytes = 1024;
@@ -78,6 +75,7 @@ export class Http2Connection implements StreamConnection {
   readonly #streams = new Map<number, Http2Stream>();
   /** Streams that wait for space in the client's window. */
   #blocked = new Set<Http2Stream>();
+  readonly #windows = new RequestWindows((bytes) => this.write(bytes));
   readonly #reader = new HeaderReader();
   #received: Buffer | undefined;
   #hasBegun = false;
@@ -132,12 +130,14 @@ export class Http2Connection implements StreamConnection {
 
   block(stream: Http2Stream): void {
     this.#blocked.add(stream);
+    this.#windows.release(stream);
     if (this.#pongs.length > 0) this.#pong();
   }
 
   forget(stream: Http2Stream): void {
     this.#streams.delete(stream.id);
     this.#blocked.delete(stream);
+    this.#windows.release(stream);
   }
 
   /** Asks whether the client still exists. Returns false if it has not answered the last question. */
@@ -329,6 +329,7 @@ export class Http2Connection implements StreamConnection {
       return stream.close();
     }
     if ((flag & flags.endStream) !== 0) stream.requested();
+    else this.#windows.received(stream, this.#streams);
   }
 
   #takeSettings(flag: number, content: Buffer): void {

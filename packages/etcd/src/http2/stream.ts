@@ -29,6 +29,8 @@ export interface StreamConnection {
 
 /** Receives a request. */
 export interface RequestReader {
+  /** Whether it reads the parts as they arrive, and does not collect them. */
+  readonly isStreaming?: boolean;
   /**
    * A part of the request has arrived. The client may send as many bytes again after the reader has called `taken` of
    * the stream.
@@ -60,7 +62,8 @@ export class Http2Stream {
   heldBytes = 0;
   unsentBytes = 0;
   #untoldBytes = 0;
-  #hasRequest = false;
+  /** Whether the request is complete. */
+  hasRequest = false;
   /** Headers and parts of the answer that wait for space in the client's window. */
   readonly #waiting: (readonly Header[] | Uint8Array)[] = [];
   /** Whether the answer is complete after the waiting parts. */
@@ -91,7 +94,7 @@ export class Http2Stream {
 
   /** Whether the client waits for the end of the answer: not for a stream of changes, which has no end. */
   get isAwaited(): boolean {
-    return this.#hasRequest && (!this.hasBegun || this.#isWhole);
+    return this.hasRequest && (!this.hasBegun || this.#isWhole);
   }
 
   /** Aborts when the stream closes. */
@@ -114,7 +117,7 @@ export class Http2Stream {
   #free(sizeBytes: number): void {
     this.#hold(-sizeBytes);
     this.#untoldBytes += sizeBytes;
-    if (this.#hasRequest || this.#untoldBytes < this.receiveWindow / 2) return;
+    if (this.hasRequest || this.#untoldBytes < this.receiveWindow / 2) return;
     this.connection.write(frame(frameTypes.window, 0, this.id, numbers(this.#untoldBytes)));
     this.receiveWindow += this.#untoldBytes;
     this.#untoldBytes = 0;
@@ -214,8 +217,8 @@ export class Http2Stream {
 
   /** The request is complete. */
   requested(): void {
-    if (this.#hasRequest) return;
-    this.#hasRequest = true;
+    if (this.hasRequest) return;
+    this.hasRequest = true;
     this.reader.end();
   }
 
@@ -234,7 +237,7 @@ export class Http2Stream {
 
   /** If the client still sends its request after it has received the answer, it is asked to stop (section 8.1). */
   #finish(): void {
-    if (!this.#hasRequest) this.connection.write(frame(frameTypes.reset, 0, this.id, numbers(errorCodes.none)));
+    if (!this.hasRequest) this.connection.write(frame(frameTypes.reset, 0, this.id, numbers(errorCodes.none)));
     this.close();
   }
 
