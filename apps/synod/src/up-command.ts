@@ -4,7 +4,7 @@ import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { folder, loaded, nodes, placement, protocol, signatures, volatile } from "./cluster-flags.ts";
-import { quorums, reads, recovery, replies } from "./command-line.ts";
+import { quorums, reads, recovery, replies, wholeNumber } from "./command-line.ts";
 import { etcd } from "./etcd/flag.ts";
 import { failWith } from "./failure.ts";
 import { up } from "./up.ts";
@@ -24,6 +24,10 @@ export const upCommand = Command.make(
       Flag.withDescription("The data folder, created if it does not exist. Default: synod-data"),
       Flag.withDefault("synod-data"),
     ),
+    quotaBytes: wholeNumber("quota-bytes", 1024 ** 2, 8 * 1024 ** 3).pipe(
+      Flag.withDescription("Limit for the size of the store in bytes. Default: 2 GiB, or less if memory is short"),
+      Flag.optional,
+    ),
     etcd,
     ...replies,
   },
@@ -36,6 +40,7 @@ export const upCommand = Command.make(
         quorums: Option.getOrUndefined(settings.quorums),
         recovery: Option.getOrUndefined(settings.recovery),
         reads: Option.getOrUndefined(settings.reads),
+        quotaBytes: Option.getOrUndefined(settings.quotaBytes),
         etcd: Option.getOrUndefined(settings.etcd),
       });
     },

@@ -23,6 +23,7 @@ export interface UpSettings extends ReplyOptions {
   readonly placement: Placement;
   readonly signatures: "pool" | "inline";
   readonly volatile: boolean;
+  readonly quotaBytes?: number | undefined;
   /** The address for clients of etcd; undefined for none. */
   readonly etcd: Place | undefined;
 }
@@ -48,6 +49,7 @@ export const up = Effect.fnUntraced(function* (
     ...(reads === undefined ? {} : { reads }),
     placement,
     signatures,
+    ...(settings.quotaBytes === undefined ? {} : { quotaBytes: settings.quotaBytes }),
     onNotice: notice,
     ...(volatile ? {} : { data }),
   };

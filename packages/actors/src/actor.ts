@@ -22,6 +22,7 @@ import {
 import type { Codec } from "@synod/wire";
 import { join } from "node:path";
 import type { RoleFolder, RoleRecovery, RoleStorage, WorkerSettings } from "./control.ts";
+import type { MemberFacts } from "./member-facts.ts";
 import { NodeStarts } from "./node-starts.ts";
 import type { RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
@@ -45,6 +46,7 @@ export interface ActorContext {
   readonly pulse: Pick<Pulse, "later" | "expect">;
   readonly codec: Codec<AnyMessage>;
   readonly newMachine: () => StateMachine;
+  readonly facts?: MemberFacts | undefined;
   readonly random: Random;
   readonly clock: Clock;
   /** The signatures of this node, if the protocol uses them. */
@@ -103,6 +105,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     random,
     clock,
     newMachine,
+    facts: context.facts,
     openSnapshots: () => openSnapshots(storage, context),
     snapshotBytes,
     signatures,

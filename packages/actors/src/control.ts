@@ -2,6 +2,7 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
+import type { QuotaWish } from "@synod/store/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
@@ -57,10 +58,15 @@ export interface WorkerSettings {
   readonly snapshotBytes: number;
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
+  /** The quota of the store that this node wishes. */
+  readonly quota?: QuotaWish | undefined;
 }
 
 /** What a thread needs to know before it runs any role. */
-export interface ThreadSettings extends Pick<WorkerSettings, "node" | "placement" | "bell" | "protocol" | "network"> {
+export interface ThreadSettings extends Pick<
+  WorkerSettings,
+  "node" | "placement" | "bell" | "protocol" | "network" | "quota"
+> {
   /** Whether the protocol uses signatures. */
   readonly signs: boolean;
 }

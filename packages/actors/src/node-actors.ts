@@ -10,7 +10,7 @@ import { remedyFor } from "./network/remedy.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 
 /** The parts of a thread that all its nodes use. */
-export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "codec" | "applied" | "members">;
+export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "codec" | "applied" | "members" | "facts">;
 
 export class NodeActors {
   readonly #settings: WorkerSettings;

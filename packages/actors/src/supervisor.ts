@@ -4,6 +4,7 @@
  */
 import type { NodeRole } from "@synod/protocol";
 import type { Endpoint } from "@synod/transports";
+import type { QuotaWish } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
@@ -40,6 +41,8 @@ export interface SupervisorSettings {
   readonly snapshotBytes: number;
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
+  /** The quota of the store that the nodes wish; by default, they leave it as it is. */
+  readonly quota?: QuotaWish | undefined;
   /** Receives events, each with a sentence for operators and its kind. */
   readonly onNotice: (notice: string, event: NoticeEvent) => void;
   /** How to reach the other nodes, if they are in other processes. Requires the placement "node". */
@@ -269,9 +272,9 @@ export class Supervisor {
 
   /** Starts a thread if it should run and does not. */
   #spawn(child: Child): Effect.Effect<void, ActorError> {
-    const { placement, paths, machine, snapshotBytes, segmentBytes } = this.#settings;
+    const { placement, paths, machine, snapshotBytes, segmentBytes, quota } = this.#settings;
     const { protocol, configuration } = this.#settings.plan;
-    const ofAll = { placement, protocol, configuration, machine, snapshotBytes, segmentBytes };
+    const ofAll = { placement, protocol, configuration, machine, snapshotBytes, segmentBytes, quota };
     return Effect.gen({ self: this }, function* () {
       if (!child.wanted || child.running !== undefined) return;
       const { plan, storage } = child;

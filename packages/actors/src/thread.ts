@@ -95,10 +95,10 @@ export function actorError(actor: string, cause: unknown): ActorError {
 
 /** The thread at the endpoint of a plan. It is started if it does not run. */
 function threadFor(plan: Omit<WorkerSettings, "bell">, threads: Threads): WorkerHandle {
-  const { endpoint, node, placement, protocol, network, signing } = plan;
+  const { endpoint, node, placement, protocol, network, signing, quota } = plan;
   for (const [each, { takesNodes }] of threads) if (!takesNodes) threads.delete(each);
   const name = placement === "cluster" ? "all nodes" : showActor(plan);
-  const settings = { node, placement, protocol, network, signs: signing !== undefined };
+  const settings = { node, placement, protocol, network, quota, signs: signing !== undefined };
   const thread = threads.get(endpoint) ?? new WorkerHandle(name, settings);
   threads.set(endpoint, thread);
   return thread;

@@ -11,6 +11,7 @@ import { parentPort, threadId, workerData } from "node:worker_threads";
 import type { Actor } from "./actor.ts";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
+import { MemberFacts } from "./member-facts.ts";
 import type { NodeLink } from "./network/node-link.ts";
 import type { NodeNetwork } from "./network/settings.ts";
 import { NodeActors, type ThreadParts } from "./node-actors.ts";
@@ -25,6 +26,7 @@ const settings: ThreadSettings = workerData;
 const ports = new MessagePortTransport({ bell: settings.bell });
 /** Records the applied commands, to compare them with those of other nodes. */
 const applied = settings.network && new AppliedValues();
+const facts = new MemberFacts(settings.quota, settings.network && settings.node);
 const link = settings.network && (await openLink(settings.network));
 const transport = link?.transport ?? ports;
 const protocol = await loadProtocol(settings.protocol);
@@ -52,9 +54,12 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
 });
 
 const parts: ThreadParts = {
-  ...{ protocol, host, pulse, codec },
+  ...{ protocol, host, pulse, codec, facts },
   applied: applied && ((slot, value) => applied.add(slot, value)),
-  members: (members) => link?.setMembers(members),
+  members: (members) => {
+    facts.setMembers(members);
+    link?.setMembers(members);
+  },
 };
 
 /** The nodes that have roles in this thread. There is only one, unless all nodes of the cluster share the thread. */
@@ -69,6 +74,7 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     ...network,
     node: settings.node,
     protocol: settings.protocol,
+    facts,
     notify: (message) => notify(settings.node, message),
     ...(applied && { applied }),
     outdated: (failure) => stopRoles(failure, ({ role }) => !protocol.forgetful.includes(role)),

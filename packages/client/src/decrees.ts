@@ -8,7 +8,7 @@ import { Calls, type Call } from "./base/calls.ts";
 import { Overloaded } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
 import { nodeAfter } from "./session/target.ts";
-import { decodeText, encodeKey, encodeValue } from "./base/texts.ts";
+import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 
 export interface DecreeClientOptions extends ClientPlace {
   /** The nodes, each of which has a proposer and a learner. */
@@ -58,7 +58,7 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
     value: string | Uint8Array,
     options?: CallOptions,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    const proposal = { name: encodeKey(name), value: encodeValue(value), node: this.#node };
+    const proposal = { name: encodeShortKey(name), value: encodeShortValue(value), node: this.#node };
     return this.#calls.call(nameOf(proposal.name), proposal, options);
   }
 

@@ -1,2 +1,5 @@
 /** What only Synod's own packages use. It may change in any release. */
 export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
+export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
+export type { StoreStatus } from "@synod/store/internal";
+export type { RangePage } from "@synod/machines";

@@ -10,7 +10,7 @@ import { performance } from "node:perf_hooks";
 import type { CallOptions } from "./base/admission.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
-import { decodeText, encodeKey, encodeValue } from "./base/texts.ts";
+import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 
 type Message = commit.primaryBackup.Message;
 type Asked = (commit.primaryBackup.Put | commit.primaryBackup.Get) & Message;
@@ -41,13 +41,13 @@ export class PrimaryClient extends ClientBase<Message> {
 
   /** Stores a value. Rejects with Timeout, Overloaded, Cancelled, Closed, or LimitError when key or value is too large. */
   async put(key: string | Uint8Array, value: string | Uint8Array, options?: CallOptions): Promise<void> {
-    const write = { key: encodeKey(key), value: encodeValue(value), removed: false };
+    const write = { key: encodeShortKey(key), value: encodeShortValue(value), removed: false };
     await this.#call({ kind: "Put", sequence: this.#next(), ...write }, options);
   }
 
   /** Removes a value if there is one. Rejects as `put` does. */
   async delete(key: string | Uint8Array, options?: CallOptions): Promise<void> {
-    const write = { key: encodeKey(key), value: new Uint8Array(0), removed: true };
+    const write = { key: encodeShortKey(key), value: new Uint8Array(0), removed: true };
     await this.#call({ kind: "Put", sequence: this.#next(), ...write }, options);
   }
 
@@ -59,7 +59,7 @@ export class PrimaryClient extends ClientBase<Message> {
 
   /** The value on the server that considers itself the primary; undefined if there is none. Rejects like `put`. */
   async getBytes(key: string | Uint8Array, options?: CallOptions): Promise<Uint8Array<ArrayBuffer> | undefined> {
-    const reply = await this.#call({ kind: "Get", key: encodeKey(key), sequence: this.#next() }, options);
+    const reply = await this.#call({ kind: "Get", key: encodeShortKey(key), sequence: this.#next() }, options);
     return reply.kind === "GetReply" && reply.found ? new Uint8Array(reply.value) : undefined;
   }
 

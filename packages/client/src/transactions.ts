@@ -8,7 +8,7 @@ import type { CallOptions } from "./base/admission.ts";
 import { Calls } from "./base/calls.ts";
 import { CommandRefused, Overloaded, TransactionExpired } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
-import { decodeText, encodeKey, encodeValue } from "./base/texts.ts";
+import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 
 export interface TransactionClientOptions extends ClientPlace {
   /** Nodes 1 to `nodes` each have a participant and a coordinator. */
@@ -85,7 +85,7 @@ export class TransactionClient extends ClientBase<Message> {
     options?: CallOptions,
   ): Promise<void> {
     const writes = this.#writesOf(transaction);
-    const write = { key: encodeKey(key), value: encodeValue(value) };
+    const write = { key: encodeShortKey(key), value: encodeShortValue(value) };
     const node = commit.ownerOf(write.key, this.#options.nodes);
     const sequence = (writes.get(node) ?? 0) + 1;
     const to = addressOf("participant", node);
@@ -159,7 +159,7 @@ export class TransactionClient extends ClientBase<Message> {
    * written it.
    */
   async getBytes(key: string | Uint8Array, options?: CallOptions): Promise<Uint8Array<ArrayBuffer> | undefined> {
-    const name = encodeKey(key);
+    const name = encodeShortKey(key);
     this.#sequence += 1;
     const sequence = this.#sequence;
     const to = addressOf("participant", commit.ownerOf(name, this.#options.nodes));

@@ -30,7 +30,7 @@ test("without waiting calls there is no timer", async () => {
   expect(timers()).toBe(1);
   pass(rareTickMs);
   expect(timers()).toBe(0);
-  await expect(client.put("k".repeat(2000), "v")).rejects.toThrow("keyBytes");
+  await expect(client.put("k".repeat(2_000_000), "v")).rejects.toThrow("keyBytes");
   expect(timers()).toBe(0);
   const unanswered = client.put("b", "2");
   client.close();

@@ -263,7 +263,7 @@ test("a signal that fires after the answer has no effect and no listener", async
 test("the signal of a call that fails for another reason has no listener any more", async () => {
   const cluster = opened();
   const { signal, listeners } = countedSignal();
-  await failureOf(cluster.put("k".repeat(limits.keyBytes + 1), "v", { signal }));
+  await failureOf(cluster.put("k".repeat(limits.largeStoredBytes + 1), "v", { signal }));
   expect(listeners()).toBe(0);
   const put = failureOf(cluster.put("a", "1", { signal, deadlineMs: 10 }));
   expect(listeners()).toBe(1);

@@ -100,14 +100,13 @@ test("keys with a prefix are listed page by page or all together, and counted", 
   expect([await client.count(), await client.count("user/1"), await client.count("none")]).toEqual([8, 2, 0]);
 });
 
-test("a cas whose two values are too large together is refused with the reason", async () => {
+test("a cas works with two values that do not fit into one request", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
-  const largest = new Uint8Array(512 * 1024);
-  await client.put("k", largest);
-  await expect(client.cas("k", largest, largest)).rejects.toThrow(
-    /^a cas, which contains the expected value and the new one, of \d+ bytes is over the limit of 1048576 bytes/,
-  );
-  expect(await client.cas("k", largest, largest.subarray(2048))).toBe(true);
+  const [one, other] = [new Uint8Array(900_000).fill(1), new Uint8Array(900_000).fill(2)];
+  await client.put("k", one);
+  expect(await client.cas("k", other, other)).toBe(false);
+  expect(await client.cas("k", one, other)).toBe(true);
+  expect((await client.getBytes("k"))?.at(-1)).toBe(2);
 });
 
 test("all keys with a prefix are deleted, also more than a page and keys that are not text", async () => {

@@ -3,17 +3,20 @@
  */
 import { addressOf, leaderAccess } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { newKeyValueMachine, Replica } from "@synod/machines";
+import { newStore, Replica, type StateMachine } from "@synod/machines";
 import { Connection } from "../src/index.ts";
 import { realTime, type Time } from "../src/base/time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
 /** A connection to a node, and a function that ends the node. */
-export function connectToOneNode(time: Time = realTime): {
+export function connectToOneNode(
+  time: Time = realTime,
+  machine: StateMachine = newStore(),
+): {
   readonly connection: Connection;
   readonly closeNode: () => void;
 } {
-  const replica = new Replica({ machine: newKeyValueMachine(), node: 1 });
+  const replica = new Replica({ machine, node: 1 });
   const node: ScriptedOptions<multi.Message> = {
     layout: multi.layout,
     addresses: [addressOf("proposer", 1)],

@@ -322,7 +322,7 @@ test("a command that is too large is rejected, and does not affect its batch", a
   const cluster = new ScriptedCluster();
   cluster.open();
   const before = cluster.put("a", "1");
-  const largeKey = cluster.put("k".repeat(limits.keyBytes + 1), "v");
+  const largeKey = cluster.put("k".repeat(limits.largeStoredBytes + 1), "v");
   const largeValue = cluster.put("k", "v".repeat(limits.largeStoredBytes + 1));
   const after = cluster.put("b", "2");
   expect(cluster.session.outstanding).toBe(2);
@@ -336,10 +336,10 @@ test("a command that is too large is rejected, and does not affect its batch", a
 
 test("if the first call is too large, nothing is sent", async () => {
   const cluster = new ScriptedCluster();
-  expect(await outcome(cluster.put("k".repeat(limits.keyBytes + 1), "v"))).toBeInstanceOf(LimitError);
+  expect(await outcome(cluster.put("k".repeat(limits.largeStoredBytes + 1), "v"))).toBeInstanceOf(LimitError);
   expect(cluster.ticking).toBe(false);
   expect(cluster.turn()).toEqual([]);
-  expect(await outcome(cluster.get("k".repeat(limits.keyBytes + 1)))).toBeInstanceOf(LimitError);
+  expect(await outcome(cluster.get("k".repeat(limits.largeStoredBytes + 1)))).toBeInstanceOf(LimitError);
   expect(cluster.turn()).toEqual([]);
 });
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { ChangesMissed, KeyValueClient } from "../src/index.ts";
 import { Queries, type Asking } from "../src/session/queries.ts";
 import type { Session } from "../src/session/session.ts";
-import { watch } from "../src/key-value/watching.ts";
+import { watchWithoutRevisions } from "../src/legacy/watching.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 test("a waiting query continues to wait if its answer did not fit, and takes no room from others", () => {
@@ -25,7 +25,7 @@ test("only a few watches are sent together, because a write that concerns one of
   expect(taken).toEqual([32, 32, 32, 4, undefined]);
 });
 
-test("changes during the reading of pages are reported by a replica that is as new as the last page", () => {
+test("without revisions, changes during the reading of pages are reported by a replica that is as new as the last page", () => {
   const key = Uint8Array.of(1);
   const answers: unknown[] = [
     { slot: 5, entries: [{ key, value: key }], more: true },
@@ -46,7 +46,7 @@ test("changes during the reading of pages are reported by a replica that is as n
       resolve(answers.shift());
     },
   };
-  const changes = watch(session as Pick<Session, "submitQuery">, "");
+  const changes = watchWithoutRevisions(session as Pick<Session, "submitQuery">, "");
   expect(changes.next().value).toEqual({ key, value: key, revision: 6 });
   expect(changes.next().value).toEqual({ key, value: undefined, revision: 10 });
   expect(asked).toEqual([false, false, false, true]);

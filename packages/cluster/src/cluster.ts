@@ -35,6 +35,8 @@ import { lossesOf } from "./losses.ts";
 import { Members } from "./members.ts";
 import { nobody, planOf, Roster } from "./roster.ts";
 import { rolesOf } from "./role-states.ts";
+import { storeModuleOf } from "./legacy/cluster-name.ts";
+import { quotaOf } from "./quota.ts";
 import { loadMachineName, keyValueModule } from "./machine-module.ts";
 import { emptyCodec, requireReplica } from "./replicas.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
@@ -89,9 +91,8 @@ export class Cluster implements AsyncDisposable {
     options: ClusterOptions = {},
   ): Effect.fn.Return<Cluster, StartError, Scope.Scope> {
     const checked = yield* checkOptions(options);
-    const machine = checked.machine ?? keyValueModule;
     const { service } = checked.plan;
-    const machineName = service === "store" ? yield* loadMachineName(machine) : service;
+    const machineName = service === "store" ? yield* loadMachineName(checked.machine ?? keyValueModule) : service;
     const kept = checked.data === undefined ? undefined : yield* openFolder(checked.data, checked.plan, machineName);
     const { plan, placement, paths, signatures: place, snapshotBytes, segmentBytes, onNotice } = checked;
     const identity = kept === undefined ? volatileIdentity(plan) : kept.identity;
@@ -101,7 +102,8 @@ export class Cluster implements AsyncDisposable {
       plan: planOf(plan, roster.nodes),
       placement,
       paths: { by: paths },
-      machine,
+      machine: checked.machine ?? storeModuleOf(plan, kept?.folder.cluster),
+      quota: quotaOf(checked, roster.nodes.length),
       signing: identity && { ...identity, place },
       folder: kept?.folder,
       snapshotBytes,

@@ -6,13 +6,14 @@ import { FileLog, isThere, lockFolder, nodeFiles, readIfThere, StorageError, wri
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
-import { keptIdentity, makeKeys, newClusterName, type Identity } from "./identity.ts";
+import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
+import { beganWithRevisions, newClusterName } from "./legacy/cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
 
-/** The version of the folder's layout. Logs name their owner since version 3. */
-const formatVersion = 3;
+/** The versions of the folder. They have the same layout, but in version 4 the store has revisions from its first slot. */
+const formats = { earlier: 3, current: 4 };
 
 /** The version of a folder whose nodes have moved to folders of their own. No release starts from such a folder. */
 export const takenApartFormat = 0;
@@ -124,7 +125,7 @@ function makeFolder(path: string, whole: Plan, machine: string, begun: string | 
     );
   }
   const marker = {
-    format: formatVersion,
+    format: beganWithRevisions(cluster) ? formats.current : formats.earlier,
     protocol,
     cluster,
     ...(own === undefined ? {} : { node: own.node }),
@@ -238,7 +239,7 @@ export const readMarker = Effect.fnUntraced(function* (
   if (text === undefined) return undefined;
   // Its schema takes 13 MB of memory, which a new cluster does not need.
   const { parseMarker } = yield* Effect.promise(() => import("./marker.ts"));
-  return yield* parseMarker(where, text, formatVersion);
+  return yield* parseMarker(where, text, Object.values(formats));
 });
 
 export function writeMarker(folder: string, marker: Marker & AnyMarker): void {

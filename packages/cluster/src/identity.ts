@@ -10,16 +10,12 @@ import {
   type NodeKeys,
   type Plan,
 } from "@synod/actors";
-import { randomUUID } from "node:crypto";
+import { newClusterName } from "./legacy/cluster-name.ts";
 
 export interface Identity {
   /** The unique name of the cluster. */
   readonly cluster: string;
   readonly keys: NodeKeys;
-}
-
-export function newClusterName(): string {
-  return randomUUID();
 }
 
 /** The identity of a cluster in memory; undefined for protocols without signatures. */

@@ -36,11 +36,11 @@ const Marker = Schema.Struct({
 });
 export type Marker = typeof Marker.Type;
 
-/** @param formatVersion the version that this release reads */
+/** @param formats the versions that this release reads */
 export const parseMarker = Effect.fnUntraced(function* (
   where: string,
   text: string,
-  formatVersion: number,
+  formats: readonly number[],
 ): Effect.fn.Return<Marker, StorageError | ConfigurationError> {
   const expected = "expected {format, protocol, cluster, nodes, quorums, machine}";
   const corrupt = Effect.mapError(
@@ -53,8 +53,8 @@ export const parseMarker = Effect.fnUntraced(function* (
     const message = `${where}: this cluster was split into separate nodes in ${takenApart}; start them there with synod node, or use another folder`;
     return yield* new ConfigurationError({ message });
   }
-  if (format !== formatVersion) {
-    const detail = `format ${format}; this version reads format ${formatVersion}`;
+  if (!formats.includes(format)) {
+    const detail = `format ${format}; this version reads formats ${formats.join(" and ")}`;
     return yield* Effect.fail(new StorageError("version", where, detail));
   }
   return yield* Schema.decodeUnknownEffect(Schema.fromJsonString(Marker))(text).pipe(corrupt);

@@ -4,6 +4,7 @@
 import { maxAcceptors } from "@synod/protocol";
 import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
+import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
 import { ConfigurationError } from "./errors.ts";
@@ -61,6 +62,11 @@ export interface ClusterOptions {
   /** The size of a log file in bytes; 8 MiB by default. */
   readonly segmentBytes?: number;
   /**
+   * The limit for the size of the store, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
+   * node's share of the memory if that is less.
+   */
+  readonly quotaBytes?: number;
+  /**
    * Receives notices as sentences, for example that a thread ended or a disk failed. By default they are printed to
    * stderr.
    */
@@ -97,6 +103,10 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   machine: ["an object { url, factory }", isMachine],
   snapshotBytes: size,
   segmentBytes: size,
+  quotaBytes: [
+    `a whole number from ${minQuotaBytes} to ${maxQuotaBytes}`,
+    (value) => size[1](value) && Number(value) >= minQuotaBytes && Number(value) <= maxQuotaBytes,
+  ],
   onNotice: ["a function", (value) => typeof value === "function"],
 };
 
@@ -123,6 +133,7 @@ export interface CheckedOptions {
   readonly machine: MachineModule | undefined;
   readonly snapshotBytes: number;
   readonly segmentBytes: number;
+  readonly quotaBytes?: number | undefined;
   readonly onNotice: (notice: string) => void;
 }
 
@@ -146,6 +157,10 @@ export const checkOptions = Effect.fnUntraced(function* (
     catch: (cause) =>
       new ConfigurationError({ message: cause instanceof Error ? cause.message : String(cause), cause }),
   });
+  if (options.quotaBytes !== undefined && (plan.joiners === undefined || options.machine !== undefined)) {
+    const message = "cluster options: quotaBytes: only the store of multi and cheap has this setting; leave it out";
+    return yield* new ConfigurationError({ message });
+  }
   return {
     nodes: plan.nodes.length,
     plan,
@@ -156,6 +171,7 @@ export const checkOptions = Effect.fnUntraced(function* (
     machine: options.machine && { ...options.machine, url: moduleUrl(options.machine.url) },
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
+    quotaBytes: options.quotaBytes,
     onNotice: options.onNotice ?? printNotice,
   };
 });

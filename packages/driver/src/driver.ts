@@ -65,6 +65,8 @@ export interface DriverOptions<Message, Entry extends Message, Delivery> {
   readonly deliver: (delivery: Delivery, out: Output<Message, Entry, Delivery>) => void;
   /** Called when one or more ticks have passed, even if the role has nothing to do. */
   readonly ticked?: () => void;
+  /** Called for each message that arrives for the role. */
+  readonly heard?: ((message: Message) => void) | undefined;
   /** Called when the log failed. The role has stopped for good, and the messages that waited for a sync are dropped. */
   readonly failed: (failure: StorageError) => void;
   /** The size of a log segment in bytes. */
@@ -141,6 +143,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
       return;
     }
     this.#inbox.push({ from, message });
+    this.#options.heard?.(message);
   }
 
   /** Messages that wait for a sync. */

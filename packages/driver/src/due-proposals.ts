@@ -1,16 +1,21 @@
 /**
  * Proposes commands that are due without a client, such as the end of a lease. Only the leader's proposer accepts them.
+ * Their time counts only while a leader works, because clients cannot renew anything otherwise.
  */
 import { tickMilliseconds, type Clock, type Request } from "@synod/protocol";
 import type { Replica } from "@synod/machines";
 
 /** How many ticks pass between two checks. A thread may leave out some ticks, so the clock measures them. */
 const everyTicks = 25;
+/** If this many ticks pass without a sign of a leader, none of them count. A leader without a majority steps down sooner. */
+const silentTicks = 100;
 
 export interface Proposing {
   /** Passes a request to the proposer of this node, which accepts it only if it leads. */
   readonly propose: (request: Request) => void;
   readonly clock: Clock;
+  /** What each member has said about itself. */
+  readonly members?: (() => Parameters<Replica["due"]>[1]) | undefined;
 }
 
 export class DueProposals {
@@ -19,19 +24,46 @@ export class DueProposals {
   /** When it checks next, on the clock. */
   #checksAt = 0;
   #checks = 0;
+  /** The ticks in which a leader has worked, up to the time of its last sign. */
+  #countedTicks = 0;
+  #signAt: number | undefined;
+  #appliedSlot = 0;
+  /** The highest ballot of a heartbeat, now and at the last check. */
+  #ballot = 0;
+  #checkedBallot = 0;
 
   constructor(replica: Replica, proposing: Proposing) {
     this.#replica = replica;
     this.#proposing = proposing;
   }
 
+  /** The learner has received a message. */
+  readonly heard = (message: unknown): void => {
+    const { kind, ballot = 0 } = message as { readonly kind: string; readonly ballot?: number };
+    if (kind !== "Heartbeat" || ballot < this.#ballot) return;
+    this.#ballot = ballot;
+    this.#count(this.#proposing.clock());
+  };
+
   readonly tick = (): void => {
-    const { propose, clock } = this.#proposing;
+    const { propose, clock, members } = this.#proposing;
     const now = clock();
     if (now < this.#checksAt) return;
     this.#checksAt = now + everyTicks;
     this.#checks += 1;
-    const command = this.#replica.due(now * tickMilliseconds);
+    // A renewal must not be dated earlier than it was applied, so the count is brought up to date.
+    if (this.#replica.appliedSlot !== this.#appliedSlot) this.#count(now);
+    this.#appliedSlot = this.#replica.appliedSlot;
+    const nowMs = this.#countedTicks * tickMilliseconds;
+    if (this.#ballot > this.#checkedBallot && this.#checkedBallot > 0) this.#replica.elected(nowMs);
+    this.#checkedBallot = this.#ballot;
+    const command = this.#replica.due(nowMs, members?.());
     if (command !== undefined) propose({ kind: "Request", sequence: this.#checks, command });
   };
+
+  #count(now: number): void {
+    const ticks = now - (this.#signAt ?? now);
+    if (ticks < silentTicks) this.#countedTicks += ticks;
+    this.#signAt = now;
+  }
 }

@@ -34,6 +34,8 @@ export interface ReplicationOptions<Message, Entry> {
   readonly send: (to: Address, message: Response | SnapshotPart) => void;
   /** Called when one or more ticks have passed. */
   readonly ticked?: () => void;
+  /** Called for each message that arrives for the learner. */
+  readonly heard?: (message: Message) => void;
   /** Lets the learner produce output outside its turn: see `Driver.act`. */
   readonly act: (action: (out: Output<Message, Entry, ReplicaDelivery>) => void) => void;
   /** Continues a long task after other work. */
@@ -71,6 +73,7 @@ export type SnapshotRefusal = SnapshotMismatch | DecodeError;
 export class Replication<Message, Entry> implements Backing<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
   readonly tick: (() => void) | undefined;
+  readonly heard: ((message: Message) => void) | undefined;
   readonly #snapshots: OwnSnapshots;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
@@ -97,6 +100,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
     this.tick = options.ticked;
+    this.heard = options.heard;
     this.#memberships = options.memberships;
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
     this.#leastBytes = options.snapshotSlots === undefined ? options.snapshotBytes : 0;

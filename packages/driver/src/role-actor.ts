@@ -11,6 +11,8 @@ import { Sealing } from "./sealing.ts";
 
 /** Receives the results of a role. For a learner, this is the state machine. */
 export interface Backing<Message, Entry, Delivery> {
+  /** Sees each message that arrives for the role. */
+  readonly heard?: ((message: Message) => void) | undefined;
   /**
    * Restores the state that is stored beside the log. Returns the slot of the snapshot, or 0. Called once, after the
    * log was read.
@@ -100,6 +102,7 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
       send,
       deliver: backing === undefined ? refuseResult : backing.deliver.bind(backing),
       ticked: () => backing?.tick?.(),
+      heard: backing?.heard,
       failed,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });

@@ -319,7 +319,7 @@ test("a command whose encoding fails is not part of the request", () => {
   requests.begin({ client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
   requests.add(append);
   const size = requests.sizeBytes;
-  expect(() => requests.add((command) => encodePut(command, "k".repeat(2000), ""))).toThrow();
+  expect(() => requests.add((command) => encodePut(command, "k".repeat(2_000_000), ""))).toThrow();
   expect([requests.count, requests.sizeBytes]).toEqual([1, size]);
   expect(requests.take()).toEqual(request(1, 1, 1, append));
 });

@@ -15,7 +15,8 @@ import {
   rolesOf,
 } from "@synod/cluster/parts";
 import type { ClusterOptions, ConfigurationError, RoleState } from "@synod/cluster";
-import { revisionsAbility } from "@synod/machines";
+import { quotaOf, storeModuleOf } from "@synod/cluster/internal";
+import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
 import { nameSaid, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Deferred from "effect/Deferred";
@@ -55,7 +56,7 @@ export interface NodeStatus {
   readonly etcd?: string | undefined;
 }
 
-const abilities = [revisionsAbility];
+const abilities = [revisionsAbility, storeFormat];
 
 export class Node implements AsyncDisposable {
   readonly config: NodeConfig;
@@ -91,7 +92,8 @@ export class Node implements AsyncDisposable {
   ): Effect.fn.Return<Node, NodeError, Scope.Scope> {
     const { onNotice = toStderr, onRemoved, onGivenUp, meter } = options;
     const { cluster, node, data } = config;
-    const { plan, snapshotBytes, segmentBytes, machine = keyValueModule } = yield* checkOptions(optionsOf(config));
+    const checked = yield* checkOptions(optionsOf(config));
+    const { plan, snapshotBytes, segmentBytes, machine = storeModuleOf(plan, cluster) } = checked;
     const { name: machineName, version, behaviour } = yield* loadMachineIdentity(machine);
     const own = planOf(plan, [node]);
     const kept = yield* openFolder(data, plan, machineName, {
@@ -135,6 +137,7 @@ export class Node implements AsyncDisposable {
       folder: kept.folder,
       snapshotBytes,
       segmentBytes,
+      quota: quotaOf(checked, 1),
       onNotice,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
@@ -249,7 +252,7 @@ export function etcdUrlOf({ etcd, etcdTls, tls, advertise }: NodeConfig): string
 }
 
 function optionsOf(config: NodeConfig): ClusterOptions {
-  const { protocol, quorums, reads, machine, snapshotBytes, segmentBytes, nodes } = config;
+  const { protocol, quorums, reads, machine, snapshotBytes, segmentBytes, quotaBytes, nodes } = config;
   return {
     protocol,
     nodes: Object.keys(nodes).length,
@@ -258,6 +261,7 @@ function optionsOf(config: NodeConfig): ClusterOptions {
     ...(machine === undefined ? {} : { machine }),
     ...(snapshotBytes === undefined ? {} : { snapshotBytes }),
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
+    ...(quotaBytes === undefined ? {} : { quotaBytes }),
   };
 }
 

@@ -70,11 +70,10 @@ export const limits = {
    * network may.
    */
   pathBytes: 64 * 1024 * 1024,
-  /** Bytes of a key. */
+  /** Bytes of a key and of a value where there are no revisions: in `generalized`, in decrees, and in the commit protocols. */
   keyBytes: 1024,
-  /** Bytes of a value in the key-value store. */
   storedBytes: 512 * 1024,
-  /** The same in a store with revisions, which earlier releases do not have. It is the limit of etcd. */
+  /** Bytes of a value in the store, and of a key. It is etcd's limit for a request. */
   largeStoredBytes: 1536 * 1024,
   /** Keys in one page of a list. A page ends earlier when it reaches this many bytes. */
   listedKeys: 1000,

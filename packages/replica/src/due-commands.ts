@@ -3,7 +3,9 @@
  * clock: it lists these commands with their times. The host of the replica measures the time and proposes them.
  *
  * Each replica counts from the moment when it applied the last renewal, which is always after the client sent it. So no
- * command is due too early. A new leader continues with its own count; a replica that has just started begins again.
+ * command is due too early. Its clock stands still while the cluster has no majority, because clients cannot renew then.
+ * After an election each command gets its full time again, but only once between two renewals, so that elections cannot
+ * delay it for ever. A replica that has just started counts from its start.
  */
 import type { ByteWriter } from "@synod/wire";
 
@@ -15,13 +17,27 @@ export interface DueCommand {
   readonly write: (command: ByteWriter) => void;
 }
 
+/** What a node says about itself when it greets the others. */
+export type NodeFacts = Readonly<Record<string, unknown>>;
+
+/** What the host of a replica knows. It differs between replicas, so it may only decide what is proposed. */
+export interface DueHost {
+  /** The time of the replica's count, in milliseconds. */
+  readonly nowMs: number;
+  /** The facts of each member; undefined for a member that has not greeted this node yet. */
+  readonly members: readonly (NodeFacts | undefined)[];
+}
+
 /** The time after which a command without effect is proposed again, in milliseconds. */
 const againMs = 1000;
 
 /** The time at which a command was first seen, and the time from which it may be proposed. */
 interface Seen {
-  readonly since: number;
+  since: number;
   next: number;
+  readonly afterMs: number;
+  /** Whether an election has given it its full time again. */
+  isExtended: boolean;
   /** The number of the last call of `take` in which the machine listed it. */
   look: number;
 }
@@ -38,6 +54,16 @@ export class DueCommands {
     return seen === undefined ? 0 : this.#now - seen.since;
   }
 
+  /** A new leader was elected. */
+  extend(now: number): void {
+    for (const seen of this.#seen.values()) {
+      if (seen.isExtended) continue;
+      seen.isExtended = true;
+      seen.since = now;
+      seen.next = now + seen.afterMs;
+    }
+  }
+
   /** Compares the machine's present list with the time, and returns the commands that are due. */
   take(shown: Iterable<DueCommand>, now: number): readonly DueCommand[] {
     const due: DueCommand[] = [];
@@ -46,7 +72,7 @@ export class DueCommands {
     for (const each of shown) {
       let seen = this.#seen.get(each.name);
       if (seen === undefined) {
-        seen = { since: now, next: now + each.afterMs, look };
+        seen = { since: now, next: now + each.afterMs, afterMs: each.afterMs, isExtended: false, look };
         this.#seen.set(each.name, seen);
       }
       seen.look = look;

@@ -88,6 +88,26 @@ export function isRead(command: Uint8Array): boolean {
   return command.length > entryStartBytes && u32(command, 0) === command.length - 4 && command[4] === entryKind.read;
 }
 
+/**
+ * Whether a command or query begins with one of these bytes. Invalid bytes run nowhere, so they count as none.
+ *
+ * @param calls a complete entry, or a read that a `QueryWriter` has written
+ */
+export function hasCallOfKind(calls: Uint8Array, isEntry: boolean, kinds: ReadonlySet<number>): boolean {
+  let at = isEntry ? (callsStarts.get(calls[4]) ?? calls.length) : queryStartBytes;
+  for (; at + 4 < calls.length; at += 4 + u32(calls, at)) {
+    if (u32(calls, at) > 0 && kinds.has(calls[at + 4] ?? -1)) return true;
+  }
+  return false;
+}
+
+/** Where the calls of an entry begin, by its kind. */
+const callsStarts: ReadonlyMap<number | undefined, number> = new Map([
+  [entryKind.request, requestStartBytes],
+  [entryKind.read, entryStartBytes + queryStartBytes],
+  [entryKind.due, entryStartBytes + 4],
+]);
+
 /** Writes the header of a request before it is sent or repeated. */
 export function addressRequest(request: Uint8Array, header: RequestHeader): void {
   const numbers = beginEntry(request, entryKind.request, header);

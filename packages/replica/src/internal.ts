@@ -1,6 +1,7 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export * from "./index.ts";
-export type { DueCommand } from "./due-commands.ts";
+export type { DueCommand, DueHost, NodeFacts } from "./due-commands.ts";
+export { hasCallOfKind } from "./entries.ts";
 export { messageOf } from "./error-message.ts";
 export { LastWrites } from "./last-writes.ts";
 export { tooLargeToStore } from "./limit-error.ts";

@@ -2,7 +2,7 @@
  * The interface of replicated state machines. Every node applies the chosen commands to its machine, in the order of
  * their slots.
  */
-import type { DueCommand } from "./due-commands.ts";
+import type { DueCommand, DueHost } from "./due-commands.ts";
 import { DecodeError, knownByName, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { LastWrite } from "./last-writes.ts";
 import { messageOf } from "./error-message.ts";
@@ -58,7 +58,7 @@ export interface StateMachine {
   /**
    * Commands that must run if they are not renewed for a certain time. The host measures the time; see `DueCommands`.
    */
-  readonly due?: (() => Iterable<DueCommand>) | undefined;
+  readonly due?: ((host?: DueHost) => Iterable<DueCommand>) | undefined;
   /**
    * Reports the parts of the state that a command or query reads and writes, by name. If neither of two commands writes
    * a part that the other one uses, their order does not matter. Without this method, the order of all commands

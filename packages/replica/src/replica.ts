@@ -4,6 +4,7 @@
  */
 import { addressOf, everyReplica, limits, type Address, type Value } from "@synod/protocol";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
+import type { DueHost } from "./due-commands.ts";
 import { encodeDue, EntryHeader, entryEnd, queryStartBytes, readCount, skipAll } from "./entries.ts";
 import { isExhaustion, MachineError, RefusalError, ReplyError, type StateMachine } from "./machine.ts";
 import { partsOf } from "./parts.ts";
@@ -129,12 +130,18 @@ export class Replica {
    * The commands that are due, as a log entry for the leader to propose; undefined if there are none.
    *
    * @param nowMs a clock in milliseconds that never goes back
+   * @param members see `DueHost`
    */
-  due(nowMs: number): Uint8Array | undefined {
+  due(nowMs: number, members: DueHost["members"] = []): Uint8Array | undefined {
     const { due } = this.#machine;
     if (due === undefined || this.#halted !== undefined) return undefined;
-    const writes = this.#recent.due.take(due(), nowMs).map(({ write }) => write);
+    const writes = this.#recent.due.take(due({ nowMs, members }), nowMs).map(({ write }) => write);
     return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
+  }
+
+  /** A new leader was elected at this time of the clock of `due`. */
+  elected(nowMs: number): void {
+    this.#recent.due.extend(nowMs);
   }
 
   /**

@@ -41,12 +41,17 @@ export class Session {
 export class Sessions {
   /** All sessions, in the order of their last use in the log. */
   #sessions = new Map<number, Session>();
-  #lastId = 0;
+  #lastId: number;
   #bytes = 0;
   /** The session that was used last. It is already at the end. */
   #latest: Session | undefined;
   /** The number of calls of `settle`, plus 1. */
   #period = 1;
+
+  /** @param lastId new sessions get higher numbers than this */
+  constructor(lastId = 0) {
+    this.#lastId = lastId;
+  }
 
   get size(): number {
     return this.#sessions.size;
@@ -148,8 +153,7 @@ export class Sessions {
 
   /** Reads the output of `capture`. @throws DecodeError */
   static restore(reader: PartsReader): Sessions {
-    const restored = new Sessions();
-    restored.#lastId = reader.integer("last session");
+    const restored = new Sessions(reader.integer("last session"));
     const count = reader.u32("session count");
     for (let i = 0; i < count; i++) {
       const session = new Session(reader.integer("session"));

@@ -1,5 +1,5 @@
 /** The key-value store as a state machine, and the bytes of its commands, queries and replies. */
-export { KeyValueMachine, newKeyValueMachine } from "./machine.ts";
+export { KeyValueMachine, newKeyValueMachine, newStore } from "./machine.ts";
 export {
   encodeAppend,
   encodeCas,
@@ -28,5 +28,4 @@ export * from "./format/types.ts";
 export { StoreError, type StoreErrorReason } from "./format/store-error.ts";
 export * from "./format/commands.ts";
 export { encodeHistory, readHistory, type HistoryPage, type HistoryRequest } from "./watches/history.ts";
-export type { Retention } from "./revisions/revisions.ts";
 export { mayWrite, requireSingleWrites } from "./revisions/transaction-writes.ts";

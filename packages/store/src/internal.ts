@@ -1,2 +1,9 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export * from "./index.ts";
+export * from "./format/administration.ts";
+export { encodePagedTransaction, readPagedReply, type LeftOut, type PagedReply } from "./format/paged-transactions.ts";
+export { encodeUpgrade } from "./legacy/earlier-store.ts";
+export { behindAll } from "./memory/key-value-state.ts";
+export { maxQuotaBytes, minQuotaBytes, quotaWishOf, type QuotaWish } from "./revisions/quota.ts";
+export { storeFormat } from "./store.ts";
+export { storeMachine } from "./machine.ts";

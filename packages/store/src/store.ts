@@ -1,99 +1,258 @@
-/** The store with revisions, which extends the key-value machine. */
-import { byteString, DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { type DueCommand, type Recent, type Touch } from "@synod/replica/internal";
-import { ChangesByKey } from "./watches/changes-by-key.ts";
-import { writeHistory } from "./watches/history.ts";
-import { commandKind, queryKind, replyKind, type ChangePlace } from "./format/key-value.ts";
-import type { Lease } from "./leases/leases.ts";
-import { Ranges } from "./revisions/ranges.ts";
-import type { Revisions } from "./revisions/revisions.ts";
-import { compareBytes } from "./memory/sorted-keys.ts";
-import { encodeCompact, encodeExpire } from "./format/commands.ts";
-import { SinglePut } from "./format/single-put.ts";
-import { StoreError } from "./format/store-error.ts";
-import { readNumber, readRange, readTransaction, writeNumber } from "./format/transactions.ts";
+/** The store: passes each command and query to the part that serves it. */
+import { limits } from "@synod/protocol";
+import type { DueCommand, DueHost, NextPart, Recent } from "@synod/replica/internal";
+import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import type { Contents } from "./contents.ts";
+import { readImport, writeStatus, type StoreStatus } from "./format/administration.ts";
+import { encodeCompact } from "./format/commands.ts";
+import { commandKind, queryKind, replyKind } from "./format/key-value.ts";
 import { operationReply, writeStoreError } from "./format/replies.ts";
+import { SinglePut } from "./format/single-put.ts";
+import { revisedParts } from "./format/snapshot.ts";
+import { StoreError } from "./format/store-error.ts";
+import { readRange, readTransaction } from "./format/transactions.ts";
 import type { Transaction } from "./format/types.ts";
-import { writeNewest } from "./legacy/newest-values.ts";
+import { KeyCalls, type KeyWrites } from "./key-calls.ts";
+import { LeaseCalls } from "./leases/lease-calls.ts";
+import { answerNewest } from "./legacy/newest-values.ts";
+import { absent } from "./memory/key-table.ts";
+import type { KeyValueState } from "./memory/key-value-state.ts";
+import { entryBytes } from "./memory/stored-entries.ts";
+import { importChanges } from "./revisions/imports.ts";
+import { maxQuotaBytes, minQuotaBytes } from "./revisions/quota.ts";
+import { pageBytes, Ranges } from "./revisions/ranges.ts";
+import type { Revisions } from "./revisions/revisions.ts";
 import { mayWrite } from "./revisions/transaction-writes.ts";
 import { Transactions } from "./revisions/transactions.ts";
+import { ChangesByKey } from "./watches/changes-by-key.ts";
+import { writeHistory } from "./watches/history.ts";
 
-const commands = [
-  commandKind.transaction,
-  commandKind.compact,
-  commandKind.grant,
-  commandKind.revoke,
-  commandKind.renew,
-  commandKind.expire,
-  commandKind.retain,
-] as const;
-const queries = [queryKind.transaction, queryKind.range, queryKind.history, queryKind.lease, queryKind.leases] as const;
-type StoreCommand = (typeof commands)[number];
-type StoreQuery = (typeof queries)[number];
+/** The format of this store's snapshots. A node also uses this name to report that it can run the store. */
+export const storeFormat = "store 2";
 
-/** Whether a command of this kind requires revisions. */
-export function isStoreCommand(kind: number): kind is StoreCommand {
-  return commands.some((each) => each === kind);
-}
+/** The room for the results of all commands in one request. Replicas remember them, so it is small. */
+const commandResultBytes = 128 * 1024;
 
-/** Whether a query of this kind requires revisions. */
-export function isStoreQuery(kind: number): kind is StoreQuery {
-  return queries.some((each) => each === kind);
-}
+/** A long poll for the accounts waits for this part of the state. No key has this name, because keys consist of bytes. */
+const accountsPart = "\u0101";
 
 const singlePut = new SinglePut();
 
-export class Store {
-  readonly revisions: Revisions;
+export class Store implements KeyWrites {
+  readonly format: string = storeFormat;
+  readonly maxKeyBytes: number = limits.largeStoredBytes;
+  readonly maxValueBytes = limits.largeStoredBytes;
+  readonly contents: Contents;
+  readonly state: KeyValueState;
+  readonly keys: KeyCalls;
+  readonly #revisions: Revisions;
   readonly #ranges: Ranges;
-  readonly #byKey: ChangesByKey;
   readonly #transactions: Transactions;
+  readonly #leases: LeaseCalls;
+  readonly #byKey: ChangesByKey;
 
-  readonly #commands: Readonly<Record<StoreCommand, (command: ByteReader, reply: ByteWriter) => void>> = {
-    [commandKind.transaction]: (command, reply) => this.#transact(command, reply),
-    [commandKind.compact]: (command, reply) => this.#compact(command, reply),
-    [commandKind.grant]: (command, reply) => this.#grant(command, reply),
-    [commandKind.revoke]: (command, reply) => this.#revoke(command, reply),
-    [commandKind.renew]: (command, reply) => this.#renew(command, reply),
-    [commandKind.expire]: (command, reply) => this.#expire(command, reply),
-    [commandKind.retain]: (command, reply) => this.#retain(command, reply),
-  };
-  readonly #queries: Readonly<Record<StoreQuery, (query: ByteReader, reply: ByteWriter, recent: Recent) => void>> = {
-    [queryKind.transaction]: (query, reply) => this.#ask(query, reply),
-    [queryKind.range]: (query, reply) => this.#range(query, reply),
-    [queryKind.history]: (query, reply, recent) => this.#history(query, reply, recent),
-    [queryKind.lease]: (query, reply, recent) => this.#leaseInfo(query, reply, recent),
-    [queryKind.leases]: (query, reply) => this.#allLeases(query, reply),
-  };
-
-  constructor(revisions: Revisions) {
-    this.revisions = revisions;
+  constructor(contents: Contents) {
+    const { revisions } = contents;
+    this.contents = contents;
+    this.state = revisions.state;
+    this.keys = new KeyCalls(this);
+    this.#revisions = revisions;
     this.#ranges = new Ranges(revisions);
-    this.#byKey = new ChangesByKey(revisions);
     this.#transactions = new Transactions(revisions, this.#ranges);
-  }
-
-  /**
-   * The commands that will be due: the expiry of each lease, unless it is renewed, and the compaction of old changes.
-   */
-  *expiries(): Generator<DueCommand, undefined> {
-    yield* this.#compactions();
-    for (const { id, ttlSeconds, renewal, expiry } of this.revisions.leases.each()) {
-      const write = (command: ByteWriter): void => encodeExpire(command, id, renewal);
-      yield { name: expiry, afterMs: 1000 * ttlSeconds, write };
-    }
-    return undefined;
+    this.#leases = new LeaseCalls(revisions);
+    this.#byKey = new ChangesByKey(revisions);
   }
 
   /** Applies a command after its kind. @throws LimitError, DecodeError; then nothing has changed */
-  apply(kind: StoreCommand, command: ByteReader, reply: ByteWriter): void {
-    if (kind === commandKind.transaction && singlePut.read(command)) this.#put(singlePut, command.source, reply);
-    else refusing(reply, () => this.#commands[kind](command, reply));
+  apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined): void {
+    this.#revisions.enter(slot);
+    const at = reply.length;
+    try {
+      if (kind === commandKind.put) this.keys.put(command, reply);
+      else this.#command(kind, command, reply);
+    } catch (failure) {
+      refuse(failure, reply, at);
+    }
   }
 
   /** Answers a query after its kind. @throws DecodeError */
-  query(kind: StoreQuery, query: ByteReader, reply: ByteWriter, recent: Recent): void {
-    refusing(reply, () => this.#queries[kind](query, reply, recent));
+  query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
+    const at = reply.length;
+    try {
+      this.#query(kind, query, reply, recent);
+    } catch (failure) {
+      refuse(failure, reply, at);
+    }
+  }
+
+  /** The commands that will be due: compactions of old history, a new quota, and the expiry of each lease. */
+  *due(host: DueHost | undefined): Generator<DueCommand, undefined> {
+    if (host !== undefined) this.#revisions.passTime(host.nowMs);
+    yield* this.#compactions();
+    yield* this.dueForMembers(host?.members ?? []);
+    return yield* this.#leases.expiries();
+  }
+
+  snapshot(nextPart: NextPart): IterableIterator<Uint8Array> {
+    return revisedParts(this.contents, nextPart);
+  }
+
+  put(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number, start: number, end: number): void {
+    const revisions = this.#revisions;
+    const otherBytes = found === absent ? entryBytes + keyEnd - keyStart : -this.state.entries.valueBytes(found);
+    revisions.requireRoom(end - start + otherBytes);
+    revisions.put(found, bytes, keyStart, keyEnd, bytes, start, end);
+    revisions.commit();
+  }
+
+  append(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number, end: number): void {
+    this.#revisions.requireRoom(end - keyEnd);
+    this.#revisions.append(found, bytes, keyStart, keyEnd, end);
+  }
+
+  delete(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void {
+    this.#revisions.delete(found, bytes, keyStart, keyEnd);
+    this.#revisions.commit();
+  }
+
+  /** The commands that follow from the facts of the members. */
+  protected dueForMembers(members: DueHost["members"]): Iterable<DueCommand> {
+    return this.#revisions.quota.due(members);
+  }
+
+  /** Reads a transaction to the end of its call. @throws DecodeError */
+  protected readTransaction(call: ByteReader): Transaction {
+    const transaction = readTransaction(call);
+    call.end("transaction");
+    return transaction;
+  }
+
+  /** Ends a reply about a lease with the revision of the store. */
+  protected endLeaseReply(reply: ByteWriter): void {
+    reply.integer(this.#revisions.current);
+  }
+
+  #command(kind: number, command: ByteReader, reply: ByteWriter): void {
+    const revisions = this.#revisions;
+    switch (kind) {
+      case commandKind.append:
+        return this.keys.append(command, reply);
+      case commandKind.delete:
+        return this.keys.delete(command, reply);
+      case commandKind.cas:
+        return this.keys.cas(command, reply);
+      case commandKind.get:
+        return this.keys.get(command, reply);
+      case commandKind.transaction:
+      case commandKind.pagedTransaction: {
+        if (singlePut.read(command, this.maxKeyBytes)) return this.#putOne(singlePut, command.source, reply);
+        const pagedEnd = kind === commandKind.pagedTransaction ? commandResultBytes : undefined;
+        return this.#transact(this.readTransaction(command), reply, pagedEnd);
+      }
+      case commandKind.grant:
+        this.#leases.grant(command, reply);
+        return this.endLeaseReply(reply);
+      case commandKind.renew:
+        this.#leases.renew(command, reply);
+        return this.endLeaseReply(reply);
+      case commandKind.writeAccounts:
+        return this.#writeAccounts(command, reply);
+      case commandKind.import:
+        return this.#import(command, reply);
+      // All following commands are answered with the revision after them.
+      case commandKind.revoke:
+        this.#leases.revoke(command);
+        break;
+      case commandKind.expire:
+        this.#leases.expire(command);
+        break;
+      case commandKind.compact:
+        this.#compact(command);
+        break;
+      case commandKind.retain:
+        this.#retain(command);
+        break;
+      case commandKind.keepHistory:
+        this.#keepHistory(command);
+        break;
+      case commandKind.setQuota:
+        this.#setQuota(command);
+        break;
+      default:
+        throw unknownKind("command", command, kind);
+    }
+    reply.u8(replyKind.revision);
+    reply.integer(revisions.current);
+  }
+
+  #query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
+    switch (kind) {
+      case queryKind.get:
+        return this.keys.get(query, reply);
+      case queryKind.keys:
+        return this.keys.page(query, reply);
+      case queryKind.entries:
+        return this.keys.page(query, reply, this.#revisions.current);
+      case queryKind.count:
+        return this.keys.count(query, reply);
+      case queryKind.range:
+        return this.#range(query, reply);
+      case queryKind.transaction:
+      case queryKind.pagedTransaction: {
+        const at = query.offset;
+        const transaction = this.readTransaction(query);
+        if (mayWrite(transaction)) throw new DecodeError("transaction", at, "no writes in a query");
+        const pagedEnd = kind === queryKind.pagedTransaction ? reply.length + pageBytes : undefined;
+        return this.#transact(transaction, reply, pagedEnd);
+      }
+      case queryKind.history:
+        return writeHistory(this.#revisions, this.#ranges, this.#byKey, query, recent, reply);
+      case queryKind.changes:
+        return answerNewest(this.keys, query, recent, reply, { revisions: this.#revisions, byKey: this.#byKey });
+      case queryKind.lease:
+        this.#leases.describe(query, reply, recent);
+        return this.endLeaseReply(reply);
+      case queryKind.leases:
+        return this.#leases.list(query, reply);
+      case queryKind.status:
+        query.end("status");
+        return writeStatus(reply, this.#status());
+      case queryKind.accounts:
+        return this.#accounts(query, reply, recent);
+      default:
+        throw unknownKind("query", query, kind);
+    }
+  }
+
+  #putOne({ keyStart, keyEnd, valueStart, valueEnd }: SinglePut, source: Uint8Array, reply: ByteWriter): void {
+    this.put(this.state.find(source, keyStart, keyEnd), source, keyStart, keyEnd, valueStart, valueEnd);
+    reply.u8(replyKind.transaction);
+    reply.integer(this.#revisions.current);
+    reply.u8(1);
+    reply.u32(1);
+    reply.u8(operationReply.put);
+    reply.u8(0);
+  }
+
+  /** @param pagedEnd the offset in the reply from which results are left out; undefined if the client cannot read pages */
+  #transact(transaction: Transaction, reply: ByteWriter, pagedEnd: number | undefined): void {
+    reply.u8(replyKind.transaction);
+    const room = { end: pagedEnd ?? reply.length + limits.answerBytes, isPaged: pagedEnd !== undefined };
+    this.#transactions.apply(transaction, reply, room);
+  }
+
+  #range(query: ByteReader, reply: ByteWriter): void {
+    const request = readRange(query);
+    const changes = query.remaining > 0 ? query.u32("changes") : 0;
+    query.end("range");
+    reply.u8(replyKind.range);
+    this.#ranges.page(changes > 0 ? { ...request, changes } : request, reply);
+  }
+
+  #compact(command: ByteReader): void {
+    const revision = command.integer("revision");
+    command.end("compact");
+    this.#revisions.compact(revision);
   }
 
   /**
@@ -101,7 +260,7 @@ export class Store {
    * revisions stay the same while the store is written, so that the host can measure their age.
    */
   *#compactions(): Generator<DueCommand, undefined> {
-    const { current, compacted, retention } = this.revisions;
+    const { current, compacted, retention } = this.#revisions;
     const { seconds = 0 } = retention;
     if (seconds === 0 || current === compacted) return undefined;
     const step = 2 ** Math.max(0, Math.floor(Math.log2(current - compacted)) - 3);
@@ -112,199 +271,76 @@ export class Store {
     return undefined;
   }
 
-  #put({ keyStart, keyEnd, valueStart, valueEnd }: SinglePut, source: Uint8Array, reply: ByteWriter): void {
-    const { revisions } = this;
-    const found = revisions.state.find(source, keyStart, keyEnd);
-    revisions.put(found, source, keyStart, keyEnd, source, valueStart, valueEnd);
-    revisions.commit();
-    reply.u8(replyKind.transaction);
-    reply.integer(revisions.current);
-    reply.u8(1);
-    reply.u32(1);
-    reply.u8(operationReply.put);
-    reply.u8(0);
-  }
-
-  #transact(command: ByteReader, reply: ByteWriter): void {
-    const transaction = readTransaction(command);
-    command.end("transaction");
-    reply.u8(replyKind.transaction);
-    this.#transactions.apply(transaction, reply);
-  }
-
-  /** Answers a transaction that is a query. One that may write is refused. @throws StoreError, DecodeError */
-  #ask(query: ByteReader, reply: ByteWriter): void {
-    const at = query.offset;
-    const transaction = readTransaction(query);
-    query.end("transaction");
-    if (mayWrite(transaction)) throw new DecodeError("transaction", at, "no writes in a query");
-    reply.u8(replyKind.transaction);
-    this.#transactions.apply(transaction, reply);
-  }
-
-  /** @throws StoreError, DecodeError */
-  #range(query: ByteReader, reply: ByteWriter): void {
-    const request = readRange(query);
-    query.end("range");
-    reply.u8(replyKind.range);
-    this.#ranges.write(request, reply);
-  }
-
-  /** Forgets everything before a revision. @throws StoreError, DecodeError */
-  #compact(command: ByteReader, reply: ByteWriter): void {
-    const revision = command.integer("revision");
-    command.end("compact");
-    this.revisions.compact(revision);
-    this.#writeRevision(reply);
-  }
-
-  /** Sets how many earlier changes are kept, unless they are compacted. @throws DecodeError */
-  #retain(command: ByteReader, reply: ByteWriter): void {
-    const retention = {
-      changes: command.integer("changes"),
-      sizeBytes: command.integer("bytes"),
-      seconds: command.integer("seconds"),
-    };
+  #retain(command: ByteReader): void {
+    const [changes, sizeBytes] = [command.integer("changes"), command.integer("bytes")];
+    const seconds = command.integer("seconds");
     command.end("retain");
-    this.revisions.retention = retention;
-    this.#writeRevision(reply);
+    this.#revisions.keep({ changes, sizeBytes, seconds });
   }
 
-  /** @throws StoreError, DecodeError */
-  #history(query: ByteReader, reply: ByteWriter, recent: Recent): void {
-    writeHistory(this.revisions, this.#ranges, this.#byKey, query, recent, reply);
+  #keepHistory(command: ByteReader): void {
+    const history = { seconds: command.integer("seconds"), sizeBytes: command.integer("bytes") };
+    command.end("history");
+    this.#revisions.keep(this.#revisions.retained, history);
   }
 
-  /** @throws StoreError, DecodeError */
-  #grant(command: ByteReader, reply: ByteWriter): void {
-    const asked = readNumber(command, "lease");
+  #setQuota(command: ByteReader): void {
     const at = command.offset;
-    const ttlSeconds = command.integer("seconds to live");
-    if (ttlSeconds < 1) throw new DecodeError("seconds to live", at, "at least 1");
-    command.end("grant");
-    const { leases } = this.revisions;
-    if (leases.get(asked) !== undefined) throw new StoreError("leaseExists");
-    const id = asked === 0n ? leases.freeId : asked;
-    leases.add(id, ttlSeconds);
-    this.#writeLease(this.#lease(id), false, reply);
+    const wish = { quotaBytes: command.integer("quota"), isQuotaSet: command.flag("is set") };
+    command.end("quota");
+    if (wish.quotaBytes < minQuotaBytes || wish.quotaBytes > maxQuotaBytes) {
+      throw new DecodeError("quota", at, `${minQuotaBytes} to ${maxQuotaBytes} bytes, got ${wish.quotaBytes}`);
+    }
+    this.#revisions.quota.set(wish);
+    this.#revisions.keep();
+    this.#revisions.fit();
   }
 
-  /** Ends a lease: all of its keys are deleted in one revision. @throws StoreError, DecodeError */
-  #revoke(command: ByteReader, reply: ByteWriter): void {
-    const id = readNumber(command, "lease");
-    command.end("revoke");
-    this.#end(this.#lease(id));
-    this.#writeRevision(reply);
+  #status(): StoreStatus {
+    const { isCurrent, imported } = this.contents;
+    const { current: revision, compacted, sizeBytes, log, quota, isFull } = this.#revisions;
+    const quotaBytes = isCurrent ? quota.sizeBytes : 0;
+    return { isCurrent, revision, compacted, sizeBytes, historyBytes: log.sizeBytes, quotaBytes, isFull, imported };
   }
 
-  /** @throws StoreError, DecodeError */
-  #renew(command: ByteReader, reply: ByteWriter): void {
-    const id = readNumber(command, "lease");
-    command.end("renew");
-    const lease = this.#lease(id);
-    this.revisions.leases.renew(lease);
-    this.#writeLease(lease, false, reply);
+  #accounts(query: ByteReader, reply: ByteWriter, recent: Recent): void {
+    const minVersion = query.integer("lowest version");
+    query.end("accounts");
+    const { version, bytes } = this.contents.accounts;
+    reply.u8(replyKind.accounts);
+    reply.integer(this.#revisions.current);
+    reply.integer(version);
+    reply.bytes(version < minVersion ? bytes.subarray(0, 0) : bytes);
+    if (version < minVersion) recent.wait(accountsPart, true);
   }
 
-  /** Ends a lease unless it was renewed since this was proposed. @throws DecodeError */
-  #expire(command: ByteReader, reply: ByteWriter): void {
-    const [id, renewal] = [readNumber(command, "lease"), command.integer("renewal")];
-    command.end("expire");
-    const lease = this.revisions.leases.get(id);
-    if (lease?.renewal === renewal) this.#end(lease);
-    this.#writeRevision(reply);
+  #writeAccounts(command: ByteReader, reply: ByteWriter): void {
+    const [version, bytes] = [command.integer("version"), command.bytes("accounts")];
+    command.end("accounts");
+    const isWritten = version === this.contents.accounts.version;
+    if (isWritten) this.contents.accounts = { version: version + 1, bytes: new Uint8Array(bytes) };
+    reply.u8(replyKind.accountsWritten);
+    reply.integer(this.#revisions.current);
+    reply.integer(this.contents.accounts.version);
+    reply.u8(isWritten ? 1 : 0);
   }
 
-  /** @throws StoreError, DecodeError */
-  #leaseInfo(query: ByteReader, reply: ByteWriter, recent: Recent): void {
-    const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
-    query.end("lease");
-    const lease = this.#lease(id);
-    this.#writeLease(lease, withKeys, reply, recent.ageMs?.(lease.expiry));
-  }
-
-  /** @throws DecodeError */
-  #allLeases(query: ByteReader, reply: ByteWriter): void {
-    query.end("leases");
-    const all = this.revisions.leases.all();
-    reply.u8(replyKind.leases);
-    reply.u32(all.length);
-    for (const { id } of all) writeNumber(reply, id, "lease");
-  }
-
-  /** Answers `changes` for watches that receive only the newest value. */
-  newest(prefix: Uint8Array, from: ChangePlace, recent: Recent, reply: ByteWriter): "some" | "none" | "forgotten" {
-    return writeNewest(this.revisions, this.#byKey, prefix, from, recent, reply);
-  }
-
-  #lease(id: bigint): Lease {
-    const lease = this.revisions.leases.get(id);
-    if (lease === undefined) throw new StoreError("noLease");
-    return lease;
-  }
-
-  #end(lease: Lease): void {
-    for (const entry of this.#entriesOf(lease)) this.revisions.deleteEntry(entry);
-    this.revisions.leases.delete(lease.id);
-    this.revisions.commit();
-  }
-
-  /** The entries of a lease, in the order of their keys. The order of their numbers differs between replicas. */
-  #entriesOf({ entries }: Lease): readonly number[] {
-    const { entries: stored } = this.revisions.state;
-    const keys = Array.from(entries, (entry) => ({ entry, key: stored.key(entry) }));
-    return keys.sort((one, other) => compareBytes(one.key, other.key, 0, other.key.length)).map(({ entry }) => entry);
-  }
-
-  #writeRevision(reply: ByteWriter): void {
-    reply.u8(replyKind.revision);
-    reply.integer(this.revisions.current);
-  }
-
-  /** @param ageMs the time since the last renewal */
-  #writeLease(lease: Lease, withKeys: boolean, reply: ByteWriter, ageMs = 0): void {
-    reply.u8(replyKind.lease);
-    writeNumber(reply, lease.id, "lease");
-    reply.integer(lease.ttlSeconds);
-    reply.integer(Math.max(0, 1000 * lease.ttlSeconds - Math.round(ageMs)));
-    const entries = withKeys ? this.#entriesOf(lease) : [];
-    reply.u32(entries.length);
-    for (const entry of entries) reply.bytes(this.revisions.state.entries.key(entry));
+  #import(command: ByteReader, reply: ByteWriter): void {
+    const imported = importChanges(this.#revisions, this.contents.imported, readImport(command));
+    this.contents.imported = imported;
+    reply.u8(replyKind.imported);
+    for (const number of [imported.revision, imported.offset, imported.through]) reply.integer(number);
   }
 }
 
-/** Runs an operation that the store may refuse. In that case, the reason becomes the reply. */
-function refusing(reply: ByteWriter, act: () => void): void {
-  const at = reply.length;
-  try {
-    act();
-  } catch (failure) {
-    if (!(failure instanceof StoreError)) throw failure;
-    reply.truncate(at);
-    writeStoreError(reply, failure);
-  }
+/** If the store has refused a call, the reason becomes the reply. Other errors are thrown again. */
+function refuse(failure: unknown, reply: ByteWriter, at: number): void {
+  if (!(failure instanceof StoreError)) throw failure;
+  reply.truncate(at);
+  writeStoreError(reply, failure);
 }
 
-/**
- * Reports the parts of the state that a command or query may use: for a transaction the written keys, otherwise
- * everything.
- */
-export function storeTouches(kind: number, command: ByteReader, touch: Touch): void {
-  if (kind === commandKind.transaction && singlePut.read(command)) {
-    touch(undefined, false);
-    touch(byteString(command.source, singlePut.keyStart, singlePut.keyEnd), true);
-  } else if (kind === commandKind.transaction) transactionTouches(readTransaction(command), touch);
-  else touch(undefined, writingKinds.has(kind));
-}
-
-const writingKinds: ReadonlySet<number> = new Set([commandKind.begin, commandKind.revoke, commandKind.expire]);
-
-function transactionTouches(transaction: Transaction, touch: Touch): void {
-  touch(undefined, false);
-  for (const operation of [...transaction.success, ...transaction.failure]) {
-    const { kind } = operation;
-    if (kind === "transaction") transactionTouches(operation.transaction, touch);
-    else if (kind === "put") touch(byteString(operation.key), true);
-    else if (kind === "delete") touch(operation.end === undefined ? byteString(operation.key) : undefined, true);
-  }
+/** The error for a call whose kind was just read. */
+export function unknownKind(what: "command" | "query", call: ByteReader, kind: number): DecodeError {
+  return new DecodeError(`${what} kind`, call.offset - 1, `one that the store knows, got ${kind}`);
 }

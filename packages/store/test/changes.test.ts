@@ -29,6 +29,7 @@ class Host {
   readonly machine = new KeyValueMachine();
   readonly replica = new Replica({ machine: this.machine, node: 1 });
   readonly replies: Uint8Array[] = [];
+  session = 1;
   #sequence = 0;
 
   constructor() {
@@ -44,7 +45,7 @@ class Host {
   /** Applies a request with the number of the previous one, as a client repeats it. */
   writeAgain(...commands: readonly Write[]): void {
     const writer = new RequestWriter();
-    writer.begin({ client, replyTo: 2, session: 1, sequence: this.#sequence, acknowledged: 1 });
+    writer.begin({ client, replyTo: 2, session: this.session, sequence: this.#sequence, acknowledged: 1 });
     for (const command of commands) writer.add(command);
     this.#apply(writer.take());
   }
@@ -240,6 +241,8 @@ test("a restored store reuses no revision, and knows no revision that came after
     // The old store gave revisions from 4 on to its writes after the backup.
     for (const from of [2, 4, 100]) expect(host.changes(from, { slot: from, index: 0 })).toEqual([undefined]);
     host.replica.apply(slot + 1, encodeOpen({ client, replyTo: 2 }, 1), () => undefined);
+    // The sessions of the old cluster keep their numbers to themselves, too.
+    host.session = slot + 1;
     host.write(put("x/1", "c"));
     const next = 3 + passedOver + 1;
     expect(host.changes(5, { slot: next, index: 0 })[0]?.changes).toEqual([`${next} x/1=c`]);

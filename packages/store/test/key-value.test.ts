@@ -269,7 +269,7 @@ test("cas of a missing key succeeds only if the client expects that it is missin
 
 test("data above a limit is refused before it is sent, and the error names the limit", () => {
   const store = new Store();
-  const [longKey, longValue] = ["é".repeat(limits.keyBytes / 2 + 1), "v".repeat(limits.storedBytes + 1)];
+  const [longKey, longValue] = ["é".repeat(limits.largeStoredBytes / 2 + 1), "v".repeat(limits.largeStoredBytes + 1)];
   for (const act of [
     () => store.put(longKey, ""),
     () => store.append(longKey, ""),
@@ -278,7 +278,12 @@ test("data above a limit is refused before it is sent, and the error names the l
     () => store.get(longKey),
   ]) {
     expect(act).toThrowError(
-      expect.objectContaining({ name: "LimitError", limit: "keyBytes", limitBytes: 1024, sizeBytes: 1026 }),
+      expect.objectContaining({
+        name: "LimitError",
+        limit: "keyBytes",
+        limitBytes: 1536 * 1024,
+        sizeBytes: 1536 * 1024 + 2,
+      }),
     );
   }
   for (const act of [
@@ -287,7 +292,7 @@ test("data above a limit is refused before it is sent, and the error names the l
     () => store.cas("k", undefined, longValue),
     () => store.cas("k", longValue, ""),
   ]) {
-    expect(act).toThrowError(expect.objectContaining({ limit: "storedBytes", sizeBytes: limits.storedBytes + 1 }));
+    expect(act).toThrowError(expect.objectContaining({ limit: "storedBytes", sizeBytes: limits.largeStoredBytes + 1 }));
   }
   expect(store.machine.size).toBe(0);
 });
@@ -363,7 +368,7 @@ test("text with half a surrogate pair is refused, because it has no bytes of its
 
 test("a refused command leaves nothing in the writer", () => {
   const writer = new ByteWriter();
-  const [long, cut] = ["k".repeat(limits.keyBytes + 1), "\ud800"];
+  const [long, cut] = ["k".repeat(limits.largeStoredBytes + 1), "\ud800"];
   for (const encode of [
     () => encodePut(writer, long, "v"),
     () => encodePut(writer, "k", cut),

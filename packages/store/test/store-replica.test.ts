@@ -286,7 +286,7 @@ test("a write runs only the waiting queries for its own key again", () => {
   expect(queries).toBe(1);
 });
 
-test("a compaction does not end a watch that has waited, unless it may have removed a change for it", () => {
+test("a compaction does not end a watch that has waited, even in the slot of its change", () => {
   const compactTo =
     (revision: number): Write =>
     (command) =>
@@ -320,9 +320,7 @@ test("a compaction does not end a watch that has waited, unless it may have remo
   const change = { kind: "put", revision: revision + 1 };
   expect(outcome(put("x/1", "new"))).toMatchObject([change]);
   expect(outcome(put("x/1", "new"), compactTo(revision + 1))).toMatchObject([change]);
-  expect(outcome(put("x/1", "new"), put("y", "4"), compactTo(revision + 2))).toEqual([
-    new StoreError("compacted", revision + 2),
-  ]);
+  expect(outcome(put("x/1", "new"), put("y", "4"), compactTo(revision + 2))).toMatchObject([change]);
 });
 
 function outcomeOf(read: () => readonly unknown[]): readonly unknown[] {

@@ -15,6 +15,7 @@ import {
 import type { Admission, Gate, Hello, Peer, Permission, Welcome } from "@synod/transports/network";
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { StorageError } from "@synod/storage";
+import type { MemberFacts } from "../member-facts.ts";
 import type { NodeStarts } from "../node-starts.ts";
 import type { AddressBook } from "./address-book.ts";
 import { KnownDisks } from "./known-disks.ts";
@@ -28,6 +29,7 @@ export interface NodeGateOptions extends NodeNetwork {
   readonly node: number;
   readonly protocol: string;
   readonly book: AddressBook;
+  readonly facts?: MemberFacts | undefined;
   /** The record of this node's starts. */
   readonly starts: NodeStarts;
   /**
@@ -57,7 +59,7 @@ export class NodeGate implements Gate {
   }
 
   introduce(): Hello["about"] {
-    return { ...this.#about, starts: this.#starts.all };
+    return { ...this.#about, starts: this.#starts.all, facts: this.#options.facts?.own };
   }
 
   get #about(): Hello["about"] {
@@ -140,8 +142,13 @@ export class NodeGate implements Gate {
         );
       }
     }
+    const facts = Object(about["facts"]);
+    if (this.#options.facts?.isTooOld(facts) === true) {
+      throw new Refused(`node ${node} runs an earlier release, which cannot run the store of this cluster: upgrade it`);
+    }
     this.#diskOf.set(node, this.#disks.check(node, about["disk"]));
     this.#checkOwnFolder(about["starts"]);
+    this.#options.facts?.greeted(node, facts);
     book.setReported(node, about["address"]);
     book.addHints(about["nodes"]);
   }

@@ -4,6 +4,7 @@
  * can call all others even if they do not know it yet.
  */
 import { isRead } from "@synod/machines";
+import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand, nodeOf, roleOf, type Address } from "@synod/protocol";
 import type { AppliedValues } from "@synod/driver";
 import { errorCode, StorageError } from "@synod/storage";
@@ -15,6 +16,7 @@ import { clearInterval, setInterval } from "node:timers";
 import { AddressBook } from "./address-book.ts";
 import { Agreement } from "./agreement.ts";
 import type { NetworkNotice, NoticeEvent, Question } from "../control.ts";
+import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
 import { NodeGate } from "./gate.ts";
 import { KnownPlaces } from "./known-places.ts";
@@ -24,6 +26,7 @@ import { TrafficCounters, type NetworkReport } from "./traffic.ts";
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
   readonly protocol: string;
+  readonly facts?: MemberFacts | undefined;
   /** The commands that this node has applied; without them, nothing is compared. */
   readonly applied?: AppliedValues;
   /** Called when the data folder turns out to be an old copy. All roles must stop. */
@@ -48,6 +51,7 @@ const clientMessages: Readonly<Record<string, Permission>> = {
 interface ClientMessage {
   readonly kind: string;
   readonly command?: unknown;
+  readonly query?: unknown;
 }
 
 /**
@@ -202,9 +206,10 @@ export class NodeLink {
     this.#traffic.countReceived(message.kind);
     const needed = permissionFor(message);
     const client = this.#gate.clientAt(networkEndpointOf(from));
-    return (
-      needed !== undefined && client !== undefined && permissions.indexOf(client.may) >= permissions.indexOf(needed)
-    );
+    if (needed === undefined || client === undefined) return false;
+    if (client.may === "administer") return true;
+    const reachesAccounts = this.#options.machine === storeMachine && needsAdministration(message);
+    return !reachesAccounts && permissions.indexOf(client.may) >= permissions.indexOf(needed);
   }
 
   /** Counts a message that is sent to another process. */

@@ -23,6 +23,7 @@ import type { SnapshotRefusal } from "@synod/driver";
 import type { MachineError, StateMachine } from "@synod/machines";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
+import type { MemberFacts } from "../member-facts.ts";
 
 /** What the thread offers to a role and its replica. */
 export interface ActorContext {
@@ -31,6 +32,7 @@ export interface ActorContext {
   /** The clock of the node's machine. */
   readonly clock: Clock;
   readonly newMachine: () => StateMachine;
+  readonly facts?: MemberFacts | undefined;
   /** Opens the store for the role's snapshots. Called at most once. */
   readonly openSnapshots: () => SnapshotStore;
   /** A snapshot is due after values with this many bytes were applied. */

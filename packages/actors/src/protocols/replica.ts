@@ -26,6 +26,7 @@ export function replicationOf<Message, Entry>(
     applied,
     machineFailed,
     members,
+    facts,
     snapshotBytes,
   }: ActorContext,
   { snapshotSlots, memberships, sameSlots, proposes, unordered, needsOwnSnapshot }: ReplicaTraits,
@@ -33,8 +34,11 @@ export function replicationOf<Message, Entry>(
   front: Front<Message | Request | Response | SnapshotPart, Entry, ReplicaDelivery>,
 ) => Replication<Message | Request | Response | SnapshotPart, Entry> {
   return (front) => {
-    const replica = new Replica({ machine: newMachine(), node, ...(unordered && { unordered }) });
+    const machine = newMachine();
+    facts?.runs(machine, memberships?.latest.membership.members);
+    const replica = new Replica({ machine, node, ...(unordered && { unordered }) });
     const propose = (request: Request): void => front.send(addressOf("proposer", node), request);
+    const due = proposes && new DueProposals(replica, { propose, clock, members: () => facts?.all });
     return new Replication({
       ...front,
       learner,
@@ -47,7 +51,7 @@ export function replicationOf<Message, Entry>(
       ...(members && { members }),
       ...(sameSlots && applied && { applied }),
       snapshotBytes,
-      ...(proposes && { ticked: new DueProposals(replica, { propose, clock }).tick }),
+      ...(due && { ticked: due.tick, heard: due.heard }),
       ...(snapshotSlots === undefined ? {} : { snapshotSlots }),
       ...(memberships === undefined ? {} : { memberships }),
     });

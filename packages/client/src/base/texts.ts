@@ -1,7 +1,8 @@
 /**
  * Callers use keys and values as text or bytes; messages contain bytes.
  */
-import { illFormed, keyData, NotText, readValue, valueData } from "@synod/machines";
+import { illFormed, keyData, largeValueData, LimitError, NotText, readValue, valueData } from "@synod/machines";
+import { limits } from "@synod/protocol";
 import type { ByteReader } from "@synod/wire";
 import { CommandRefused, UnreadableReply } from "../errors.ts";
 
@@ -18,12 +19,24 @@ export function sound<Given>(field: string, given: Given): Given {
 
 /** Copies the bytes, because the caller may change them. @throws CommandRefused, LimitError, TypeError */
 export function encodeKey(key: string | Uint8Array): Uint8Array {
-  return Uint8Array.from(keyData(sound("key", key)));
+  return new Uint8Array(keyData(sound("key", key)));
 }
 
 /** Copies the bytes, because the caller may change them. @throws CommandRefused, LimitError, TypeError */
 export function encodeValue(value: string | Uint8Array): Uint8Array {
-  return Uint8Array.from(valueData(sound("value", value)));
+  return new Uint8Array(largeValueData(sound("value", value)));
+}
+
+/** `encodeKey` for the services without revisions, which have lower limits. */
+export function encodeShortKey(key: string | Uint8Array): Uint8Array {
+  const bytes = encodeKey(key);
+  if (bytes.length > limits.keyBytes) throw new LimitError("keyBytes", bytes.length);
+  return bytes;
+}
+
+/** `encodeValue` for the services without revisions. */
+export function encodeShortValue(value: string | Uint8Array): Uint8Array {
+  return new Uint8Array(valueData(sound("value", value)));
 }
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });

@@ -3,7 +3,7 @@
  *
  * It continues from a position among the changes that is the same on all replicas. So any replica can continue where
  * the last answer ended, whatever has happened to the others. Changes that the reader has not requested yet wait in the
- * store, not here.
+ * store, not here. Each answer holds the next changes for a while, so a compaction does not end a watch that keeps up.
  */
 import {
   encodeHistory,
@@ -88,8 +88,10 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       /** The last revision, with the changes of it that have arrived so far. */
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;
       let toldAt = now();
+      let isContinued = false;
       for (;;) {
-        const [page, isUrgent] = yield* this.#ask(place, signal);
+        const [page, isUrgent] = yield* this.#ask(place, isContinued, signal);
+        isContinued = true;
         for (const { revision: changed, ...change } of page.changes) {
           if (last !== undefined && last.revision !== changed) yield last;
           if (last?.revision !== changed) last = { revision: changed, changes: [] };
@@ -117,7 +119,11 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
    * Returns the next changes, and whether the answer includes every acknowledged write. A query that may wait is answered when
    * there is a change. If progress is requested meanwhile, a second query is answered at once.
    */
-  *#ask(place: ChangePlace, signal: AbortSignal): Routine<readonly [page: HistoryPage, isUrgent: boolean]> {
+  *#ask(
+    place: ChangePlace,
+    isContinued: boolean,
+    signal: AbortSignal,
+  ): Routine<readonly [page: HistoryPage, isUrgent: boolean]> {
     const { key, end, previous, only } = this.#options;
     const isUrgent = this.#wantsProgress;
     let second: AbortController | undefined;
@@ -126,7 +132,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       return yield* answerTo((resolve, reject) => {
         const ask = (mayWait: boolean, { signal: over }: AbortController, fail = reject): void =>
           this.#parts.session.submitQuery(
-            (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait }),
+            (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait, isContinued }),
             readHistory,
             (page) => resolve([page, !mayWait]),
             fail,

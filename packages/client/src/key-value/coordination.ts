@@ -3,6 +3,7 @@
  */
 import type { Connection } from "../session/connection.ts";
 import { promiseOf } from "../base/routine.ts";
+import type { MembersKnow } from "../legacy/earlier-store.ts";
 import { passBarrier, type BarrierOptions } from "./barrier.ts";
 import { Election } from "./election.ts";
 import type { LeasedStore } from "./leased-key.ts";
@@ -20,7 +21,7 @@ export class CoordinationClient extends StoreClient {
   readonly #connection: Connection;
   #lockStore: LockStore | undefined;
 
-  constructor(connection: Connection, membersKnow?: () => Promise<void>) {
+  constructor(connection: Connection, membersKnow?: MembersKnow) {
     super(connection, membersKnow);
     this.#connection = connection;
   }

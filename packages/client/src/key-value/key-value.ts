@@ -10,8 +10,6 @@ import {
   encodeGet,
   encodeKeys,
   encodePut,
-  keyData,
-  largeValueData,
   LimitError,
   readBytes,
   readEntries,
@@ -20,15 +18,17 @@ import {
   readOk,
 } from "@synod/machines";
 import { limits } from "@synod/protocol";
+import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
+import { mayBeTooLarge, type MembersKnow } from "../legacy/earlier-store.ts";
 import { CoordinationClient } from "./coordination.ts";
 import { encodeWhere, readRevision } from "./lock-store.ts";
 import { eachOf } from "../base/routine.ts";
-import { appendLocked, casLocked, deleteLocked, putLocked } from "./locked-writes.ts";
+import { appendLocked, casByRevision, casLocked, deleteLocked, putLocked } from "./locked-writes.ts";
 import { nothingToDo, type WriteOptions } from "./write-options.ts";
-import { decodeText, readText } from "../base/texts.ts";
+import { decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import { watch, type Change, type WatchOptions } from "./watching.ts";
 
 /** Selects a part of the keys. */
@@ -56,11 +56,8 @@ export interface EntryPage<Data extends string | Uint8Array = string> {
 export class KeyValueClient extends CoordinationClient {
   readonly #connection: Connection;
 
-  /**
-   * @param membersKnow resolves when all members of the cluster support revisions, and rejects if they do not; members
-   *   in one process always do
-   */
-  constructor(connection: Connection, membersKnow?: () => Promise<void>) {
+  /** @param membersKnow see `MembersKnow`; members in one process need none */
+  constructor(connection: Connection, membersKnow?: MembersKnow) {
     super(connection, membersKnow);
     this.#connection = connection;
   }
@@ -71,28 +68,20 @@ export class KeyValueClient extends CoordinationClient {
    */
   put(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<void> {
     if (options?.lock !== undefined) return putLocked(this, key, value, options);
-    const stored = this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
-    return mayNeedRevisions(value) ? this.#storeLarge(stored, key, value, options) : stored;
+    if (mayBeTooLarge(key, value))
+      return this.#writeLarge(key, (command) => encodePut(command, key, value), readOk, options);
+    return this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
   }
 
-  /**
-   * Stores a large value with a transaction, because a store without revisions refuses it. A transaction lets the
-   * revisions begin if all nodes support them.
-   */
-  async #storeLarge(
-    stored: Promise<void>,
+  /** A write that the store of an earlier release may refuse for its size, until it is current. */
+  async #writeLarge<Answer>(
     key: string | Uint8Array,
-    value: string | Uint8Array,
-    options?: CallOptions,
-  ): Promise<void> {
-    try {
-      await stored;
-    } catch (failure) {
-      const lacksRevisions = failure instanceof LimitError && failure.limitBytes === limits.storedBytes;
-      if (!lacksRevisions || !this.#connection.hasRevisions) throw failure;
-      const put = { kind: "put", key: keyData(key), value: largeValueData(value) } as const;
-      await this.transact({ compare: [], success: [put], failure: [] }, options);
-    }
+    encode: (command: ByteWriter) => void,
+    decode: (reply: ByteReader) => Answer,
+    options: CallOptions | undefined,
+  ): Promise<Answer> {
+    if (!this.#connection.hasRevisions) encodeShortKey(key);
+    return this.earlier.run((attempt) => this.#connection.session.command(encode, decode, attempt), options, "current");
   }
 
   /**
@@ -114,7 +103,7 @@ export class KeyValueClient extends CoordinationClient {
   /** Appends to a value, or stores it if the key does not exist. Resolves with the new length in bytes. */
   append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
     if (options?.lock !== undefined) return appendLocked(this, key, value, options);
-    return this.#connection.session.command((command) => encodeAppend(command, key, value), readInteger, options);
+    return this.#writeLarge(key, (command) => encodeAppend(command, key, value), readInteger, options);
   }
 
   /** Removes a key. Resolves with whether it existed. */
@@ -151,7 +140,7 @@ export class KeyValueClient extends CoordinationClient {
 
   /**
    * Stores `value` if the present value is `expected` (undefined: if the key does not exist). Resolves with whether it
-   * was stored. The two values together may have about 1 MiB, which is too little for two values of the largest size.
+   * was stored.
    */
   async cas(
     key: string | Uint8Array,
@@ -160,14 +149,15 @@ export class KeyValueClient extends CoordinationClient {
     options?: WriteOptions,
   ): Promise<boolean> {
     if (options?.lock !== undefined) return casLocked(this, key, expected, value, options);
-    const stored = await this.#connection.session
-      .command((command) => encodeCas(command, key, expected, value), readInteger, options)
-      .catch((failure: unknown) => {
-        if (!(failure instanceof LimitError) || failure.limit !== "valueBytes") throw failure;
-        const what = "a cas, which contains the expected value and the new one,";
-        throw new LimitError(failure.limit, failure.sizeBytes, { what, limitBytes: failure.limitBytes });
-      });
-    return stored === 1;
+    try {
+      return (
+        (await this.#writeLarge(key, (command) => encodeCas(command, key, expected, value), readInteger, options)) === 1
+      );
+    } catch (failure) {
+      const areTooLargeTogether = failure instanceof LimitError && failure.limit === "valueBytes";
+      if (!areTooLargeTogether || !this.#connection.hasRevisions) throw failure;
+      return casByRevision(this, key, expected, value, options);
+    }
   }
 
   /**
@@ -242,8 +232,8 @@ export class KeyValueClient extends CoordinationClient {
 
   /**
    * Reports the keys that begin with `prefix` and their values, and then each change, by any client, as soon as it is
-   * applied. Of several writes to the same key in quick succession, it may report only the last, and it may report a
-   * change twice. It continues when nodes fail, and ends when the client closes.
+   * applied. A reader that falls far behind gets the present values instead of the changes that it has missed.
+   * It continues when nodes fail, and ends when the client closes.
    *
    * Throws ChangesMissed when `from` is too old or ahead of the store, and UnreadableReply when a key or value is not
    * text; `watchBytes` reads any.
@@ -311,9 +301,4 @@ export class KeyValueClient extends CoordinationClient {
 function mostOf(limit: number = limits.listedKeys): number {
   if (Number.isInteger(limit) && limit > 0) return Math.min(limit, limits.listedKeys);
   throw new RangeError(`limit: expected an integer from 1, got ${limit}`);
-}
-
-/** Whether a value may be too large for a store without revisions. A character has up to 3 bytes. */
-function mayNeedRevisions(value: string | Uint8Array | undefined): boolean {
-  return 3 * (value?.length ?? 0) > limits.storedBytes;
 }

@@ -1,10 +1,11 @@
 /**
- * The plain writes as transactions, which can compare the token of a lock.
+ * The plain writes as transactions, which can compare the token of a lock, or a revision in place of a large value.
  */
 import { keyData, largeValueData, type Comparison } from "@synod/machines";
-import { sound } from "../base/texts.ts";
+import { limits } from "@synod/protocol";
+import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";
-import type { WriteOptions } from "./write-options.ts";
+import { nothingToDo, type WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
 
@@ -38,11 +39,33 @@ export async function casLocked(
   options: WriteOptions,
 ): Promise<boolean> {
   const put = putOf(key, value);
+  if (3 * (expected?.length ?? 0) + put.value.length > limits.storedBytes)
+    return casByRevision(store, key, expected, value, options);
   const isExpected: Comparison =
     expected === undefined
       ? { key: put.key, target: "version", is: "equal", operand: 0 }
       : { key: put.key, target: "value", is: "equal", operand: largeValueData(sound("expected value", expected)) };
   return (await store.transact({ compare: [isExpected], success: [put], failure: [] }, options)).succeeded;
+}
+
+/** A cas whose two values may not fit into one request. The client compares the value, and the store its revision. */
+export function casByRevision(
+  store: StoreClient,
+  key: Data,
+  expected: Data | undefined,
+  value: Data,
+  options: WriteOptions | undefined,
+): Promise<boolean> {
+  const [wanted, next] = [expected === undefined ? undefined : encodeValue(expected), encodeValue(value)];
+  return store.atomically(async (attempt) => {
+    const held = (await attempt.get(key))?.value;
+    const isExpected =
+      held === undefined || wanted === undefined ? held === wanted : Buffer.compare(held, wanted) === 0;
+    if (isExpected) attempt.put(key, next);
+    // Without a write, nothing else would compare the lock.
+    else if (options?.lock !== undefined) await store.transact(nothingToDo, options);
+    return isExpected;
+  }, options);
 }
 
 function putOf(key: Data, value: Data) {

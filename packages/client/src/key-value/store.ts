@@ -1,10 +1,10 @@
 /**
- * The calls of the store that need revisions: ranges, also of the past, and transactions.
+ * The calls of the store that need revisions: ranges, also of the past, transactions, changes and leases.
  */
 import {
-  encodeBegin,
   encodeCompact,
   encodeGrant,
+  encodeHistory,
   encodeLease,
   encodeLeases,
   encodeRange,
@@ -15,27 +15,28 @@ import {
   mayWrite,
   readLease,
   readLeases,
-  readOk,
+  readHistory,
   readRangePage,
   readStoreRevision,
-  readTransactionReply,
   requireSingleWrites,
   StoreError,
   type LeaseRecord,
-  type PageRequest,
-  type RangePage,
   type RangeReply,
   type RangeRequest,
   type Retention,
   type Transaction,
   type TransactionReply,
 } from "@synod/machines";
+import { encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, type ChangesOptions } from "./changes.ts";
-import { readRange } from "./whole-range.ts";
+import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
+import { internalsKey, StoreInternals } from "./internals.ts";
+import { readRange, type ReadPage } from "./whole-range.ts";
+import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
 import { Cancelled, Closed, CommandRefused, LockLost } from "../errors.ts";
 import type { Time } from "../base/time.ts";
@@ -45,8 +46,8 @@ import { comparisonsOf, nothingToDo, type WriteOptions } from "./write-options.t
 export interface RangeQuery extends RangeRequest {
   readonly staleMs?: number | undefined;
   /**
-   * False to reject with a StoreError if the store has no revisions yet. By default, this read lets them begin, which needs
-   * an answer of all nodes.
+   * False to reject with a StoreError if the store of an earlier release has no revisions yet. By default, this read lets
+   * them begin, which needs an answer of all nodes.
    */
   readonly beginRevisions?: boolean | undefined;
 }
@@ -64,13 +65,14 @@ export interface LeaseTerms {
 
 export class StoreClient {
   readonly #connection: Connection;
-  /** Resolves if all members support revisions, and rejects if they do not. */
-  readonly #membersKnow: () => Promise<void>;
-  #hasBegun = false;
+  protected readonly earlier: EarlierStore;
 
-  constructor(connection: Connection, membersKnow = async (): Promise<void> => undefined) {
+  /** @param membersKnow see `MembersKnow`; members in one process need none */
+  constructor(connection: Connection, membersKnow?: MembersKnow) {
     this.#connection = connection;
-    this.#membersKnow = membersKnow;
+    this.earlier = new EarlierStore(connection, membersKnow);
+    const internals = new StoreInternals(connection, this.earlier, (options) => this.#pagesFor(options));
+    Object.defineProperty(this, internalsKey, { value: internals });
   }
 
   /**
@@ -78,23 +80,25 @@ export class StoreClient {
    * unless `staleMs` is set, and is not written to the log. Rejects with a StoreError for a revision that is compacted or
    * does not exist yet.
    */
-  range({ staleMs, beginRevisions = true, ...request }: RangeQuery, options: QueryOptions = {}): Promise<RangeReply> {
+  async range(
+    { staleMs, beginRevisions = true, ...request }: RangeQuery,
+    options: QueryOptions = {},
+  ): Promise<RangeReply> {
     const asked = staleMs === undefined ? options : { ...options, staleMs };
-    const upToDate = { ...options, staleMs: 0 };
-    const { session } = this.#connection;
-    const ask = (first: QueryOptions): Promise<RangeReply> => {
+    const ask = (attempt: QueryOptions | undefined): Promise<RangeReply> => {
+      if (request.end !== undefined) return promiseOf(readRange(request, this.#pagesFor(attempt)));
       // The record of a single key always fits into one page.
-      if (request.end === undefined)
-        return session.query((query) => encodeRange(query, request), readWholeRange, first);
-      return promiseOf(readRange(request, (page, mayBeBehind) => this.#askPage(page, mayBeBehind ? first : upToDate)));
+      return this.#connection.session.query((query) => encodeRange(query, request), readWholeRange, attempt);
     };
-    return this.#ask(ask, asked, beginRevisions);
+    this.#connection.requireRevisions();
+    return beginRevisions ? this.earlier.run(ask, asked, "revisions") : ask(asked);
   }
 
   /**
    * Runs one of two lists of operations, depending on the comparisons. All changes get the same revision. Rejects with
    * a StoreError when the transaction is refused, and with LockLost when `lock` has another holder; nothing has changed
-   * then.
+   * then. Results may have any size. If large ones can no longer be read after a write, the call rejects with a
+   * CommandRefused whose `outcome` is `unanswered`.
    */
   async transact(transaction: Transaction, { lock, ...options }: WriteOptions = {}): Promise<TransactionReply> {
     if (lock !== undefined) {
@@ -108,9 +112,22 @@ export class StoreClient {
       return reply;
     }
     requireSingleWrites(transaction);
-    const encode = (writer: ByteWriter): void => encodeTransaction(writer, transaction);
-    if (mayWrite(transaction)) return this.#command(encode, readTransactionReply, options);
-    return this.#query(encode, readTransactionReply, options);
+    this.#connection.requireRevisions();
+    const writes = mayWrite(transaction);
+    const send = (attempt: CallOptions | undefined): Promise<PagedReply> => {
+      const encode = this.earlier.isEarlier ? encodeTransaction : encodePagedTransaction;
+      const { session } = this.#connection;
+      return session[writes ? "command" : "query"]((writer) => encode(writer, transaction), readPagedReply, attempt);
+    };
+    const reply = await this.earlier.run(send, options, "revisions");
+    if (isWhole(reply)) return reply;
+    try {
+      return await promiseOf(wholeReply(transaction, reply, this.#replyReads(options)));
+    } catch (failure) {
+      if (!writes) throw failure;
+      const message = `the transaction has taken effect in revision ${reply.revision}, but its results could not be read: ${String(failure)}`;
+      throw new CommandRefused({ message, outcome: "unanswered" });
+    }
   }
 
   /**
@@ -157,8 +174,8 @@ export class StoreClient {
   }
 
   /**
-   * Limits the history that the store keeps, by default to 100,000 changes and 32 MiB. With `seconds` it also removes
-   * older changes.
+   * Limits the history that the store keeps. With `seconds` it also removes older changes. The default is 100,000 changes
+   * and 32 MiB, or the history that the server for clients of etcd has set.
    */
   async retain(retention: Retention, options?: CallOptions): Promise<void> {
     await this.#command((command) => encodeRetain(command, retention), readStoreRevision, options);
@@ -173,9 +190,12 @@ export class StoreClient {
     return this.#command((command) => encodeGrant(command, id, ttlSeconds), readLease, options);
   }
 
-  /** Ends a lease, and deletes its keys in one revision. Rejects with a StoreError if the lease does not exist. */
-  async revokeLease(id: bigint, options?: WriteOptions): Promise<void> {
-    await this.#command((command) => encodeRevoke(command, id), readStoreRevision, options);
+  /**
+   * Ends a lease, deletes its keys in one revision, and resolves with the revision after that. Rejects with a StoreError if
+   * the lease does not exist.
+   */
+  revokeLease(id: bigint, options?: WriteOptions): Promise<number> {
+    return this.#command((command) => encodeRevoke(command, id), readStoreRevision, options);
   }
 
   /** Renews a lease for its full time. Rejects with a StoreError if the lease does not exist. */
@@ -212,85 +232,61 @@ export class StoreClient {
     return this.#query(encodeLeases, readLeases, options);
   }
 
-  /**
-   * A command that needs revisions. Only a transaction can compare a lock and write in one step. For other commands, the
-   * client compares the lock just before.
-   */
-  #command<Answer>(
+  /** Only a transaction can compare a lock and write in one step. For other commands, the client compares the lock just before. */
+  async #command<Answer>(
     encode: (command: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
     options?: WriteOptions,
   ): Promise<Answer> {
-    const { session } = this.#connection;
-    if (this.#hasBegun && options?.lock === undefined) return session.command(encode, decode, options);
-    const isAllowed = options?.lock === undefined ? this.#begin(options) : this.transact(nothingToDo, options);
-    return isAllowed.then(() => session.command(encode, decode, options));
+    this.#connection.requireRevisions();
+    if (options?.lock !== undefined) await this.transact(nothingToDo, options);
+    return this.earlier.run(
+      (attempt) => this.#connection.session.command(encode, decode, attempt),
+      options,
+      "revisions",
+    );
   }
 
-  /** A query that needs revisions. */
-  #query<Answer>(
+  async #query<Answer>(
     encode: (query: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
     options?: QueryOptions,
   ): Promise<Answer> {
-    return this.#ask((asked) => this.#connection.session.query(encode, decode, asked), options);
-  }
-
-  /**
-   * Asks a question that needs revisions. Only if the store has none yet, lets them begin and asks again. So a node
-   * that cannot reach the others still answers a read that accepts older answers.
-   */
-  async #ask<Answer>(
-    ask: (options: QueryOptions) => Promise<Answer>,
-    options: QueryOptions = {},
-    mayBegin = true,
-  ): Promise<Answer> {
     this.#connection.requireRevisions();
-    try {
-      return await ask(options);
-    } catch (failure) {
-      // A node of an earlier release does not know the question.
-      if (!mayBegin || !(isWithoutRevisions(failure) || failure instanceof CommandRefused)) throw failure;
-    }
-    await this.#begin(options);
-    // A replica that is behind may still have no revisions.
-    return ask({ ...options, staleMs: 0 });
-  }
-
-  /**
-   * Lets the revisions of the store begin if they have not. The first command that needs them does this, because nodes of
-   * an earlier release must not apply it.
-   */
-  async #begin(options?: CallOptions): Promise<void> {
-    if (this.#hasBegun) return;
-    this.#connection.requireRevisions();
-    try {
-      await promiseOf(this.#askPage(nothing, options));
-    } catch (failure) {
-      // A node of an earlier release does not know this command.
-      if (failure instanceof CommandRefused) throw new StoreError("noRevisions");
-      if (!isWithoutRevisions(failure)) throw failure;
-      await this.#membersKnow();
-      await this.#connection.session.command(encodeBegin, readOk, options);
-    }
-    this.#hasBegun = true;
+    return this.earlier.run((attempt) => this.#connection.session.query(encode, decode, attempt), options, "revisions");
   }
 
   async #revision(signal: AbortSignal): Promise<number> {
-    const ask = (options: QueryOptions): Promise<RangePage> => promiseOf(this.#askPage(nothing, options));
-    return (await this.#ask(ask, { deadlineMs: Infinity, signal })).revision;
+    const options = { deadlineMs: Infinity, signal };
+    return (await this.#query((query) => encodeRange(query, nothing), readRangePage, options)).revision;
   }
 
-  #askPage(request: PageRequest, options?: QueryOptions): Routine<RangePage> {
-    const { session } = this.#connection;
+  #pagesFor(options: QueryOptions | undefined): ReadPage {
+    return (request, mayBeBehind) =>
+      this.#ask(
+        (query) => encodeRange(query, request),
+        readRangePage,
+        mayBeBehind ? options : { ...options, staleMs: 0 },
+      );
+  }
+
+  #replyReads(options: CallOptions): ReplyReads {
+    const upToDate = { ...options, staleMs: 0 };
+    return {
+      page: this.#pagesFor(upToDate),
+      history: (request) => this.#ask((query) => encodeHistory(query, request), readHistory, upToDate),
+    };
+  }
+
+  #ask<Answer>(
+    encode: (query: ByteWriter) => void,
+    decode: (reply: ByteReader) => Answer,
+    options: QueryOptions | undefined,
+  ): Routine<Answer> {
     return answerTo((resolve, reject) =>
-      session.submitQuery((query) => encodeRange(query, request), readRangePage, resolve, reject, options),
+      this.#connection.session.submitQuery(encode, decode, resolve, reject, options),
     );
   }
-}
-
-function isWithoutRevisions(failure: unknown): boolean {
-  return failure instanceof StoreError && failure.reason === "noRevisions";
 }
 
 /** Resolves after this many milliseconds, or when the signal fires. */

@@ -1,64 +1,43 @@
 /**
- * A watch: reports the keys with a prefix and their values, and then each change.
- *
- * One replica reports a change as soon as it has applied it; if it is silent for long, another one is asked. A replica
- * remembers only recent writes. After a longer interruption, the watch reads all keys again, and finds out by itself
- * which are gone.
+ * A watch: reports the keys with a prefix and their values, and then each change. It is a view of `changes` that begins
+ * with a list. If the next changes are compacted, it lists the keys again, and finds out by itself which are gone.
  */
 import {
-  encodeChanges,
-  encodeEntries,
-  readChanges,
-  readEntries,
-  type ChangedEntry,
-  type ChangePlace,
+  encodeRange,
+  readRangePage,
+  StoreError,
+  type KeyRange,
+  type PageRequest,
+  type RangePage,
 } from "@synod/machines";
-import { limits } from "@synod/protocol";
-import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
-import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
-import type { Asking } from "../session/queries.ts";
-import { answerTo, type Routine, type Telling } from "../base/routine.ts";
-import type { Session } from "../session/session.ts";
+import { behindAll } from "@synod/store/internal";
+import { byteString } from "@synod/wire";
+import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
+import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
+import { mayBeOfEarlierStore } from "../legacy/earlier-store.ts";
+import { watchWithoutRevisions } from "../legacy/watching.ts";
+import type { Session } from "../session/session.ts";
+import { tellChanges } from "./changes.ts";
+import type { Told, WatchOptions } from "./watch-types.ts";
+import { tellPages } from "./whole-range.ts";
 
-export interface WatchOptions {
-  /**
-   * The `revision` of a change, or of the store: the watch reports all writes from there on, including that change. By
-   * default, it first reports the current values.
-   */
-  readonly from?: number | undefined;
-  /** Ends the watch when it fires. */
-  readonly signal?: AbortSignal | undefined;
-}
+export type { Change, Told, WatchOptions } from "./watch-types.ts";
 
-/** A key was written, or existed when the watch began. */
-export interface Change<Data extends string | Uint8Array = string> {
-  readonly key: Data;
-  /** The value, which may be newer than the revision; undefined when the key is gone. */
-  readonly value: Data | undefined;
-  /** A later watch can continue from this revision, and reports all changes after this one. */
-  readonly revision: number;
-}
+type Asked = Pick<Session, "submitQuery">;
 
-export type Told = Change<Uint8Array<ArrayBuffer>>;
-
-export function* watch(
-  session: Pick<Session, "submitQuery">,
-  prefix: string | Uint8Array,
-  { from, signal }: WatchOptions = {},
-): Telling<Told> {
+export function* watch(session: Asked, prefix: string | Uint8Array, options: WatchOptions = {}): Telling<Told> {
+  const { from, signal } = options;
   if (from !== undefined && !(Number.isSafeInteger(from) && from >= 0)) {
     throw new RangeError(`from: expected the revision of a change, got ${from}`);
   }
+  const watching = new Watching(session, encodeKey(prefix), signal ?? new AbortController().signal);
   try {
-    const watching = new Watching(session, prefix, signal, from);
-    if (from === undefined) yield* watching.everything();
-    else yield* watching.requireReached();
-    for (;;) {
-      const changes = yield* watching.changes();
-      if (changes !== undefined) yield* changes;
-      else if (from === undefined) yield* watching.everything();
-      else throw new ChangesMissed({ from: watching.place.slot });
+    try {
+      yield* from === undefined ? watching.withValues() : watching.from(from);
+    } catch (failure) {
+      if (!mayBeOfEarlierStore(failure)) throw failure;
+      yield* watchWithoutRevisions(session, prefix, options);
     }
   } catch (failure) {
     if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal?.aborted === true)) throw failure;
@@ -66,109 +45,93 @@ export function* watch(
 }
 
 class Watching {
-  /** The position of the next change. */
-  place: ChangePlace;
-  readonly #session: Pick<Session, "submitQuery">;
-  readonly #prefix: Uint8Array;
-  readonly #options: Asking;
+  readonly #session: Asked;
+  readonly #range: KeyRange;
+  readonly #signal: AbortSignal;
+  /** The first revision that was not reported completely. */
+  #next = 0;
   /** The existing keys, as byte strings. A watch that began at a revision does not know all of them. */
   #known: Set<string> | undefined;
-  /** The replica that answers next must have applied this slot, because the watch has already seen it. */
-  #seen = 0;
 
-  constructor(
-    session: Pick<Session, "submitQuery">,
-    prefix: string | Uint8Array,
-    signal: AbortSignal | undefined,
-    from: number | undefined,
-  ) {
+  constructor(session: Asked, prefix: Uint8Array, signal: AbortSignal) {
     this.#session = session;
-    this.#prefix = encodeKey(prefix);
-    this.#options = { deadlineMs: Infinity, ...(signal && { signal }) };
-    this.place = { slot: from ?? 0, index: 0 };
-    if (from === undefined) this.#known = new Set();
+    this.#range = { key: prefix, end: behindAll(prefix) ?? Uint8Array.of(0) };
+    this.#signal = signal;
   }
 
-  /**
-   * A revision that the store has not reached belongs to another store, for example one from before a restore. Writes
-   * up to that revision would be missed. A single replica may lag, so a linearizable read decides.
-   */
-  *requireReached(): Routine<void> {
-    const { slot } = yield* this.#read(undefined, 0);
-    if (this.place.slot > slot + 1) throw new ChangesMissed({ from: this.place.slot, reached: slot + 1 });
-    this.#seen = slot;
-  }
-
-  /**
-   * Reports the values of all keys, and which earlier keys are gone. An interrupted watch reports all of them again.
-   */
-  *everything(): Telling<Told> {
-    const gone = this.#known ?? new Set<string>();
-    const known = new Set<string>();
-    const revision = this.place.slot;
-    this.#known = known;
-    let next: number | undefined;
-    let after: Uint8Array | undefined;
-    let last: Omit<Told, "revision"> | undefined;
-    do {
-      const { slot, entries, more } = yield* this.#read(after, limits.listedKeys);
-      next ??= slot + 1;
-      this.#seen = slot;
-      for (const entry of entries) {
-        const name = byteString(entry.key);
-        gone.delete(name);
-        known.add(name);
-        if (last !== undefined) yield { ...last, revision };
-        last = entry;
+  *withValues(): Telling<Told> {
+    for (;;) {
+      try {
+        yield* this.#list();
+        return yield* this.#changes();
+      } catch (failure) {
+        if (!isCompacted(failure)) throw failure;
       }
-      after = more ? entries.at(-1)?.key : undefined;
-    } while (after !== undefined);
-    for (const name of gone) {
-      if (last !== undefined) yield { ...last, revision };
-      last = { key: bytesOf(name), value: undefined };
     }
-    this.place = { slot: next, index: 0 };
-    if (last !== undefined) yield { ...last, revision: next };
   }
 
-  /** The next changes, possibly none for a while; undefined when no replica remembers all of them. */
-  *changes(): Routine<readonly Told[] | undefined> {
-    const isPatient = this.place.slot > this.#seen;
-    const told = (isPatient ? yield* this.#ask(true) : undefined) ?? (yield* this.#ask(false));
-    if (told === undefined) return undefined;
-    this.place = told.next;
-    return told.changes.map((change) => this.#hears(change));
+  *from(from: number): Telling<Told> {
+    const { revision } = yield* this.#page({ key: this.#range.key, countOnly: true });
+    // Such a revision belongs to another store, for example one from before a restore. Writes up to it would be missed.
+    if (from > revision + 1) throw new ChangesMissed({ from, reached: revision + 1 });
+    this.#next = Math.max(1, from);
+    try {
+      yield* this.#changes();
+    } catch (failure) {
+      throw isCompacted(failure) ? new ChangesMissed({ from: Math.max(from, this.#next) }) : failure;
+    }
   }
 
-  #read(after: Uint8Array | undefined, most: number): Routine<ReturnType<typeof readEntries>> {
-    return this.#query((query) => encodeEntries(query, this.#prefix, after, most), readEntries);
+  /** Reports all values, and which earlier keys are gone. Only the last report has a revision after the list. */
+  *#list(): Telling<Told> {
+    const known = (this.#known ??= new Set());
+    const gone = new Set(known);
+    const revision = this.#next;
+    let last: Omit<Told, "revision"> | undefined;
+    let next = revision;
+    const pages = tellPages(this.#range, (request) => this.#page(request));
+    for (let page = yield* nextOf(pages); page !== undefined; page = yield* nextOf(pages)) {
+      next = page.revision + 1;
+      for (const { key, value } of page.records) {
+        gone.delete(byteString(key));
+        if (last !== undefined) yield this.#told({ ...last, revision });
+        last = { key, value };
+      }
+    }
+    for (const name of gone) {
+      if (last !== undefined) yield this.#told({ ...last, revision });
+      last = { key: Uint8Array.from(name, (character) => character.charCodeAt(0)), value: undefined };
+    }
+    this.#next = next;
+    if (last !== undefined) yield this.#told({ ...last, revision: next });
   }
 
-  /**
-   * A patient question waits at a replica until there is a change. Any other is answered at once, by a replica that has
-   * every acknowledged write.
-   */
-  #ask(isPatient: boolean): Routine<ReturnType<typeof readChanges>> {
-    const { place } = this;
-    return this.#query((query) => encodeChanges(query, this.#prefix, place, isPatient), readChanges, isPatient);
+  *#changes(): Telling<Told> {
+    const parts = { session: this.#session, now: () => 0, revision: () => answerTo<number>((resolve) => resolve(0)) };
+    const all = tellChanges({ ...this.#range, from: this.#next }, parts, this.#signal);
+    for (let each = yield* nextOf(all); each !== undefined; each = yield* nextOf(all)) {
+      const { revision, changes } = each;
+      for (const { kind, record } of changes) {
+        yield this.#told({ key: record.key, value: kind === "put" ? record.value : undefined, revision });
+      }
+      this.#next = revision + 1;
+    }
   }
 
-  #query<Answer>(
-    encode: (query: ByteWriter) => void,
-    decode: (reply: ByteReader) => Answer,
-    isPatient = false,
-  ): Routine<Answer> {
-    const options = { ...this.#options, isPatient };
-    return answerTo((resolve, reject) => this.#session.submitQuery(encode, decode, resolve, reject, options));
+  #told(change: Told): Told {
+    if (change.value === undefined) this.#known?.delete(byteString(change.key));
+    else this.#known?.add(byteString(change.key));
+    return change;
   }
 
-  #hears({ slot, key, value }: ChangedEntry): Told {
-    if (value === undefined) this.#known?.delete(byteString(key));
-    else this.#known?.add(byteString(key));
-    return { key, value, revision: slot };
+  #page(request: PageRequest): Routine<RangePage> {
+    const options = { deadlineMs: Infinity, signal: this.#signal };
+    return answerTo((resolve, reject) =>
+      this.#session.submitQuery((query) => encodeRange(query, request), readRangePage, resolve, reject, options),
+    );
   }
 }
 
-function bytesOf(name: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(name, (character) => character.charCodeAt(0));
+function isCompacted(failure: unknown): boolean {
+  return failure instanceof StoreError && failure.reason === "compacted";
 }

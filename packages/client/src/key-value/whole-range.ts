@@ -1,12 +1,15 @@
 /**
  * Reads a range of keys that may be too large for one answer. The client reads it page by page, all as of the revision
- * of the first page.
+ * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
-import { StoreError, type PageRequest, type RangePage, type RangeReply, type RangeRequest } from "@synod/machines";
-import type { Routine } from "../base/routine.ts";
+import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
+import { nextOf, type Routine, type Telling } from "../base/routine.ts";
 
 /** How often the client starts a range again if its revision is compacted while the client reads it. */
-const mostReadings = 5;
+const maxReadings = 5;
+
+/** A page continues after a key of at most this length. Two long keys would not fit into a query. */
+const maxBoundBytes = 1000;
 
 /**
  * Reads one page. If `mayBeBehind` is false, the page must come from an up-to-date replica, even if the caller accepts
@@ -14,29 +17,45 @@ const mostReadings = 5;
  */
 export type ReadPage = (request: PageRequest, mayBeBehind: boolean) => Routine<RangePage>;
 
-export function* readRange(request: RangeRequest, readPage: ReadPage): Routine<RangeReply> {
+export function* readRange(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
   for (let readings = 1; ; readings++) {
     try {
       return yield* readPages(request, readPage);
     } catch (failure) {
       const isOutrun = failure instanceof StoreError && failure.reason === "compacted" && !request.revision;
-      if (!isOutrun || readings === mostReadings) throw failure;
+      if (!isOutrun || readings === maxReadings) throw failure;
     }
   }
 }
 
-function* readPages(request: RangeRequest, readPage: ReadPage): Routine<RangeReply> {
-  const { endsEarly, ...first } = yield* readPage(request, true);
-  if (!endsEarly) return first;
+function* readPages(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
+  const pages = tellPages(request, readPage);
+  const records: RangePage["records"][number][] = [];
+  for (;;) {
+    const page = yield* nextOf(pages);
+    if (page === undefined) throw new TypeError("a range ended without its last page");
+    const { endsEarly, ...reply } = page;
+    if (!endsEarly && records.length === 0) return reply;
+    for (const record of page.records) records.push(record);
+    if (!endsEarly) return { ...reply, records };
+  }
+}
+
+/** The pages of a range. Each has the `revision` and the `count` of the first one. */
+export function* tellPages(request: PageRequest, readPage: ReadPage): Telling<RangePage> {
+  const first = yield* request.isContinued === true ? readLaterPage(request, readPage) : readPage(request, true);
   const revision = request.revision || first.revision;
   const isByKey = request.order === undefined || (request.order.by === "key" && request.order.descending !== true);
-  const records = [...first.records];
-  for (;;) {
-    const limit = request.limit ? request.limit - records.length : 0;
-    const rest = isByKey ? { key: keyBehind(records.at(-1)?.key) } : { skip: records.length };
-    const page = yield* readLaterPage({ ...request, ...rest, revision, limit }, readPage);
-    records.push(...page.records);
-    if (!page.endsEarly) return { ...first, records, more: page.more };
+  let { key, limit = 0 } = request;
+  let skip = 0;
+  for (let page = first; ;) {
+    yield { ...page, revision: first.revision, count: first.count };
+    if (!page.endsEarly) return;
+    const last = page.records.at(-1)?.key;
+    if (isByKey && last !== undefined && last.length <= maxBoundBytes) [key, skip] = [keyBehind(last), 0];
+    else skip += page.records.length;
+    if (limit > 0) limit -= page.records.length;
+    page = yield* readLaterPage({ ...request, key, skip, limit, revision, isContinued: true }, readPage);
   }
 }
 
@@ -51,7 +70,7 @@ function* readLaterPage(request: PageRequest, readPage: ReadPage): Routine<Range
 }
 
 /** The next key in the order of bytes. */
-function keyBehind(key: Uint8Array = new Uint8Array(0)): Uint8Array {
+function keyBehind(key: Uint8Array): Uint8Array {
   const behind = new Uint8Array(key.length + 1);
   behind.set(key);
   return behind;

@@ -2,7 +2,7 @@
  * Clients for a cluster whose nodes run in separate processes, on this host or on others. They have the same interface
  * as those of a cluster in the same process.
  */
-import { revisionsAbility, StoreError } from "@synod/machines";
+import { StoreError } from "@synod/machines";
 import type { NodeRole } from "@synod/protocol";
 import type { TlsKeys } from "@synod/transports/network";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
@@ -96,7 +96,7 @@ export class RemoteCluster implements AsyncDisposable {
    * @param replica the node that is asked first for reads that accept older answers; any by default
    */
   client({ replica }: { readonly replica?: number } = {}): KeyValueClient {
-    return new KeyValueClient(this.#connection({ replica }), () => this.#requireRevisions());
+    return new KeyValueClient(this.#connection({ replica }), (ability) => this.#requireOfAll(ability));
   }
 
   /** A client of the state machine that the cluster runs, with the codec of its commands. */
@@ -192,13 +192,13 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /**
-   * Rejects unless all nodes report that they know revisions. An earlier release would refuse such commands, and its
-   * state would differ.
+   * Rejects unless all nodes report an ability. An earlier release would refuse the commands that need it, and its state
+   * would differ.
    */
-  async #requireRevisions(): Promise<void> {
+  async #requireOfAll(ability: string): Promise<void> {
     for (const node of this.#network.nodes) {
       const { abilities } = Object(await this.ask(node, "status"));
-      if (Array.isArray(abilities) && abilities.includes(revisionsAbility)) continue;
+      if (Array.isArray(abilities) && abilities.includes(ability)) continue;
       throw new StoreError("noRevisions", 0, `node ${node} runs an earlier release`);
     }
   }
@@ -231,7 +231,11 @@ export class RemoteCluster implements AsyncDisposable {
   }: { readonly learner?: number; readonly replica?: number | undefined } = {}): Connection {
     const { access } = this.#network;
     const commandRefusal = this.#writeRefusal;
-    return this.#join((place) => new Connection({ access, commandRefusal, learner, replica, ...place }));
+    const { may } = this.#network.cluster;
+    const administrationRefusal = may === "administer" ? undefined : new NotPermitted({ may });
+    return this.#join(
+      (place) => new Connection({ access, commandRefusal, administrationRefusal, learner, replica, ...place }),
+    );
   }
 
   #join<Client extends AttachedClient>(newClient: (place: ClientPlace) => Client): Client {

@@ -12,6 +12,8 @@ export interface ConnectionOptions extends ClientPlace {
   readonly access: Access;
   /** The error for commands, if this client may only read. */
   readonly commandRefusal?: NotPermitted | undefined;
+  /** The error for calls that need the permission `administer`, if this client lacks it. */
+  readonly administrationRefusal?: NotPermitted | undefined;
   /** The node whose replica answers; by default, any node. */
   readonly learner?: number | undefined;
   /** The node that is asked first for reads that accept older answers; any by default. */
@@ -21,10 +23,12 @@ export interface ConnectionOptions extends ClientPlace {
 export class Connection extends ClientBase<ServiceMessage | StaleRead> {
   readonly session: Session;
   readonly #access: Access;
+  readonly #administrationRefusal: NotPermitted | undefined;
 
-  constructor({ access, commandRefusal, learner, replica, ...options }: ConnectionOptions) {
+  constructor({ access, commandRefusal, administrationRefusal, learner, replica, ...options }: ConnectionOptions) {
     super(options);
     this.#access = access;
+    this.#administrationRefusal = administrationRefusal;
     const askReplica = access.staleReads === true ? this.context.send : undefined;
     this.session = this.attach(new Session({ access, commandRefusal, learner, replica, askReplica, ...this.context }));
   }
@@ -45,6 +49,11 @@ export class Connection extends ClientBase<ServiceMessage | StaleRead> {
     const message =
       "this protocol has no revisions and no watches, because it orders only commands that interfere; multi has them";
     throw new WrongService({ message });
+  }
+
+  /** @throws NotPermitted. The nodes would not answer such a call. */
+  requireAdministration(): void {
+    if (this.#administrationRefusal !== undefined) throw this.#administrationRefusal;
   }
 
   /** @throws WrongService if the protocol has no leader, which ends leases */

@@ -3,8 +3,16 @@
  * that the slots before it were dropped. So the cluster continues as if it had been stopped, and nodes that join later
  * receive the snapshot.
  */
-import { loadProtocol, roleFolder, type AnyMessage, type ClusterFolder, type Plan } from "@synod/actors";
+import {
+  keyValueModule,
+  loadProtocol,
+  roleFolder,
+  type AnyMessage,
+  type ClusterFolder,
+  type Plan,
+} from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
+import { storeModuleOf } from "@synod/cluster/internal";
 import { withMemberships } from "@synod/driver";
 import { SnapshotMismatch, withoutSessions } from "@synod/machines";
 import { unchanged, type NodeRole } from "@synod/protocol";
@@ -67,8 +75,9 @@ function refuse(why: string): Effect.Effect<never, ConfigurationError> {
 }
 
 /** The state in the form in which a learner of the new cluster would write it. */
-function stateOf({ backup, plan, machine }: FirstState, slot: number): Iterable<Uint8Array> {
-  const state = withoutSessions(backup.state(), machine, slot);
+function stateOf({ backup, folder, plan, machine }: FirstState, slot: number): Iterable<Uint8Array> {
+  const isCurrent = storeModuleOf(plan, folder.cluster) !== keyValueModule;
+  const state = withoutSessions(backup.state(), machine, slot, isCurrent);
   return keepsMemberships(plan) ? withMemberships(unchanged, state) : state;
 }
 

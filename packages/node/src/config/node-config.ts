@@ -35,6 +35,8 @@ export interface NodeConfig {
   readonly machine?: MachineModule | undefined;
   readonly snapshotBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
+  /** The limit for the size of the store. The lowest of all members counts. */
+  readonly quotaBytes?: number | undefined;
   /** The files of the node's certificate, or "plain" for a network without TLS. */
   readonly tls: CertificateFiles | "plain";
   readonly clients: { readonly tokens: readonly ClientToken[] };

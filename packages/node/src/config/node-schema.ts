@@ -4,6 +4,7 @@
 import { maxAcceptors, maxNode } from "@synod/protocol";
 import { isClientName, permissions } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
+import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Schema from "effect/Schema";
 import { oneOf, place, plainOr, text, wholeNumber, written, type Written } from "./written.ts";
 
@@ -91,6 +92,7 @@ export const nodeFields = {
   ),
   snapshotBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   segmentBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
+  quotaBytes: Schema.optional(wholeNumber(minQuotaBytes, maxQuotaBytes)),
   tls: plainOr(certificateFiles, "certificate, key and authority"),
   clients: Schema.optional(
     Schema.Struct({

@@ -102,6 +102,7 @@ export const nodeVariables = [
     value: "NUMBER",
     about: "Take a snapshot after this many bytes of applied commands",
   },
+  { name: "quota-bytes", path: ["quotaBytes"], value: "NUMBER", about: "Limit for the size of the store in bytes" },
   { name: "segment-bytes", path: ["segmentBytes"], value: "NUMBER", about: "Size of a log file in bytes" },
   ...network,
 ] as const satisfies readonly Variable[];

@@ -2,11 +2,11 @@
  * Plans a new cluster on separate machines, from an operator's options or from the folder of an existing cluster.
  */
 import { ConfigurationError } from "@synod/cluster";
+import { newClusterName } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, type WholeFolder } from "@synod/cluster/parts";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
-import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { refusalOfProtocol } from "../config/protocols.ts";
@@ -41,7 +41,7 @@ export const planNew = Effect.fnUntraced(function* (
   const { nodes } = yield* checkOptions(asked);
   const places = yield* placesOf(numbersTo(nodes), hosts);
   const settings = {
-    cluster: randomUUID(),
+    cluster: newClusterName(),
     protocol,
     quorums,
     machine: machineOf(options),

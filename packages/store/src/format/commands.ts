@@ -1,10 +1,10 @@
 /** Writes the commands and queries of a store with revisions, and reads the replies to them. */
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { commandKind, queryKind } from "./key-value.ts";
-import type { Retention } from "../revisions/revisions.ts";
 import { readNumber, writeNumber, writeRange, writeTransaction, type PageRequest } from "./transactions.ts";
+import { whole } from "./whole.ts";
 import { expectReply } from "./replies.ts";
-import type { LeaseRecord, Transaction } from "./types.ts";
+import type { LeaseRecord, Retention, Transaction } from "./types.ts";
 
 export type { PageRequest } from "./transactions.ts";
 export { readRangePage, readTransactionReply, type RangePage } from "./replies.ts";
@@ -33,6 +33,7 @@ export function encodeRange(query: ByteWriter, request: PageRequest): void {
   whole(query, () => {
     query.u8(queryKind.range);
     writeRange(query, request);
+    if (request.changes) query.u32(request.changes);
   });
 }
 
@@ -99,7 +100,13 @@ export function readLease(reply: ByteReader): LeaseRecord {
   const remainingSeconds = reply.integer("milliseconds left") / 1000;
   const keys: LeaseRecord["keys"][number][] = [];
   for (let left = reply.u32("count of keys"); left > 0; left--) keys.push(new Uint8Array(reply.bytes("key")));
-  return { id, ttlSeconds, remainingSeconds, keys };
+  return {
+    id,
+    ttlSeconds,
+    remainingSeconds,
+    keys,
+    ...(reply.remaining > 0 && { revision: reply.integer("revision") }),
+  };
 }
 
 /** @throws StoreError, DecodeError */
@@ -115,15 +122,4 @@ function writeLeaseKind(writer: ByteWriter, kind: number, id: bigint): void {
     writer.u8(kind);
     writeNumber(writer, id, "lease");
   });
-}
-
-/** Calls `write`. If that throws, everything that it has written is removed. */
-function whole(writer: ByteWriter, write: () => void): void {
-  const at = writer.length;
-  try {
-    write();
-  } catch (failure) {
-    writer.truncate(at);
-    throw failure;
-  }
 }

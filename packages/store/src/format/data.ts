@@ -8,7 +8,7 @@ export type Data = string | Uint8Array;
 
 /** The bytes of a key. @throws LimitError, or TypeError for anything other than valid text or bytes */
 export function keyData(key: Data, field = "key"): Uint8Array {
-  return withinLimit(bytesOf(field, key), "keyBytes");
+  return withinLimit(bytesOf(field, key), "keyBytes", limits.largeStoredBytes);
 }
 
 /** The bytes of a value. @throws LimitError, or TypeError for anything other than valid text or bytes */

@@ -26,7 +26,8 @@
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { exactText, shortLength, tooLargeToStore } from "@synod/replica/internal";
-import { keyData, valueData, writeLargeValue } from "./data.ts";
+import { keyData, largeValueData, writeLargeValue } from "./data.ts";
+import { StoreError } from "./store-error.ts";
 
 export const commandKind = {
   put: 0,
@@ -42,6 +43,13 @@ export const commandKind = {
   renew: 15,
   expire: 16,
   retain: 17,
+  /** A transaction whose large results are left out of the reply. The client reads them afterwards. */
+  pagedTransaction: 21,
+  upgrade: 22,
+  writeAccounts: 25,
+  setQuota: 26,
+  keepHistory: 27,
+  import: 28,
 } as const;
 /** A get and a transaction can be a command or a query. As a query, a transaction must not write. */
 export const queryKind = {
@@ -55,6 +63,9 @@ export const queryKind = {
   history: 18,
   lease: 19,
   leases: 20,
+  pagedTransaction: commandKind.pagedTransaction,
+  status: 23,
+  accounts: 24,
 } as const;
 export const replyKind = {
   ok: 0,
@@ -73,6 +84,10 @@ export const replyKind = {
   history: 13,
   lease: 14,
   leases: 15,
+  status: 16,
+  accounts: 17,
+  accountsWritten: 18,
+  imported: 19,
 } as const;
 
 /** The next command to examine: its slot, and its position in the slot. */
@@ -133,8 +148,8 @@ export function encodeCas(
   value: string | Uint8Array,
 ): void {
   const keyBytes = keyData(key);
-  const valueBytes = valueData(value);
-  const expectedBytes = expected === undefined ? undefined : valueData(expected, "expected value");
+  const valueBytes = largeValueData(value);
+  const expectedBytes = expected === undefined ? undefined : largeValueData(expected, "expected value");
   command.u8(commandKind.cas);
   command.bytes(keyBytes);
   command.u8(expectedBytes === undefined ? 0 : 1);
@@ -313,10 +328,18 @@ export function readInteger(reply: ByteReader): number {
   return reply.u32("integer");
 }
 
+/** Throws if a reply of this kind says that the store has refused the call. @throws LimitError, StoreError */
+export function throwRefusal(kind: number, reply: ByteReader): void {
+  if (kind === replyKind.tooLarge) throw tooLargeToStore(reply.u32("value size"));
+  if (kind !== replyKind.storeError) return;
+  const error = StoreError.ofCode(reply.u8("reason"), reply.integer("revision"));
+  if (error !== undefined) throw error;
+}
+
 function expectKind(reply: ByteReader, expected: number, name: string): void {
   const at = reply.offset;
   const kind = reply.u8("reply kind");
   if (kind === expected) return;
-  if (kind === replyKind.tooLarge) throw tooLargeToStore(reply.u32("value size"));
+  throwRefusal(kind, reply);
   throw new DecodeError("reply kind", at, `${name}, got ${kind}`);
 }

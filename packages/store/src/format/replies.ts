@@ -11,9 +11,8 @@
  *                                 a range, a transaction    as above
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { tooLargeToStore } from "@synod/replica/internal";
-import { replyKind } from "./key-value.ts";
-import { StoreError } from "./store-error.ts";
+import { replyKind, throwRefusal } from "./key-value.ts";
+import type { StoreError } from "./store-error.ts";
 import { readNumber } from "./transactions.ts";
 import type { KeyRecord, OperationReply, RangeReply, TransactionReply } from "./types.ts";
 
@@ -39,11 +38,7 @@ export function expectReply(reply: ByteReader, expected: keyof typeof replyKind)
   const at = reply.offset;
   const kind = reply.u8("reply kind");
   if (kind === replyKind[expected]) return;
-  if (kind === replyKind.tooLarge) throw tooLargeToStore(reply.u32("value size"));
-  if (kind === replyKind.storeError) {
-    const error = StoreError.ofCode(reply.u8("reason"), reply.integer("revision"));
-    if (error !== undefined) throw error;
-  }
+  throwRefusal(kind, reply);
   throw new DecodeError("reply kind", at, `${expected}, got ${kind}`);
 }
 
@@ -73,7 +68,7 @@ function readTransactionBody(reply: ByteReader): TransactionReply {
   return { revision, succeeded, replies };
 }
 
-function readOperationReply(reply: ByteReader): OperationReply {
+export function readOperationReply(reply: ByteReader): OperationReply {
   const at = reply.offset;
   const kind = reply.u8("reply to an operation");
   switch (kind) {

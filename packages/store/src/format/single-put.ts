@@ -21,7 +21,7 @@ export class SinglePut {
    * Reads the rest of a command. If it is any other transaction, or an invalid one, this returns false and reads
    * nothing.
    */
-  read(command: ByteReader): boolean {
+  read(command: ByteReader, maxKeyBytes: number): boolean {
     const { numbers, offset, remaining } = command;
     const end = offset + remaining;
     if (remaining < headBytes + 4 + tailBytes) return false;
@@ -29,10 +29,10 @@ export class SinglePut {
     if (numbers.getUint8(offset + 8) !== 0) return false;
     const keyBytes = numbers.getUint32(offset + 9, true);
     const keyEnd = offset + headBytes + keyBytes;
-    if (keyBytes > limits.keyBytes || keyEnd + 4 + tailBytes > end) return false;
+    if (keyBytes > maxKeyBytes || keyEnd + 4 + tailBytes > end) return false;
     const valueBytes = numbers.getUint32(keyEnd, true);
     const valueEnd = keyEnd + 4 + valueBytes;
-    if (valueBytes > limits.largeStoredBytes || valueEnd + tailBytes !== end) return false;
+    if (keyBytes + valueBytes > limits.largeStoredBytes || valueEnd + tailBytes !== end) return false;
     for (let at = valueEnd; at < end; at++) if (numbers.getUint8(at) !== 0) return false;
     this.keyStart = offset + headBytes;
     this.keyEnd = keyEnd;

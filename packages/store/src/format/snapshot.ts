@@ -3,9 +3,12 @@
  *
  *     (key bytes | value bytes) for each key | 0xffffffff u32
  *
- * From then on:
+ * With revisions:
  *
- *     0xfffffffe u32 | 1 u32 | first, current and compacted revision, changes, bytes and seconds to keep, last renewal: an integer each
+ *     0xfffffffe u32 | 2 u32 | first, current and compacted revision, changes, bytes and seconds to keep, last renewal: an integer each
+ *     quota, 1 if it is set, inherited quota, refused bytes, 1 if there is a history for etcd, its seconds and bytes: an integer each
+ *     version of the accounts integer | accounts bytes
+ *     1 integer if there was an import | its source text | its offset, through, revision: an integer each
  *     count u32 | (lease number | seconds to live, renewal: an integer each) for each lease
  *     count u32 of the changes that are remembered
  *     version for each key | 0xffffffff u32
@@ -14,10 +17,11 @@
  *     version    key bytes | value bytes | created, modified, version: an integer each | lease number
  *                | which of the changes has written it, from 1 u32; 0 for none
  *
- * Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
+ * Version 1, which an earlier store writes, lacks the lines from the quota to the import. Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
  */
 import { limits } from "@synod/protocol";
 import { ByteWriter } from "@synod/wire";
+import { newContents, type Contents } from "../contents.ts";
 import { none, type ChangesLog } from "../revisions/changes-log.ts";
 import { absent } from "../memory/key-table.ts";
 import { KeyValueState } from "../memory/key-value-state.ts";
@@ -31,7 +35,8 @@ import { newStamp, readStampAt, writeEntry, type Stamp, type VersionElsewhere } 
 const lastEntry = 0xffffffff;
 /** Replaces the length of a key at the beginning of a snapshot with revisions. */
 const revisionsMark = 0xfffffffe;
-const formatVersion = 1;
+const formatVersion = 2;
+const earlierVersion = 1;
 
 /** How many entries are sorted at a time for a snapshot. */
 const stepKeys = 16 * 1024;
@@ -46,12 +51,13 @@ export function plainParts(state: KeyValueState, nextPart: NextPart): IterableIt
 }
 
 /** A snapshot of the present store, with its revisions. */
-export function revisedParts(revisions: Revisions, nextPart: NextPart): IterableIterator<Uint8Array> {
+export function revisedParts(contents: Contents, nextPart: NextPart): IterableIterator<Uint8Array> {
+  const { revisions } = contents;
   const { state } = revisions;
   const captured = state.capture();
   // The revisions and leases at the start of the snapshot are written now, because the store goes on changing.
   const start = new ByteWriter();
-  writeStart(revisions, start);
+  writeStart(contents, start);
   const versions = new Versions(revisions, captured);
   const parts = withSpareWriter((writer) => {
     writer.raw(start.view());
@@ -60,15 +66,15 @@ export function revisedParts(revisions: Revisions, nextPart: NextPart): Iterable
   return partsOf(parts, () => state.release(captured));
 }
 
-/** Reads a snapshot. `revisions` is undefined when it has none. @throws DecodeError */
-export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueState; revisions: Revisions | undefined } {
+/** Reads a snapshot. `contents` is undefined when it has no revisions. @throws DecodeError */
+export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueState; contents: Contents | undefined } {
   const reader = new PartsReader(parts);
   const start = reader.u32("key length");
   const state = new KeyValueState();
-  const revisions = start === revisionsMark ? readRevisions(reader, state) : undefined;
-  if (revisions === undefined) readEntries(reader, start, state);
+  const contents = start === revisionsMark ? readContents(reader, state) : undefined;
+  if (contents === undefined) readEntries(reader, start, state);
   reader.end("key-value snapshot");
-  return { state, revisions };
+  return { state, contents };
 }
 
 /** While the entries are being sorted, the parts are empty, so that commands can run in between. */
@@ -84,20 +90,14 @@ function* entryParts(writer: ByteWriter, captured: Captured, nextPart: NextPart)
   return undefined;
 }
 
-function writeStart({ first, current, compacted, retention, leases }: Revisions, writer: ByteWriter): void {
+function writeStart(contents: Contents, writer: ByteWriter): void {
+  const { first, current, compacted, retained, leases } = contents.revisions;
+  const { changes, sizeBytes, seconds = 0 } = retained;
   writer.u32(revisionsMark);
-  writer.u32(formatVersion);
-  for (const number of [
-    first,
-    current,
-    compacted,
-    retention.changes,
-    retention.sizeBytes,
-    retention.seconds ?? 0,
-    leases.renewals,
-  ]) {
+  writer.u32(contents.isCurrent ? formatVersion : earlierVersion);
+  for (const number of [first, current, compacted, changes, sizeBytes, seconds, leases.renewals])
     writer.integer(number);
-  }
+  if (contents.isCurrent) writeSettings(contents, writer);
   writer.u32(leases.size);
   for (const { id, ttlSeconds, renewal } of leases.all()) {
     writer.u32(Number(id & 0xffffffffn));
@@ -105,6 +105,35 @@ function writeStart({ first, current, compacted, retention, leases }: Revisions,
     writer.integer(ttlSeconds);
     writer.integer(renewal);
   }
+}
+
+function writeSettings({ revisions: { quota, history }, accounts, imported }: Contents, writer: ByteWriter): void {
+  const { wish, inheritedBytes, refusedBytes } = quota;
+  for (const number of [wish.quotaBytes, +wish.isQuotaSet, inheritedBytes, refusedBytes]) writer.integer(number);
+  for (const number of [history ? 1 : 0, history?.seconds ?? 0, history?.sizeBytes ?? 0]) writer.integer(number);
+  writer.integer(accounts.version);
+  writer.bytes(accounts.bytes);
+  writer.integer(imported ? 1 : 0);
+  if (imported === undefined) return;
+  writer.text(imported.source);
+  for (const number of [imported.offset, imported.through, imported.revision]) writer.integer(number);
+}
+
+function readSettings(reader: PartsReader, contents: Contents): void {
+  const { revisions } = contents;
+  const wish = { quotaBytes: reader.integer("quota"), isQuotaSet: reader.integer("quota is set") === 1 };
+  revisions.quota.set(wish, reader.integer("inherited quota"));
+  revisions.quota.refusedBytes = reader.integer("refused bytes");
+  const hasHistory = reader.integer("has a history") === 1;
+  const history = { seconds: reader.integer("seconds of history"), sizeBytes: reader.integer("bytes of history") };
+  if (hasHistory) revisions.keep(revisions.retained, history);
+  contents.accounts = {
+    version: reader.integer("version of the accounts"),
+    bytes: new Uint8Array(reader.bytes("accounts")),
+  };
+  if (reader.integer("has an import") === 0) return;
+  const [source, offset] = [reader.text("source"), reader.integer("offset")];
+  contents.imported = { source, offset, through: reader.integer("through"), revision: reader.integer("revision") };
 }
 
 /** Writes versions of the captured state. */
@@ -176,7 +205,8 @@ function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValue
 
 /** Reads a key, whose length is already known, and a value. */
 function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): void {
-  if (keyBytes > limits.keyBytes) throw reader.error("key", `at most ${limits.keyBytes} bytes, got ${keyBytes}`);
+  if (keyBytes > limits.largeStoredBytes)
+    throw reader.error("key", `at most ${limits.largeStoredBytes} bytes, got ${keyBytes}`);
   entry.clear();
   entry.raw(reader.raw(keyBytes, "key"));
   const valueBytes = reader.u32("value length");
@@ -186,24 +216,27 @@ function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): vo
   entry.raw(reader.raw(valueBytes, "value"));
 }
 
-function readRevisions(reader: PartsReader, state: KeyValueState): Revisions {
+function readContents(reader: PartsReader, state: KeyValueState): Contents {
   const version = reader.u32("version of the revisions");
-  if (version !== formatVersion) throw reader.error("version of the revisions", `${formatVersion}, got ${version}`);
+  if (version !== formatVersion && version !== earlierVersion)
+    throw reader.error("version of the revisions", `${earlierVersion} or ${formatVersion}, got ${version}`);
   const [first, current, compacted] = [reader.integer("first"), reader.integer("current"), reader.integer("compacted")];
   const revisions = new Revisions(state, first, current, compacted);
-  revisions.retention = {
+  const contents = newContents(revisions, version === formatVersion);
+  revisions.keep({
     changes: reader.integer("changes to keep"),
     sizeBytes: reader.integer("bytes to keep"),
     seconds: reader.integer("seconds to keep"),
-  };
+  });
   const { leases } = revisions;
   leases.renewals = reader.integer("last renewal");
+  if (contents.isCurrent) readSettings(reader, contents);
   for (let left = reader.u32("count of leases"); left > 0; left--) {
     const [low, high] = [reader.u32("lease"), reader.u32("lease")];
     leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));
   }
   new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
-  return revisions;
+  return contents;
 }
 
 class VersionsReader {

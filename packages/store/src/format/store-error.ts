@@ -10,6 +10,9 @@ const reasons = {
   noLease: () => "the lease does not exist: it has expired, was revoked, or was never granted",
   leaseExists: () => "a lease with this number exists: choose another number, or none",
   noRevisions: () => "the store has no revisions yet: they begin once all nodes run a release that has them",
+  noSpace: () =>
+    "the store has reached its quota, so it refuses writes that add data: delete keys, or raise quotaBytes on all nodes",
+  earlierStore: () => "the store is that of an earlier release: it switches once all nodes run this release",
 } as const;
 
 export type StoreErrorReason = keyof typeof reasons;
@@ -23,6 +26,8 @@ const numbered: readonly StoreErrorReason[] = [
   "noLease",
   "leaseExists",
   "noRevisions",
+  "noSpace",
+  "earlierStore",
 ];
 
 export class StoreError extends Error {

@@ -14,7 +14,6 @@
  *
  * `bytes` are a length of 4 bytes and the bytes; a `number` is one of 64 bits.
  */
-import { limits } from "@synod/protocol";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { keyData, largeValueData } from "./data.ts";
 import type { Comparison, KeyRange, Operation, OrderBy, RangeRequest, Transaction } from "./types.ts";
@@ -25,12 +24,12 @@ const orders = ["key", "version", "createRevision", "modRevision", "value"] as c
 
 const operationKind = { put: 0, delete: 1, range: 2, transaction: 3 } as const;
 const putFlag = { previous: 1, keepValue: 2, keepLease: 4 } as const;
-const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4 } as const;
+const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4, isContinued: 8 } as const;
 
 /** The limit for transactions within transactions. More levels could exhaust the stack of a replica. */
-const mostNested = 16;
+const maxNested = 128;
 /** The largest number of operations in a transaction, including nested ones. */
-const mostOperations = 4096;
+const maxOperations = 4096;
 
 /** The number of operations that were read so far. */
 interface Taken {
@@ -41,11 +40,15 @@ interface Taken {
 export interface PageRequest extends RangeRequest {
   /** Skips this many records, in the requested order. */
   readonly skip?: number | undefined;
+  /** An earlier page or a transaction holds the revision, so it may be read even if it is compacted. Only for queries. */
+  readonly isContinued?: boolean | undefined;
+  /** The page also sees this many changes of the next revision, as an operation within a transaction did. Only for queries. */
+  readonly changes?: number | undefined;
 }
 
 /** @throws LimitError, TypeError, RangeError */
 export function writeTransaction(writer: ByteWriter, { compare, success, failure }: Transaction, depth = 1): void {
-  if (depth > mostNested) throw new RangeError(`transaction: expected at most ${mostNested} within each other`);
+  if (depth > maxNested) throw new RangeError(`transaction: expected at most ${maxNested} within each other`);
   writer.u32(compare.length);
   for (const each of compare) writeComparison(writer, each);
   for (const operations of [success, failure]) {
@@ -56,13 +59,12 @@ export function writeTransaction(writer: ByteWriter, { compare, success, failure
 
 /** Keys and values are views of the source. @throws DecodeError */
 export function readTransaction(reader: ByteReader, depth = 1, taken: Taken = { operations: 0 }): Transaction {
-  if (depth > mostNested)
-    throw new DecodeError("transaction", reader.offset, `at most ${mostNested} within each other`);
+  if (depth > maxNested) throw new DecodeError("transaction", reader.offset, `at most ${maxNested} within each other`);
   const compare = readList(reader, "comparisons", readComparison);
   const read = (): Operation => {
     taken.operations += 1;
-    if (taken.operations > mostOperations)
-      throw new DecodeError("operations", reader.offset, `at most ${mostOperations}`);
+    if (taken.operations > maxOperations)
+      throw new DecodeError("operations", reader.offset, `at most ${maxOperations}`);
     return readOperation(reader, depth, taken);
   };
   return { compare, success: readList(reader, "operations", read), failure: readList(reader, "operations", read) };
@@ -110,7 +112,7 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
   const kind = reader.u8("operation");
   switch (kind) {
     case operationKind.put: {
-      const [key, value, flag] = [readKey(reader, "key"), reader.bytes("value"), reader.u8("flags")];
+      const [key, value, flag] = [reader.bytes("key"), reader.bytes("value"), reader.u8("flags")];
       const has = (each: number): boolean => (flag & each) !== 0;
       return {
         kind: "put",
@@ -138,8 +140,15 @@ export function writeRange(writer: ByteWriter, request: PageRequest): void {
   const { keysOnly, countOnly, order, revision, limit, skip } = request;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   writeKeyRange(writer, request);
-  const { keysOnly: noValues, countOnly: noRecords, descending } = rangeFlag;
-  writer.u8(flags([noValues, keysOnly], [noRecords, countOnly], [descending, order?.descending]));
+  const { keysOnly: noValues, countOnly: noRecords, descending, isContinued } = rangeFlag;
+  writer.u8(
+    flags(
+      [noValues, keysOnly],
+      [noRecords, countOnly],
+      [descending, order?.descending],
+      [isContinued, request.isContinued],
+    ),
+  );
   writer.u8(indexOf(orders, order?.by ?? "key", "order"));
   const numbers = { revision, limit, skip, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
   for (const [name, value = 0] of Object.entries(numbers)) {
@@ -157,6 +166,7 @@ export function readRange(reader: ByteReader): PageRequest {
     ...range,
     keysOnly: (flag & rangeFlag.keysOnly) !== 0,
     countOnly: (flag & rangeFlag.countOnly) !== 0,
+    isContinued: (flag & rangeFlag.isContinued) !== 0,
     order: { by, descending: (flag & rangeFlag.descending) !== 0 },
     revision: reader.integer("revision"),
     limit: reader.integer("limit"),
@@ -176,8 +186,8 @@ export function writeKeyRange(writer: ByteWriter, { key, end }: KeyRange): void 
 }
 
 export function readKeyRange(reader: ByteReader): KeyRange {
-  const key = readKey(reader, "key");
-  return reader.flag("has an end") ? { key, end: readKey(reader, "end") } : { key };
+  const key = reader.bytes("key");
+  return reader.flag("has an end") ? { key, end: reader.bytes("end") } : { key };
 }
 
 /** A number of 64 bits that is not negative. @throws RangeError */
@@ -196,14 +206,6 @@ export function readNumber(reader: ByteReader, field: string): bigint {
 /** Joins the two halves of a number. */
 export function numberOf(low: number, high: number): bigint {
   return (BigInt(high) << 32n) | BigInt(low);
-}
-
-function readKey(reader: ByteReader, field: string): Uint8Array {
-  const at = reader.offset;
-  const key = reader.bytes(field);
-  if (key.length > limits.keyBytes)
-    throw new DecodeError(field, at, `at most ${limits.keyBytes} bytes, got ${key.length}`);
-  return key;
 }
 
 function readList<Item>(reader: ByteReader, field: string, read: (reader: ByteReader) => Item): Item[] {

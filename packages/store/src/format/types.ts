@@ -132,6 +132,14 @@ export interface RevisionChanges {
   readonly changes: readonly KeyChange[];
 }
 
+/** How many earlier changes are kept, unless they are compacted before. */
+export interface Retention {
+  readonly changes: number;
+  readonly sizeBytes: number;
+  /** Older changes are forgotten. 0 or undefined for no limit of age. */
+  readonly seconds?: number;
+}
+
 export interface LeaseRecord {
   readonly id: bigint;
   /** The time after which the lease ends if it is not renewed. */
@@ -143,4 +151,6 @@ export interface LeaseRecord {
   readonly remainingSeconds: number;
   /** Its keys in the order of their bytes, if they were requested. */
   readonly keys: readonly Uint8Array<ArrayBuffer>[];
+  /** The revision of the store when it answered. The store of an earlier release does not tell it. */
+  readonly revision?: number;
 }

@@ -16,6 +16,8 @@ export interface Lease {
 
 export class Leases {
   readonly #byId = new Map<bigint, Lease>();
+  /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
+  readonly #waiting = new Map<bigint, Set<number>>();
   /** The number of the last renewal of any lease. */
   renewals = 0;
 
@@ -37,7 +39,7 @@ export class Leases {
     return [...this.#byId.values()].sort((one, other) => (one.id < other.id ? -1 : 1));
   }
 
-  /** An id that no lease has ever had, unless a client has chosen it. */
+  /** An id that no lease has ever had, unless a client has chosen it. A restore raises `renewals` for this reason. */
   get freeId(): bigint {
     let id = BigInt(this.renewals + 1);
     while (this.#byId.has(id)) id += 1n;
@@ -46,7 +48,14 @@ export class Leases {
 
   /** Adds a lease, which must not exist yet. */
   add(id: bigint, ttlSeconds: number, renewal = (this.renewals += 1)): void {
-    this.#byId.set(id, { id, ttlSeconds, renewal, expiry: expiryOf(id, renewal), entries: new Set() });
+    this.#byId.set(id, {
+      id,
+      ttlSeconds,
+      renewal,
+      expiry: expiryOf(id, renewal),
+      entries: this.#waiting.get(id) ?? new Set(),
+    });
+    this.#waiting.delete(id);
   }
 
   renew(lease: Lease): void {
@@ -59,11 +68,16 @@ export class Leases {
   }
 
   attach(id: bigint, entry: number): void {
-    this.#byId.get(id)?.entries.add(entry);
+    if (id === 0n) return;
+    const lease = this.#byId.get(id);
+    if (lease !== undefined) lease.entries.add(entry);
+    else this.#waiting.set(id, (this.#waiting.get(id) ?? new Set<number>()).add(entry));
   }
 
   detach(id: bigint, entry: number): void {
     this.#byId.get(id)?.entries.delete(entry);
+    const waiting = this.#waiting.get(id);
+    if (waiting?.delete(entry) === true && waiting.size === 0) this.#waiting.delete(id);
   }
 }
 

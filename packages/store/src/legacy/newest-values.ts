@@ -1,13 +1,16 @@
 /**
- * Answers watches with the changes that the store remembers.
+ * Answers the watches of earlier clients, which get only the newest value of each changed key.
  *
  * A place among the changes is a revision and the number of its earlier changes. Older watches know only slots. In
  * answers to them, revisions replace slots, which works because the first revision is higher than all earlier slots.
  */
-import { byteString, type ByteWriter } from "@synod/wire";
+import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { ChangesByKey } from "../watches/changes-by-key.ts";
 import { replyKind, type ChangePlace } from "../format/key-value.ts";
-import { answerBytes, writeChanges, writeHeld } from "./recent-writes.ts";
+import { writePlace } from "../watches/history.ts";
+import { answerBytes, writeChanges } from "./recent-writes.ts";
+import type { KeyValueState } from "../memory/key-value-state.ts";
+import { writeHeld, type KeyCalls } from "../key-calls.ts";
 import type { Recent } from "@synod/replica/internal";
 import type { Revisions } from "../revisions/revisions.ts";
 
@@ -16,8 +19,27 @@ export const newStoreSlots = 16;
 
 type Found = "some" | "none" | "forgotten";
 
+/** Answers the query `changes` after its kind. Without revisions, the changes are those of the replica's recent commands. */
+export function answerNewest(
+  keys: KeyCalls,
+  query: ByteReader,
+  recent: Recent,
+  reply: ByteWriter,
+  source: { readonly revisions: Revisions; readonly byKey: ChangesByKey } | { readonly state: KeyValueState },
+): void {
+  const prefix = keys.readKey(query);
+  const from = { slot: query.integer("from slot"), index: query.u32("from place") };
+  const mayWait = query.flag("may wait");
+  query.end("changes");
+  const found =
+    "state" in source
+      ? writeChanges(source.state, prefix, from, recent, reply)
+      : writeNewest(source.revisions, source.byKey, prefix, from, recent, reply);
+  if (found === "none" && mayWait) recent.wait(byteString(prefix));
+}
+
 /** The keys with a prefix that were written from a place on, each once, with their present values. */
-export function writeNewest(
+function writeNewest(
   revisions: Revisions,
   byKey: ChangesByKey,
   prefix: Uint8Array,
@@ -37,11 +59,13 @@ export function writeNewest(
     return "forgotten";
   }
   const start = log.after(from.slot - 1) + from.index;
-  const { changes, next: end } = byKey.since(byteString(prefix), start);
+  const beginning = byteString(prefix);
+  const { changes, next: end } = byKey.since(beginning, start);
   /** The last change of each key. */
   const last = new Map<string, number>();
   for (const change of changes) {
     const name = byteString(versions.key(log.keyOf(change)));
+    if (!name.startsWith(beginning)) continue;
     last.delete(name);
     last.set(name, change);
   }
@@ -91,11 +115,4 @@ function writeOlder(
   };
   const found = writeChanges(state, prefix, from, before, reply);
   return found === "none" && current > first ? "some" : found;
-}
-
-/** Writes the place of the change with this number, or `end` if there is no such change yet. */
-export function writePlace({ log }: Revisions, change: number, end: number, reply: ByteWriter): void {
-  const revision = change < log.next ? log.revision(change) : end;
-  reply.integer(revision);
-  reply.u32(change < log.next ? change - log.after(revision - 1) : 0);
 }

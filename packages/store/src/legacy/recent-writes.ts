@@ -5,6 +5,7 @@
 import { limits } from "@synod/protocol";
 import { byteString, type ByteWriter } from "@synod/wire";
 import { replyKind, type ChangePlace } from "../format/key-value.ts";
+import { writeHeld } from "../key-calls.ts";
 import { absent } from "../memory/key-table.ts";
 import type { KeyValueState } from "../memory/key-value-state.ts";
 import type { Recent } from "@synod/replica/internal";
@@ -48,14 +49,6 @@ export function writeChanges(
   reply.integer(next.slot);
   reply.u32(next.index);
   return written.length === 0 && found.next > recent.slot ? "none" : "some";
-}
-
-/** Writes the value of an entry with its length. Returns the length. */
-export function writeHeld({ entries }: KeyValueState, number: number, reply: ByteWriter): number {
-  const valueBytes = entries.valueBytes(number);
-  reply.u32(valueBytes);
-  entries.writeValue(number, reply);
-  return valueBytes;
 }
 
 /** The key, from the name of its part of the state. */

@@ -17,6 +17,9 @@ const stampWords = 9;
 /** Words before the key. */
 const startWords = stampAt + stampWords;
 
+/** The memory that an entry needs in addition to its key and value, rounded up. */
+export const entryBytes = 64;
+
 /** The properties of a version in addition to its value. */
 export interface Stamp {
   /** The revision in which the key was created. */
@@ -179,6 +182,9 @@ export class StoredEntries implements Keys {
   /** Reads entries and earlier versions by their places. */
   readonly versions = new Versions(this.#arena);
 
+  /** The size of all entries. It does not depend on where they lie, so it is equal on all replicas. */
+  sizeBytes = 0;
+
   get chunks(): Chunks {
     return this.#arena.chunks;
   }
@@ -198,6 +204,7 @@ export class StoredEntries implements Keys {
     valueEnd: number,
   ): number {
     const number = this.#arena.add(wordsFor(keyEnd - keyStart + valueEnd - valueStart));
+    this.sizeBytes += entryBytes + keyEnd - keyStart + valueEnd - valueStart;
     const version = this.#present(number);
     version.chunk.words.fill(0, version.word + stampAt, version.word + startWords);
     writeKey(version, bytes, keyStart, keyEnd);
@@ -210,6 +217,7 @@ export class StoredEntries implements Keys {
     let version = this.#present(number);
     const words = wordsFor(version.keyBytes + end - start);
     const room = roomOf(version);
+    this.sizeBytes += end - start - version.valueBytes;
     // If the entry has become much shorter, its memory is freed.
     if (words > room || 2 * words < room) {
       this.#arena.move(number, words, wordsFor(version.keyBytes));
@@ -222,6 +230,7 @@ export class StoredEntries implements Keys {
   append(number: number, bytes: Uint8Array, start: number, end: number): void {
     let version = this.#present(number);
     const { keyBytes, valueBytes } = version;
+    this.sizeBytes += end - start;
     const words = wordsFor(keyBytes + valueBytes + end - start);
     if (words > roomOf(version)) {
       // Reserves half as much again, so that a value that grows byte by byte is not copied each time.
@@ -232,6 +241,7 @@ export class StoredEntries implements Keys {
   }
 
   delete(number: number): void {
+    this.sizeBytes -= this.bytesOf(number);
     this.#arena.delete(number);
   }
 
@@ -272,6 +282,12 @@ export class StoredEntries implements Keys {
 
   valueBytes(number: number): number {
     return this.#present(number).valueBytes;
+  }
+
+  /** The share of an entry in `sizeBytes`. */
+  bytesOf(number: number): number {
+    const { keyBytes, valueBytes } = this.#present(number);
+    return entryBytes + keyBytes + valueBytes;
   }
 
   /** Whether an entry has this key. */

@@ -6,6 +6,8 @@
  *
  * A put only adds to the end of the log. The opposite references, from a change to the version that it wrote, are
  * created only when a query needs them.
+ *
+ * A compaction forgets changes on all replicas alike. Each replica frees their memory later, when its readers are done.
  */
 import type { Chunks } from "../memory/arena.ts";
 import { isVersionAt, markAt, type StoredEntries, type VersionElsewhere } from "../memory/stored-entries.ts";
@@ -49,6 +51,9 @@ export class ChangesLog {
   #next = 0;
   #kept = 0;
   #sizeBytes = 0;
+  /** The first change that is still in memory, and the size of those from there up to `#kept`. */
+  #oldest = 0;
+  #heldBytes = 0;
   /** The steps of all changes before this one are known. */
   #linked = 0;
   readonly #captured: Chunks | undefined;
@@ -74,9 +79,19 @@ export class ChangesLog {
     return this.#sizeBytes;
   }
 
-  /** The number of a change that is remembered, from its lower 32 bits. */
+  /** The first change that is still in memory. */
+  get oldest(): number {
+    return this.#oldest;
+  }
+
+  /** The memory for changes that are forgotten, but not freed. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** The number of a change that is in memory, from its lower 32 bits. */
   numberOf(lowBits: number): number {
-    return this.#kept + ((lowBits - this.#kept) >>> 0);
+    return this.#oldest + ((lowBits - this.#oldest) >>> 0);
   }
 
   revision(change: number): number {
@@ -140,17 +155,27 @@ export class ChangesLog {
     return true;
   }
 
-  /** Forgets all changes before a revision. */
+  /** Forgets all changes before a revision. They can be read until `freeBefore`. */
   forgetBefore(revision: number): void {
-    let block = this.#blocks[0];
-    let at = this.#kept % blockChanges;
-    while (block !== undefined && this.#kept < this.#next) {
-      if ((block.revisions[at] ?? 0) >= revision) {
-        this.#entries.forget(block.places[at] ?? 0);
-        return;
-      }
+    for (; this.#kept < this.#next; this.#kept++) {
+      const block = this.#blockOf(this.#kept);
+      const at = this.#kept % blockChanges;
+      if ((block.revisions[at] ?? 0) >= revision) return;
       this.#sizeBytes -= block.sizes[at] ?? 0;
-      this.#kept += 1;
+      this.#heldBytes += block.sizes[at] ?? 0;
+    }
+  }
+
+  /** Frees the memory of the forgotten changes before a revision. */
+  freeBefore(revision: number): void {
+    let block = this.#blocks[0];
+    let at = this.#oldest % blockChanges;
+    while (block !== undefined && this.#oldest < this.#next) {
+      if (this.#oldest === this.#kept || (block.revisions[at] ?? 0) >= revision) {
+        return this.#entries.forget(block.places[at] ?? 0);
+      }
+      this.#heldBytes -= block.sizes[at] ?? 0;
+      this.#oldest += 1;
       at += 1;
       if (at < blockChanges) continue;
       this.#blocks.shift();
@@ -160,9 +185,9 @@ export class ChangesLog {
     }
   }
 
-  /** The first remembered change after a revision. */
+  /** The first change in memory after a revision. */
   after(revision: number): number {
-    let [low, high] = [this.#kept, this.#next];
+    let [low, high] = [this.#oldest, this.#next];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       if (this.revision(middle) <= revision) low = middle + 1;
@@ -180,6 +205,7 @@ export class ChangesLog {
     captured.#start = this.#start;
     captured.#next = this.#next;
     captured.#kept = this.#kept;
+    captured.#oldest = this.#oldest;
     return captured;
   }
 
@@ -203,7 +229,7 @@ export class ChangesLog {
   /** Finds out for each version that was replaced since the last time which change had written it. */
   #link(): void {
     const { versions } = this.#entries;
-    for (let change = Math.max(this.#linked, this.#kept); change < this.#next; change++) {
+    for (let change = Math.max(this.#linked, this.#oldest); change < this.#next; change++) {
       const before = this.before(change);
       if (before === none) continue;
       const writer = this.numberOf(versions.change(before));

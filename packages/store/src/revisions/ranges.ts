@@ -13,7 +13,7 @@ import type { KeyRange, OrderBy } from "../format/types.ts";
 import { newStamp, type Stamp } from "../memory/stored-entries.ts";
 
 /** A page of records ends when it has this many bytes. One more record still fits. */
-const pageBytes = limits.answerBytes / 4;
+export const pageBytes = limits.answerBytes / 4;
 
 /** A range: its first key, and the first key after it. `end` is undefined if the range has no end. */
 export interface Bounds {
@@ -54,35 +54,46 @@ export class Ranges {
     return found === absent ? [] : [found];
   }
 
-  /** @throws StoreError for a revision that is compacted or does not exist yet */
-  requireRevision(revision: number | undefined): void {
-    const { visible, compacted } = this.#revisions;
+  /**
+   * @param isContinued the reader holds the revision
+   * @throws StoreError for a revision that is compacted or does not exist yet
+   */
+  requireRevision(revision: number | undefined, isContinued = false): void {
+    const { visible, compacted, oldest } = this.#revisions;
     if (revision === undefined || revision === 0) return;
     if (revision > visible) throw new StoreError("futureRevision", visible);
-    if (revision < compacted) throw new StoreError("compacted", compacted);
+    if (revision < (isContinued ? oldest : compacted)) throw new StoreError("compacted", compacted);
   }
 
-  /** Writes the result for a range: the number of keys, and the requested records. @throws StoreError */
-  write(request: PageRequest, reply: ByteWriter, mostBytes = pageBytes): void {
-    this.requireRevision(request.revision);
-    const { visible } = this.#revisions;
-    const { limit = 0, skip = 0, countOnly, keysOnly } = request;
-    const revision = request.revision === undefined || request.revision === 0 ? visible : request.revision;
+  /** Answers a query for a page. If more pages follow, it holds their revision. @throws StoreError */
+  page(request: PageRequest, reply: ByteWriter): void {
+    const { revision = 0, changes = 0, isContinued } = request;
+    // A replica that is behind lacks the changes of the next revision.
+    this.requireRevision(changes > 0 ? revision + 1 : revision, isContinued);
+    if (this.write(request, reply, pageBytes)) this.#revisions.holds.add(revision || this.#revisions.current);
+  }
+
+  /** Writes the number of keys of a range, and the requested records. Returns whether they end early, after `maxBytes`. */
+  write(request: PageRequest, reply: ByteWriter, maxBytes: number): boolean {
+    const { visible, log } = this.#revisions;
+    const { revision = 0, changes = 0, limit = 0, skip = 0, countOnly, keysOnly } = request;
+    const unseen = revision === 0 ? log.next : Math.min(log.next, log.after(revision) + changes);
     reply.integer(visible);
-    reply.integer(this.#count(request, revision));
+    reply.integer(this.#count(request, unseen));
     const flagsAt = reply.length;
     reply.u8(0);
     reply.u8(0);
     const countAt = reply.length;
     reply.u32(0);
-    if (countOnly === true) return;
-    let [seen, written] = [0, 0];
-    for (const place of this.#inOrder(request, revision)) {
+    if (countOnly === true) return false;
+    let [seen, written, endsEarly] = [0, 0, false];
+    for (const place of this.#inOrder(request, unseen)) {
       seen += 1;
       if (seen <= skip) continue;
       const isAll = limit > 0 && written === limit;
-      if (isAll || reply.length - countAt >= mostBytes) {
+      if (isAll || reply.length - countAt >= maxBytes) {
         reply.setU8(flagsAt, 1);
+        endsEarly = !isAll;
         reply.setU8(flagsAt + 1, isAll ? 0 : 1);
         break;
       }
@@ -90,6 +101,7 @@ export class Ranges {
       written += 1;
     }
     reply.setU32(countAt, written);
+    return endsEarly;
   }
 
   /** Writes the version at a place as a record. */
@@ -115,13 +127,12 @@ export class Ranges {
     return end === undefined || versions.compareKey(place, end, 0, end.length) < 0;
   }
 
-  /** The number of keys that a range had after a revision. */
-  #count(range: KeyRange, revision: number): number {
-    const { state, log, visible } = this.#revisions;
+  /** The number of keys that a range had before the change `unseen`. */
+  #count(range: KeyRange, unseen: number): number {
+    const { state, log } = this.#revisions;
     const bounds = boundsOf(range);
     let count = state.countRange(bounds.start, bounds.end);
-    if (revision === visible) return count;
-    for (let change = log.after(revision); change < log.next; change++) {
+    for (let change = unseen; change < log.next; change++) {
       const isDeletion = log.isDeletion(change);
       if (!isDeletion && log.before(change) !== none) continue;
       if (this.isWithin(bounds, log.keyOf(change))) count += isDeletion ? 1 : -1;
@@ -130,9 +141,9 @@ export class Ranges {
   }
 
   /** The places of a range's versions in the requested order. */
-  #inOrder(request: PageRequest, revision: number): Iterable<number> {
+  #inOrder(request: PageRequest, unseen: number): Iterable<number> {
     const { order } = request;
-    const wanted = this.#filtered(request, revision);
+    const wanted = this.#filtered(request, unseen);
     if (order === undefined || (order.by === "key" && order.descending !== true)) return wanted;
     const sorted = [...wanted];
     const { by, descending } = order;
@@ -141,13 +152,13 @@ export class Ranges {
     return sorted;
   }
 
-  *#filtered(request: PageRequest, revision: number): Generator<number, undefined> {
+  *#filtered(request: PageRequest, unseen: number): Generator<number, undefined> {
     const { minModRevision = 0, minCreateRevision = 0 } = request;
     const maxModRevision = request.maxModRevision || Infinity;
     const maxCreateRevision = request.maxCreateRevision || Infinity;
     const isFiltered = minModRevision + minCreateRevision > 0 || Math.min(maxModRevision, maxCreateRevision) < Infinity;
     const stamp = this.#other;
-    for (const place of this.#at(request, revision)) {
+    for (const place of this.#at(request, unseen)) {
       if (isFiltered) {
         this.#revisions.readStamp(place, stamp);
         if (stamp.modified < minModRevision || stamp.modified > maxModRevision) continue;
@@ -158,8 +169,8 @@ export class Ranges {
     return undefined;
   }
 
-  #at(range: KeyRange, revision: number): Iterable<number> {
-    return revision === this.#revisions.visible ? this.#placesNow(range) : this.#past(range, revision);
+  #at(range: KeyRange, unseen: number): Iterable<number> {
+    return unseen === this.#revisions.log.next ? this.#placesNow(range) : this.#past(range, unseen);
   }
 
   *#placesNow(range: KeyRange): Generator<number, undefined> {
@@ -169,12 +180,12 @@ export class Ranges {
   }
 
   /**
-   * The versions of a range at an earlier revision: those of present keys, and those of keys that were deleted since.
+   * The versions of a range before the change `unseen`: those of present keys, and those of keys that were deleted since.
    */
-  *#past(range: KeyRange, revision: number): Generator<number, undefined> {
+  *#past(range: KeyRange, unseen: number): Generator<number, undefined> {
     const revisions = this.#revisions;
     const { entries } = revisions.state;
-    const gone = this.#gone(range, revision);
+    const gone = this.#gone(range, unseen);
     let next = 0;
     for (const entry of this.now(range)) {
       for (let one = gone[next]; one !== undefined; one = gone[++next]) {
@@ -182,23 +193,23 @@ export class Ranges {
         if (entries.compareKey(entry, key, 0, key.length) <= 0) break;
         yield one;
       }
-      const version = revisions.versionAt(entries.place(entry), revision);
+      const version = revisions.versionBefore(entries.place(entry), unseen);
       if (version !== none) yield version;
     }
     yield* gone.slice(next);
     return undefined;
   }
 
-  /** Keys that existed at a revision and were deleted after it, in order. A key may exist again since. */
-  #gone(range: KeyRange, revision: number): readonly number[] {
+  /** Keys that existed before the change `unseen` and were deleted since, in order. A key may exist again since. */
+  #gone(range: KeyRange, unseen: number): readonly number[] {
     const revisions = this.#revisions;
     const { log } = revisions;
     const { versions } = revisions.state.entries;
     const bounds = boundsOf(range);
     const gone: number[] = [];
-    for (let change = log.after(revision); change < log.next; change++) {
+    for (let change = unseen; change < log.next; change++) {
       if (!log.isDeletion(change) || !this.isWithin(bounds, log.before(change))) continue;
-      const version = revisions.versionAt(log.before(change), revision);
+      const version = revisions.versionBefore(log.before(change), unseen);
       if (version !== none) gone.push(version);
     }
     return gone.sort((one, other) => {

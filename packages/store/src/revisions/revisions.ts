@@ -1,5 +1,5 @@
 /**
- * The state with revisions. Each write has a number, and earlier values stay until they are compacted.
+ * The state with revisions (MVCC). Each write has a number, and earlier values stay until they are compacted.
  *
  *     state    the present version of each key
  *     log      the changes since the compacted revision, each with the version that it replaced
@@ -7,6 +7,10 @@
  * The earlier versions of a key are found through the changes that replaced them. Versions are identified by their
  * places, which are valid until the next write.
  */
+import type { HistorySettings } from "../format/administration.ts";
+import type { Retention } from "../format/types.ts";
+import { Holds } from "./holds.ts";
+import { maxQuotaBytes, Quota } from "./quota.ts";
 import { ChangesLog, none } from "./changes-log.ts";
 import type { ChangePlace } from "../format/key-value.ts";
 import { absent } from "../memory/key-table.ts";
@@ -17,15 +21,10 @@ import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
 import { newStamp, type Stamp } from "../memory/stored-entries.ts";
 
-/** How many earlier changes are kept, unless they are compacted before. */
-export interface Retention {
-  readonly changes: number;
-  readonly sizeBytes: number;
-  /** Older changes are forgotten. 0 or undefined for no limit of age. */
-  readonly seconds?: number;
-}
+export const defaultRetention: Retention = { changes: 100_000, sizeBytes: 32 * 1024 * 1024 };
 
-export const usualRetention: Retention = { changes: 100_000, sizeBytes: 32 * 1024 * 1024 };
+/** What a lease counts for in the size of the store. */
+export const leaseBytes = 256;
 
 export class Revisions {
   readonly state: KeyValueState;
@@ -33,10 +32,18 @@ export class Revisions {
   readonly leases = new Leases();
   /** The revision of everything that existed when the revisions began. */
   readonly first: number;
-  retention = usualRetention;
+  readonly quota = new Quota();
+  readonly holds = new Holds();
+  #retained = defaultRetention;
+  #history: HistorySettings | undefined;
+  #retention = defaultRetention;
   #current: number;
   #compacted: number;
-  #hasWritten = false;
+  #oldest: number;
+  /** The size of all changes that this replica has forgotten. */
+  #forgottenBytes = 0;
+  /** The number of changes of the present write. */
+  #written = 0;
   /** The slot of the last command, and the revision before this slot. */
   #slot: number | undefined;
   #before: number;
@@ -48,6 +55,7 @@ export class Revisions {
     this.first = first;
     this.#current = current;
     this.#compacted = compacted;
+    this.#oldest = compacted;
     this.#before = current;
   }
 
@@ -61,16 +69,86 @@ export class Revisions {
     return this.#compacted;
   }
 
+  /** The oldest revision that this replica still has, because readers hold it. */
+  get oldest(): number {
+    return this.#oldest;
+  }
+
+  /** The number of changes that the present write has made so far. */
+  get written(): number {
+    return this.#written;
+  }
+
   /** The revision that a read sees. It includes the changes of the present write. */
   get visible(): number {
-    return this.#hasWritten ? this.#current + 1 : this.#current;
+    return this.#written > 0 ? this.#current + 1 : this.#current;
+  }
+
+  /** The size of the present keys and leases. */
+  get sizeBytes(): number {
+    return this.state.entries.sizeBytes + leaseBytes * this.leases.size;
+  }
+
+  /** What `retain` has set, what the server for etcd's clients has set, and the limits that follow from both. */
+  get retained(): Retention {
+    return this.#retained;
+  }
+
+  get history(): HistorySettings | undefined {
+    return this.#history;
+  }
+
+  get retention(): Retention {
+    return this.#retention;
+  }
+
+  /** Determines the limits of the history, also after the quota has changed. */
+  keep(retained = this.#retained, history = this.#history): void {
+    this.#retained = retained;
+    this.#history = history;
+    const { changes, sizeBytes, seconds = 0 } = retained;
+    const isDefault = changes === defaultRetention.changes && sizeBytes === defaultRetention.sizeBytes && seconds === 0;
+    this.#retention =
+      history === undefined || !isDefault
+        ? retained
+        : { changes: Infinity, sizeBytes: history.sizeBytes || this.quota.sizeBytes / 4, seconds: history.seconds };
+  }
+
+  /** Refuses a write that adds this much if the quota has no room for it. The history makes room, so it does not count. */
+  requireRoom(addedBytes: number): void {
+    if (addedBytes <= 0 || this.sizeBytes + addedBytes <= this.quota.sizeBytes) return;
+    this.quota.refusedBytes = addedBytes;
+    throw new StoreError("noSpace");
+  }
+
+  /** Whether the last refused write would still be refused, or the quota was lowered below the size of the store. */
+  get isFull(): boolean {
+    return this.sizeBytes + this.quota.refusedBytes > this.quota.sizeBytes;
   }
 
   /** Called before a command of this slot. */
   enter(slot: number | undefined): void {
-    if (slot === this.#slot) return;
+    if (slot === this.#slot && slot !== undefined) return;
     this.#slot = slot;
     this.#before = this.#current;
+    // Waiting watches have seen the changes of the last slot, and hold them if they need more than one page.
+    if (this.#oldest < this.#compacted) this.#free();
+  }
+
+  /** Called a few times a second. */
+  passTime(nowMs: number): void {
+    this.holds.passTime(nowMs, this.#forgottenBytes);
+    if (this.#oldest < this.#compacted) this.#free();
+  }
+
+  /** Frees the compacted changes that no reader holds. Readers that fall too far behind lose their holds. */
+  #free(): void {
+    const { holds, log, quota } = this;
+    holds.passBytes(this.#forgottenBytes, Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2));
+    const heldBytes = this.sizeBytes + log.sizeBytes + log.heldBytes;
+    if (heldBytes > 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes)) holds.clear();
+    this.#oldest = Math.max(this.#oldest, Math.min(this.#compacted, holds.oldest));
+    log.freeBefore(this.#oldest);
   }
 
   /**
@@ -83,7 +161,7 @@ export class Revisions {
     return from.slot > known ? from : { slot: known + 1, index: 0 };
   }
 
-  /** Writes a key in the revision of the present write. `find` has found its entry. */
+  /** Writes a key in the revision of the present write. `find` has found its entry. Returns the entry. */
   put(
     found: number,
     bytes: Uint8Array,
@@ -94,7 +172,7 @@ export class Revisions {
     valueEnd: number,
     leaseLow = 0,
     leaseHigh = 0,
-  ): void {
+  ): number {
     const { log, state, leases } = this;
     const stamp = this.#stamp;
     const { next } = log;
@@ -122,7 +200,8 @@ export class Revisions {
     stamp.modified = revision;
     stamp.change = next >>> 0;
     state.entries.stamp(entry, stamp);
-    this.#hasWritten = true;
+    this.#written += 1;
+    return entry;
   }
 
   /** Appends to the value of a key, as a separate write. */
@@ -144,7 +223,7 @@ export class Revisions {
     }
     this.log.addDeletion(this.#current + 1, found);
     this.state.delete(found, bytes, keyStart, keyEnd);
-    this.#hasWritten = true;
+    this.#written += 1;
   }
 
   /** Deletes the key of an entry. */
@@ -155,12 +234,20 @@ export class Revisions {
 
   /** Ends a write: if it has changed anything, the store has a new revision. */
   commit(): void {
-    if (!this.#hasWritten) return;
-    this.#hasWritten = false;
+    if (this.#written === 0) return;
+    this.#written = 0;
     this.#current += 1;
-    const { log } = this;
-    const { changes, sizeBytes } = this.retention;
-    while (log.next - log.kept > changes || log.sizeBytes > sizeBytes) {
+    this.fit();
+  }
+
+  /** Forgets the oldest history until the rest is within the retention and the quota. */
+  fit(): void {
+    const { log, quota } = this;
+    const { changes, sizeBytes } = this.#retention;
+    const roomBytes = quota.sizeBytes - this.sizeBytes;
+    if (quota.refusedBytes <= roomBytes) quota.refusedBytes = 0;
+    const maxBytes = Math.max(0, Math.min(sizeBytes, roomBytes));
+    while (log.next - log.kept > changes || log.sizeBytes > maxBytes) {
       const oldest = log.revision(log.kept);
       // The newest change is always kept, however large it is.
       if (oldest === this.#current) break;
@@ -177,13 +264,21 @@ export class Revisions {
 
   #forgetBefore(revision: number): void {
     this.#compacted = revision;
-    this.log.forgetBefore(revision);
+    const { log } = this;
+    const before = log.sizeBytes;
+    log.forgetBefore(revision);
+    this.#forgottenBytes += before - log.sizeBytes;
   }
 
   /** Continues this many revisions later. All earlier ones count as compacted. */
   passOver(count: number): void {
     this.#current += count;
     this.#forgetBefore(this.#current);
+  }
+
+  /** Makes the next write get this revision. It may be the present one, to which the write then adds. */
+  continueAt(revision: number): void {
+    this.#current = revision - 1;
   }
 
   /** Reads the stamp of the version at a place. */
@@ -196,12 +291,16 @@ export class Revisions {
     stamp.version = 1;
   }
 
-  /** The place of a key's version at a revision that is not compacted, found from a later version; or `none`. */
-  versionAt(place: number, revision: number): number {
+  /** The place of a key's version before a change of the log, found from a later version; or `none`. */
+  versionBefore(place: number, change: number): number {
+    const { log } = this;
     const { versions } = this.state.entries;
+    const revision = log.revision(change);
     let version = place;
-    while (version !== none && (versions.modified(version) || this.first) > revision) {
-      version = this.log.before(this.log.numberOf(versions.change(version)));
+    while (version !== none && (versions.modified(version) || this.first) >= revision) {
+      const writer = log.numberOf(versions.change(version));
+      if (writer < change) break;
+      version = log.before(writer);
     }
     return version;
   }

@@ -3,13 +3,14 @@ import { limits } from "@synod/protocol";
 import type { ByteWriter } from "@synod/wire";
 import { absent } from "../memory/key-table.ts";
 import { tooLargeToStore } from "@synod/replica/internal";
+import { writeLeftOut } from "../format/paged-transactions.ts";
 import type { Ranges } from "./ranges.ts";
 import type { Revisions } from "./revisions.ts";
 import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
 import { operationReply } from "../format/replies.ts";
 import type { Comparison, DeleteOperation, Operation, PutOperation, Transaction } from "../format/types.ts";
-import { newStamp } from "../memory/stored-entries.ts";
+import { entryBytes, newStamp } from "../memory/stored-entries.ts";
 import { requireSingleWrites } from "./transaction-writes.ts";
 
 /** A transaction with the list of operations to run, which the comparisons have chosen before anything changes. */
@@ -19,6 +20,18 @@ interface Chosen {
   /** The same for each transaction among the operations. */
   readonly nested: ReadonlyMap<Transaction, Chosen>;
 }
+
+/** Where a reply is full, and whether results that do not fit are left out for the client to read. */
+export interface Room {
+  readonly end: number;
+  readonly isPaged: boolean;
+}
+
+/** A result of this size is never left out, because that would save nothing. */
+const smallBytes = 128;
+
+/** The limit for a key and its value together. A change with its previous record then fits into an answer. */
+export const recordBytes = limits.largeStoredBytes + 128 * 1024;
 
 export class Transactions {
   readonly #revisions: Revisions;
@@ -31,11 +44,12 @@ export class Transactions {
   }
 
   /** @throws StoreError, LimitError when it is refused */
-  apply(transaction: Transaction, reply: ByteWriter): void {
+  apply(transaction: Transaction, reply: ByteWriter, room: Room): void {
     requireSingleWrites(transaction);
     const chosen = this.#choose(transaction);
     this.#require(chosen);
-    this.#run(chosen, reply, reply.length + limits.answerBytes);
+    this.#requireRoom(chosen);
+    this.#run(chosen, reply, room);
     this.#revisions.commit();
   }
 
@@ -87,6 +101,7 @@ export class Transactions {
 
   #requirePut({ key, value, lease = 0n, keepValue, keepLease }: PutOperation): void {
     if (value.length > limits.largeStoredBytes) throw tooLargeToStore(value.length);
+    if (key.length + value.length > recordBytes) throw tooLargeToStore(key.length + value.length);
     const { state, leases } = this.#revisions;
     if ((keepValue === true || keepLease === true) && state.find(key, 0, key.length) === absent) {
       throw new StoreError("noKey");
@@ -94,23 +109,53 @@ export class Transactions {
     if (lease !== 0n && keepLease !== true && leases.get(lease) === undefined) throw new StoreError("noLease");
   }
 
-  /**
-   * @param end the offset at which the reply is full; the rest is left out, and the replica reports that the reply is
-   *   too large
-   */
-  #run({ succeeded, operations, nested }: Chosen, reply: ByteWriter, end: number): void {
+  /** @throws StoreError if the transaction adds more than the quota allows */
+  #requireRoom(chosen: Chosen): void {
+    const { state, sizeBytes, quota } = this.#revisions;
+    const operations = operationsOf(chosen);
+    let addedBytes = 0;
+    for (const operation of operations) {
+      if (operation.kind !== "put" || operation.keepValue === true) continue;
+      const { key, value } = operation;
+      const found = state.find(key, 0, key.length);
+      addedBytes += value.length + (found === absent ? entryBytes + key.length : -state.entries.valueBytes(found));
+    }
+    if (addedBytes <= 0 || sizeBytes + addedBytes <= quota.sizeBytes) return;
+    const deleted = new Set(operations.flatMap((each) => (each.kind === "delete" ? [...this.#ranges.now(each)] : [])));
+    for (const entry of deleted) addedBytes -= state.entries.bytesOf(entry);
+    this.#revisions.requireRoom(addedBytes);
+  }
+
+  #run({ succeeded, operations, nested }: Chosen, reply: ByteWriter, room: Room): void {
     const revisionAt = reply.length;
     reply.integer(0);
     reply.u8(succeeded ? 1 : 0);
     reply.u32(operations.length);
     for (const operation of operations) {
-      reply.u8(operationReply[operation.kind]);
-      if (operation.kind === "put") this.#put(operation, reply);
-      else if (operation.kind === "delete") this.#delete(operation, reply, end);
-      else if (operation.kind === "range") this.#ranges.write(operation, reply, end + 1 - reply.length);
-      else this.#run(chosenOf(nested, operation.transaction), reply, end);
+      if (operation.kind !== "transaction") this.#runOne(operation, reply, room);
+      else {
+        reply.u8(operationReply.transaction);
+        this.#run(chosenOf(nested, operation.transaction), reply, room);
+      }
     }
     reply.setInteger(revisionAt, this.#revisions.visible);
+  }
+
+  /** Without pages, a result above the room is cut, and the replica reports that the reply is too large. */
+  #runOne(operation: Exclude<Operation, { kind: "transaction" }>, reply: ByteWriter, room: Room): void {
+    const revisions = this.#revisions;
+    const { current, written } = revisions;
+    const at = reply.length;
+    const end = room.isPaged ? Math.max(room.end, at + smallBytes) : room.end;
+    reply.u8(operationReply[operation.kind]);
+    let isCut = false;
+    if (operation.kind === "put") this.#put(operation, reply);
+    else if (operation.kind === "delete") this.#delete(operation, reply, end);
+    else isCut = this.#ranges.write(operation, reply, end + 1 - reply.length);
+    if (!room.isPaged || (reply.length <= end && !isCut)) return;
+    reply.truncate(at);
+    writeLeftOut(reply, current, written, revisions.written - written);
+    revisions.holds.add(Math.min(current, (operation.kind === "range" && operation.revision) || current));
   }
 
   #put(operation: PutOperation, reply: ByteWriter): void {
@@ -144,6 +189,14 @@ export class Transactions {
     }
     reply.setU32(countAt, told);
   }
+}
+
+/** The operations that will run, also those of nested transactions. */
+function operationsOf({ operations, nested }: Chosen): readonly Operation[] {
+  if (nested.size === 0) return operations;
+  return operations.flatMap((each) =>
+    each.kind === "transaction" ? operationsOf(chosenOf(nested, each.transaction)) : each,
+  );
 }
 
 function chosenOf(nested: Chosen["nested"], transaction: Transaction): Chosen {

@@ -1,10 +1,17 @@
-/** The changes that the store remembers, sorted by key. So a watch finds its changes without examining all others. */
+/**
+ * The latest changes, sorted by key. So a watch finds its changes without examining all others. A watch that is further
+ * behind examines each change, because an index of a long history would need more memory than the history itself.
+ */
 import { byteString } from "@synod/wire";
 import { LastWrites } from "@synod/replica/internal";
 import type { Revisions } from "../revisions/revisions.ts";
 
 /** How many changes are added for one query at most, because other work waits meanwhile. */
 const addedAtOnce = 10_000;
+/** The index has at least this many of the latest changes once it is complete, and at most about twice as many. */
+const indexed = 100_000;
+/** Only the beginning of a long key is in the index. */
+const indexedKeyBytes = 1024;
 /**
  * Separates a key from the number of a change. No key contains this character, because the characters of keys are
  * bytes.
@@ -23,7 +30,7 @@ export class ChangesByKey {
   }
 
   /**
-   * Returns the changes from `change` on whose keys begin with `beginning`, in order.
+   * Returns the changes from `change` on whose keys begin with `beginning`, in order, and possibly others.
    *
    * @returns `next`: the first change that was not examined
    */
@@ -31,8 +38,12 @@ export class ChangesByKey {
     // Every key begins with the empty text.
     if (beginning === "") return this.#allSince(change);
     this.#add();
+    if (change < this.#first) return this.#allSince(change);
     if (this.#next <= change) return { changes: [], next: change };
-    return { changes: this.#writes.find(beginning, change).map(({ slot }) => slot), next: this.#next };
+    return {
+      changes: this.#writes.find(beginning.slice(0, indexedKeyBytes), change).map(({ slot }) => slot),
+      next: this.#next,
+    };
   }
 
   #allSince(change: number) {
@@ -42,16 +53,16 @@ export class ChangesByKey {
 
   #add(): void {
     const { log, state } = this.#revisions;
-    const { kept } = log;
-    // Changes that the store has forgotten are removed only when they are half of all.
-    if (this.#next < kept || this.#first + 2 * (log.next - kept) + addedAtOnce < this.#next) {
+    const first = Math.max(log.oldest, log.next - indexed);
+    // Older changes are removed only when they are half of all.
+    if (this.#next < first || this.#first + 2 * (log.next - first) + addedAtOnce < this.#next) {
       this.#writes.clear();
-      this.#first = kept;
-      this.#next = kept;
+      this.#first = first;
+      this.#next = first;
     }
     const end = Math.min(log.next, this.#next + addedAtOnce);
     for (; this.#next < end; this.#next++) {
-      const key = byteString(state.entries.versions.key(log.keyOf(this.#next)));
+      const key = byteString(state.entries.versions.key(log.keyOf(this.#next)).subarray(0, indexedKeyBytes));
       this.#writes.add(`${key}${behindKey}${this.#next}`, this.#next, 0);
     }
   }

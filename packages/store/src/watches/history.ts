@@ -19,9 +19,8 @@ import { StoreError } from "../format/store-error.ts";
 import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
 import { expectReply, readRecord } from "../format/replies.ts";
 import type { KeyChange, KeyRange } from "../format/types.ts";
-import { writePlace } from "../legacy/newest-values.ts";
 
-const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8 } as const;
+const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8, isContinued: 16 } as const;
 /** An answer ends when it has this many bytes. One more change still fits, together with the previous value. */
 const answerBytes = limits.answerBytes / 8;
 
@@ -33,6 +32,8 @@ export interface HistoryRequest extends KeyRange {
   readonly only?: KeyChange["kind"] | undefined;
   /** Whether the answer waits if there are no changes yet. */
   readonly mayWait?: boolean | undefined;
+  /** An earlier page or a transaction holds these changes, so they may be read even if they are compacted. */
+  readonly isContinued?: boolean | undefined;
 }
 
 export interface HistoryPage {
@@ -44,7 +45,10 @@ export interface HistoryPage {
 }
 
 /** Writes the query. `readHistory` reads the answer. @throws LimitError, TypeError */
-export function encodeHistory(query: ByteWriter, { from, previous, only, mayWait, ...range }: HistoryRequest): void {
+export function encodeHistory(
+  query: ByteWriter,
+  { from, previous, only, mayWait, isContinued, ...range }: HistoryRequest,
+): void {
   const at = query.length;
   query.u8(queryKind.history);
   try {
@@ -56,7 +60,12 @@ export function encodeHistory(query: ByteWriter, { from, previous, only, mayWait
   query.integer(from.slot);
   query.u32(from.index);
   const left = only === "put" ? flag.noDeletes : only === "delete" ? flag.noPuts : 0;
-  query.u8((previous === true ? flag.previous : 0) | left | (mayWait === true ? flag.mayWait : 0));
+  query.u8(
+    (previous === true ? flag.previous : 0) |
+      left |
+      (isContinued === true ? flag.isContinued : 0) |
+      (mayWait === true ? flag.mayWait : 0),
+  );
 }
 
 /** @throws StoreError when the requested revision is compacted; DecodeError */
@@ -86,9 +95,10 @@ export function writeHistory(
   const asked = { slot: query.integer("from revision"), index: query.u32("from place") };
   const flags = query.u8("flags");
   query.end("history");
-  const { log, compacted, current } = revisions;
+  const { log, compacted, current, oldest } = revisions;
   const from = revisions.placeFor(asked, recent);
-  if (from.slot < compacted) throw new StoreError("compacted", compacted);
+  const isContinued = (flags & flag.isContinued) !== 0 || recent.knownThrough !== undefined;
+  if (from.slot < (isContinued ? oldest : compacted)) throw new StoreError("compacted", compacted);
   const bounds = boundsOf(range);
   reply.u8(replyKind.history);
   const countAt = reply.length;
@@ -110,9 +120,17 @@ export function writeHistory(
   reply.setU32(countAt, count);
   writePlace(revisions, next, Math.max(from.slot, current + 1), reply);
   reply.integer(current);
+  revisions.holds.add(next < log.next ? log.revision(next) : current + 1);
   if (count === 0 && next >= log.next && (flags & flag.mayWait) !== 0) {
     recent.wait(byteString(sharedStart(range)), range.end === undefined);
   }
+}
+
+/** Writes the place of the change with this number, or `end` if there is no such change yet. */
+export function writePlace({ log }: Revisions, change: number, end: number, reply: ByteWriter): void {
+  const revision = change < log.next ? log.revision(change) : end;
+  reply.integer(revision);
+  reply.u32(change < log.next ? change - log.after(revision - 1) : 0);
 }
 
 function writeChange(

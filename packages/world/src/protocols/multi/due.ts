@@ -14,5 +14,5 @@ export function proposingDue(
     propose: (request) => options.send(proposer, request),
     clock,
   });
-  return { ...options, ticked: proposals.tick };
+  return { ...options, ticked: proposals.tick, heard: proposals.heard };
 }

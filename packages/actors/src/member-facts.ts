@@ -1,0 +1,47 @@
+/**
+ * What the members say about themselves: which store they can run, and which quota they wish. The leader's replica
+ * proposes what follows from that, so that it is decided through the log.
+ */
+import type { StateMachine } from "@synod/machines";
+import { storeFormat, type QuotaWish } from "@synod/store/internal";
+
+export type Facts = Readonly<Record<string, unknown>>;
+
+export class MemberFacts {
+  readonly own: Facts;
+  /** The facts of each node that has greeted this one, or undefined if all nodes are in this process. */
+  readonly #greeted: Map<number, Facts> | undefined;
+  #members: readonly number[] = [];
+  #machine: StateMachine | undefined;
+
+  /** @param node the number of this node, if the others are in other processes */
+  constructor(wish: QuotaWish | undefined, node?: number) {
+    this.own = { store: storeFormat, ...wish };
+    this.#greeted = node === undefined ? undefined : new Map([[node, this.own]]);
+  }
+
+  /** The facts of each member; undefined for one that has not greeted this node. */
+  get all(): readonly (Facts | undefined)[] {
+    const greeted = this.#greeted;
+    return greeted === undefined ? [this.own] : this.#members.map((node) => greeted.get(node));
+  }
+
+  /** The replica of this node runs this machine, and its cluster began with these members. */
+  runs(machine: StateMachine, first: readonly number[] | undefined): void {
+    this.#machine = machine;
+    if (first !== undefined) this.#members = first;
+  }
+
+  setMembers(nodes: readonly number[]): void {
+    this.#members = nodes;
+  }
+
+  /** Whether a node with these facts would apply commands in another way than this one. */
+  isTooOld(facts: Facts): boolean {
+    return this.#machine?.format === storeFormat && facts["store"] !== storeFormat;
+  }
+
+  greeted(node: number, facts: Facts): void {
+    this.#greeted?.set(node, facts);
+  }
+}

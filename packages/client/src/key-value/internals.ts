@@ -1,0 +1,95 @@
+/** The calls of the store that only Synod's own packages use, such as the server for clients of etcd. */
+import { StoreError, type RangePage, type RangeRequest } from "@synod/machines";
+import { encodeAccounts, encodeImport, encodeKeepHistory, encodeWriteAccounts } from "@synod/store/internal";
+import { readAccounts, readAccountsWritten, readImported, readStoreRevision } from "@synod/store/internal";
+import type { AccountsWritten, HistorySettings, ImportBatch, StoreStatus } from "@synod/store/internal";
+import type { ByteReader, ByteWriter } from "@synod/wire";
+import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { eachOf } from "../base/routine.ts";
+import { mayBeOfEarlierStore, type EarlierStore } from "../legacy/earlier-store.ts";
+import type { Connection } from "../session/connection.ts";
+import { tellPages, type ReadPage } from "./whole-range.ts";
+
+/** The property of a client that has its internals. It is the same in all copies of this module. */
+export const internalsKey = Symbol.for("synod.store.internals");
+
+/** Undefined for an object that only has some methods of a client. */
+export function internalsOf(client: object): StoreInternals | undefined {
+  return Reflect.get(client, internalsKey);
+}
+
+/** All calls but `status`, `upgrade` and `pages` reject with the StoreError `earlierStore` until the store is current. */
+export class StoreInternals {
+  readonly #connection: Connection;
+  readonly #earlier: EarlierStore;
+  readonly #pagesFor: (options: QueryOptions | undefined) => ReadPage;
+
+  constructor(
+    connection: Connection,
+    earlier: EarlierStore,
+    pagesFor: (options: QueryOptions | undefined) => ReadPage,
+  ) {
+    this.#connection = connection;
+    this.#earlier = earlier;
+    this.#pagesFor = pagesFor;
+  }
+
+  status(options?: QueryOptions): Promise<StoreStatus> {
+    return this.#earlier.status(options);
+  }
+
+  /** Makes the store of an earlier release current if all members support that. Resolves with whether it is. */
+  async upgrade(options?: CallOptions): Promise<boolean> {
+    this.#connection.requireRevisions();
+    return this.#earlier.upgrade(options);
+  }
+
+  /** With `after`, this is a long poll until the version is higher, without a deadline unless one is given. */
+  async accounts({ after, ...options }: QueryOptions & { readonly after?: number } = {}): Promise<
+    ReturnType<typeof readAccounts>
+  > {
+    this.#connection.requireAdministration();
+    const asking = after === undefined ? options : { deadlineMs: Infinity, ...options, isPatient: true };
+    for (;;) {
+      const answer = this.#connection.session.query((query) => encodeAccounts(query, after), readAccounts, asking);
+      const accounts = await answer.catch(this.#explain);
+      if (after === undefined || accounts.version > after) return accounts;
+    }
+  }
+
+  /** Replaces the accounts if they have this version. */
+  async writeAccounts(version: number, bytes: Uint8Array, options?: CallOptions): Promise<AccountsWritten> {
+    this.#connection.requireAdministration();
+    return this.#command((command) => encodeWriteAccounts(command, { version, bytes }), readAccountsWritten, options);
+  }
+
+  /** Sets the history for clients of etcd. It counts unless a program has called `retain`. */
+  async keepHistory(history: HistorySettings, options?: CallOptions): Promise<void> {
+    await this.#command((command) => encodeKeepHistory(command, history), readStoreRevision, options);
+  }
+
+  /** Writes changes of another store with their revisions. See `imports.ts` of @synod/store. */
+  importChanges(batch: ImportBatch, options?: CallOptions): Promise<ReturnType<typeof readImported>> {
+    return this.#command((command) => encodeImport(command, batch), readImported, options);
+  }
+
+  /** The pages of a range, all as of one revision. The options apply to each page. */
+  pages(request: RangeRequest, options?: QueryOptions): AsyncIterable<RangePage> {
+    return eachOf(tellPages(request, this.#pagesFor(options)));
+  }
+
+  #command<Answer>(
+    encode: (command: ByteWriter) => void,
+    decode: (reply: ByteReader) => Answer,
+    options: CallOptions | undefined,
+  ): Promise<Answer> {
+    return this.#connection.session.command(encode, decode, options).catch(this.#explain);
+  }
+
+  /** A refusal does not say whether an earlier store was the reason. */
+  readonly #explain = async (failure: unknown): Promise<never> => {
+    if (!mayBeOfEarlierStore(failure)) throw failure;
+    const isExplained = /earlier release|no revisions yet|one that the store knows/.test(String(failure));
+    throw isExplained || !(await this.status()).isCurrent ? new StoreError("earlierStore") : failure;
+  };
+}

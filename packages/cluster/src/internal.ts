@@ -1,0 +1,3 @@
+/** Names that only Synod's own packages use. They may change in any release. */
+export { newClusterName, storeModuleOf } from "./legacy/cluster-name.ts";
+export { quotaOf } from "./quota.ts";

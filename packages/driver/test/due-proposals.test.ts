@@ -1,0 +1,56 @@
+/** The time of a lease of 10 s, as a replica counts it through outages and elections. */
+import { encodeGrant, encodeOpen, encodeRenew, newStore, Replica, RequestWriter } from "@synod/machines";
+import type { ByteWriter } from "@synod/wire";
+import { expect, test } from "vitest";
+import { DueProposals } from "../src/index.ts";
+
+function leased() {
+  const replica = new Replica({ machine: newStore(), node: 1 });
+  const sender = { client: 56, replyTo: 1 };
+  let [ticks, sequence, isDue] = [0, 0, false];
+  const proposals = new DueProposals(replica, { clock: () => ticks, propose: () => void (isDue = true) });
+  const apply = (value: Uint8Array): void => replica.apply(replica.appliedSlot + 1, value, () => undefined);
+  const run = (write: (command: ByteWriter) => void): void => {
+    const request = new RequestWriter();
+    request.begin({ ...sender, session: 1, sequence: (sequence += 1), acknowledged: 1 });
+    request.add(write);
+    apply(request.take());
+  };
+  apply(encodeOpen(sender, 1));
+  run((command) => encodeGrant(command, 5n, 10));
+  return {
+    renew: () => run((command) => encodeRenew(command, 5n)),
+    /** Lets seconds pass, with the heartbeats of a ballot or without a leader. Returns whether the lease has ended. */
+    pass(seconds: number, ballot?: number): boolean {
+      for (const end = ticks + 100 * seconds; ticks < end; ticks += 5) {
+        if (ballot !== undefined) proposals.heard({ kind: "Heartbeat", ballot });
+        proposals.tick();
+      }
+      return isDue;
+    },
+  };
+}
+
+test("time without a leader does not count", () => {
+  const { pass } = leased();
+  expect([pass(6, 1), pass(60), pass(3.5, 1), pass(1, 1)]).toEqual([false, false, false, true]);
+});
+
+test("an election gives a lease its full time again, but only once between two renewals", () => {
+  const { pass } = leased();
+  expect([pass(9, 1), pass(6, 2), pass(3.5, 3), pass(1, 4)]).toEqual([false, false, false, true]);
+  const renewed = leased();
+  renewed.pass(1, 1);
+  renewed.pass(1, 2);
+  renewed.renew();
+  expect([renewed.pass(9, 2), renewed.pass(9.5, 3), renewed.pass(1, 3)]).toEqual([false, false, true]);
+});
+
+test("a renewal between two heartbeats gets its full time", () => {
+  const { pass, renew } = leased();
+  pass(1, 1);
+  pass(0.7);
+  renew();
+  pass(0.25);
+  expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);
+});

@@ -1,0 +1,110 @@
+/** The commands and queries about leases. */
+import type { DueCommand, Recent } from "@synod/replica/internal";
+import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { encodeExpire } from "../format/commands.ts";
+import { replyKind } from "../format/key-value.ts";
+import { StoreError } from "../format/store-error.ts";
+import { readNumber, writeNumber } from "../format/transactions.ts";
+import { compareBytes } from "../memory/sorted-keys.ts";
+import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
+import type { Lease } from "./leases.ts";
+
+/** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
+export class LeaseCalls {
+  readonly #revisions: Revisions;
+
+  constructor(revisions: Revisions) {
+    this.#revisions = revisions;
+  }
+
+  /** Each lease ends unless it is renewed. */
+  *expiries(): Generator<DueCommand, undefined> {
+    for (const { id, ttlSeconds, renewal, expiry } of this.#revisions.leases.each()) {
+      const write = (command: ByteWriter): void => encodeExpire(command, id, renewal);
+      yield { name: expiry, afterMs: 1000 * ttlSeconds, write };
+    }
+    return undefined;
+  }
+
+  grant(command: ByteReader, reply: ByteWriter): void {
+    const asked = readNumber(command, "lease");
+    const at = command.offset;
+    const ttlSeconds = command.integer("seconds to live");
+    if (ttlSeconds < 1) throw new DecodeError("seconds to live", at, "at least 1");
+    command.end("grant");
+    const { leases } = this.#revisions;
+    if (leases.get(asked) !== undefined) throw new StoreError("leaseExists");
+    this.#revisions.requireRoom(leaseBytes);
+    const id = asked === 0n ? leases.freeId : asked;
+    leases.add(id, ttlSeconds);
+    this.#write(this.#lease(id), false, reply);
+  }
+
+  /** Ends a lease: all of its keys are deleted in one revision. */
+  revoke(command: ByteReader): void {
+    const id = readNumber(command, "lease");
+    command.end("revoke");
+    this.#end(this.#lease(id));
+  }
+
+  renew(command: ByteReader, reply: ByteWriter): void {
+    const id = readNumber(command, "lease");
+    command.end("renew");
+    const lease = this.#lease(id);
+    this.#revisions.leases.renew(lease);
+    this.#write(lease, false, reply);
+  }
+
+  /** Ends a lease unless it was renewed since this was proposed. */
+  expire(command: ByteReader): void {
+    const [id, renewal] = [readNumber(command, "lease"), command.integer("renewal")];
+    command.end("expire");
+    const lease = this.#revisions.leases.get(id);
+    if (lease?.renewal === renewal) this.#end(lease);
+  }
+
+  describe(query: ByteReader, reply: ByteWriter, recent: Recent): void {
+    const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
+    query.end("lease");
+    const lease = this.#lease(id);
+    this.#write(lease, withKeys, reply, recent.ageMs?.(lease.expiry));
+  }
+
+  list(query: ByteReader, reply: ByteWriter): void {
+    query.end("leases");
+    const all = this.#revisions.leases.all();
+    reply.u8(replyKind.leases);
+    reply.u32(all.length);
+    for (const { id } of all) writeNumber(reply, id, "lease");
+  }
+
+  #lease(id: bigint): Lease {
+    const lease = this.#revisions.leases.get(id);
+    if (lease === undefined) throw new StoreError("noLease");
+    return lease;
+  }
+
+  #end(lease: Lease): void {
+    for (const entry of this.#entriesOf(lease)) this.#revisions.deleteEntry(entry);
+    this.#revisions.leases.delete(lease.id);
+    this.#revisions.commit();
+  }
+
+  /** The entries of a lease, in the order of their keys. The order of their numbers differs between replicas. */
+  #entriesOf({ entries }: Lease): readonly number[] {
+    const { entries: stored } = this.#revisions.state;
+    const keys = Array.from(entries, (entry) => ({ entry, key: stored.key(entry) }));
+    return keys.sort((one, other) => compareBytes(one.key, other.key, 0, other.key.length)).map(({ entry }) => entry);
+  }
+
+  /** @param ageMs the time since the last renewal */
+  #write(lease: Lease, withKeys: boolean, reply: ByteWriter, ageMs = 0): void {
+    reply.u8(replyKind.lease);
+    writeNumber(reply, lease.id, "lease");
+    reply.integer(lease.ttlSeconds);
+    reply.integer(Math.max(0, 1000 * lease.ttlSeconds - Math.round(ageMs)));
+    const entries = withKeys ? this.#entriesOf(lease) : [];
+    reply.u32(entries.length);
+    for (const entry of entries) reply.bytes(this.#revisions.state.entries.key(entry));
+  }
+}

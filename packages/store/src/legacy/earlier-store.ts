@@ -1,0 +1,63 @@
+/**
+ * The store with revisions as the first release with them has it: without accounts, quota, imports and long keys. While
+ * nodes of that release may be members, it must apply each command exactly as they do, and remember the same replies.
+ */
+import { limits } from "@synod/protocol";
+import { RefusalError, type DueCommand, type DueHost, type Recent } from "@synod/replica/internal";
+import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { commandKind, queryKind } from "../format/key-value.ts";
+import { StoreError } from "../format/store-error.ts";
+import type { KeyRange, Transaction } from "../format/types.ts";
+import { Store, storeFormat } from "../store.ts";
+
+const maxNested = 16;
+
+/** Makes the store current. All members must support this. `readOk` reads the reply. */
+export function encodeUpgrade(command: ByteWriter): void {
+  command.u8(commandKind.upgrade);
+}
+
+export class EarlierStore extends Store {
+  override readonly format = "revisions";
+  override readonly maxKeyBytes = limits.keyBytes;
+
+  override apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined): void {
+    if (kind >= commandKind.pagedTransaction) throw refusal();
+    super.apply(kind, command, reply, slot);
+  }
+
+  override query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
+    if (kind === queryKind.pagedTransaction || kind === queryKind.accounts) throw refusal();
+    super.query(kind, query, reply, recent);
+  }
+
+  protected override dueForMembers(members: DueHost["members"]): Iterable<DueCommand> {
+    const allCan = members.length > 0 && members.every((facts) => facts?.["store"] === storeFormat);
+    return allCan ? [{ name: "upgrade", afterMs: 0, write: encodeUpgrade }] : [];
+  }
+
+  protected override readTransaction(call: ByteReader): Transaction {
+    const at = call.offset;
+    const transaction = super.readTransaction(call);
+    if (isWithinLimits(transaction, 1)) return transaction;
+    const expected = `keys of at most ${limits.keyBytes} bytes and at most ${maxNested} within each other`;
+    throw new DecodeError("transaction", at, `${expected}, until all nodes run this release`);
+  }
+
+  protected override endLeaseReply(): void {}
+}
+
+function refusal(): RefusalError {
+  return new RefusalError(new StoreError("earlierStore").message);
+}
+
+function isWithinLimits({ compare, success, failure }: Transaction, depth: number): boolean {
+  if (depth > maxNested || !compare.every(isShort)) return false;
+  return [...success, ...failure].every((each) =>
+    each.kind === "transaction" ? isWithinLimits(each.transaction, depth + 1) : isShort(each),
+  );
+}
+
+function isShort({ key, end }: KeyRange): boolean {
+  return Math.max(key.length, end?.length ?? 0) <= limits.keyBytes;
+}

@@ -1,0 +1,51 @@
+/** The two steps from the stores of earlier releases to the current one. Each happens at one slot on all replicas. */
+import { RefusalError, utf8 } from "@synod/replica/internal";
+import { byteString } from "@synod/wire";
+import { newContents, type Contents } from "../contents.ts";
+import { absent } from "../memory/key-table.ts";
+import { defaultQuotaBytes } from "../revisions/quota.ts";
+import { Revisions } from "../revisions/revisions.ts";
+import { Store } from "../store.ts";
+import { EarlierStore } from "./earlier-store.ts";
+import { newStoreSlots } from "./newest-values.ts";
+import { PlainStore } from "./plain-store.ts";
+
+/** Earlier releases kept the accounts of etcd's clients under the empty key, as JSON with this beginning. */
+const accountsStart = '{"isEnabled":';
+/** This is no JSON, so an earlier server that still reads the key refuses all calls instead of turning logins off. */
+const movedNotice = "The accounts of etcd's clients are no longer kept under this key.";
+
+/** Gives a store revisions. Existing keys get the first one. @throws RefusalError */
+export function withRevisions(store: Store | PlainStore, slot: number | undefined): Store {
+  if (!(store instanceof PlainStore)) return store;
+  if (slot === undefined) throw new RefusalError("the store has revisions only where all replicas apply in one order");
+  // Until now clients saw slots instead of revisions, so revisions begin above them.
+  const first = store.state.size === 0 && slot <= newStoreSlots ? 1 : slot;
+  return new EarlierStore(newContents(new Revisions(store.state, first), false));
+}
+
+/** Makes a store current. @throws RefusalError */
+export function upgraded(store: Store | PlainStore, slot: number | undefined): Store {
+  const earlier = withRevisions(store, slot);
+  if (earlier.contents.isCurrent) return earlier;
+  const { revisions } = earlier.contents;
+  const contents = newContents(revisions, true);
+  revisions.enter(slot);
+  moveAccounts(contents);
+  revisions.quota.set({ quotaBytes: defaultQuotaBytes, isQuotaSet: false }, 2 * revisions.sizeBytes);
+  return new Store(contents);
+}
+
+/** Any value counts as the accounts, because a value that cannot be read may have replaced them. */
+function moveAccounts(contents: Contents): void {
+  const { revisions } = contents;
+  const key = new Uint8Array(0);
+  const found = revisions.state.find(key, 0, 0);
+  if (found === absent) return;
+  const bytes = revisions.state.entries.value(found);
+  contents.accounts = { version: 1, bytes };
+  if (byteString(bytes.subarray(0, accountsStart.length)) !== accountsStart) return;
+  const notice = utf8(movedNotice);
+  revisions.put(found, key, 0, 0, notice, 0, notice.length);
+  revisions.commit();
+}

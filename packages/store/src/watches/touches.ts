@@ -1,0 +1,43 @@
+/** Tells the replica which keys a command may write, so that it wakes only the long polls that wait for them. */
+import { limits } from "@synod/protocol";
+import type { Touch } from "@synod/replica/internal";
+import { byteString, type ByteReader } from "@synod/wire";
+import { commandKind } from "../format/key-value.ts";
+import { SinglePut } from "../format/single-put.ts";
+import { readTransaction } from "../format/transactions.ts";
+import type { Transaction } from "../format/types.ts";
+import type { KeyCalls } from "../key-calls.ts";
+
+const singlePut = new SinglePut();
+
+/** These commands wake all long polls. */
+const writingKinds: ReadonlySet<number> = new Set([
+  commandKind.begin,
+  commandKind.upgrade,
+  commandKind.revoke,
+  commandKind.expire,
+  commandKind.writeAccounts,
+  commandKind.import,
+]);
+
+/** Each key is a part of the state. @throws DecodeError */
+export function touches(keys: KeyCalls, command: ByteReader, touch: Touch): void {
+  const kind = command.u8("command kind");
+  if (kind <= commandKind.get) return touch(byteString(keys.readKey(command)), kind !== commandKind.get);
+  if (kind !== commandKind.transaction && kind !== commandKind.pagedTransaction) {
+    return touch(undefined, writingKinds.has(kind));
+  }
+  if (!singlePut.read(command, limits.largeStoredBytes)) return transactionTouches(readTransaction(command), touch);
+  touch(undefined, false);
+  touch(byteString(command.source, singlePut.keyStart, singlePut.keyEnd), true);
+}
+
+function transactionTouches(transaction: Transaction, touch: Touch): void {
+  touch(undefined, false);
+  for (const operation of [...transaction.success, ...transaction.failure]) {
+    const { kind } = operation;
+    if (kind === "transaction") transactionTouches(operation.transaction, touch);
+    else if (kind === "put") touch(byteString(operation.key), true);
+    else if (kind === "delete") touch(operation.end === undefined ? byteString(operation.key) : undefined, true);
+  }
+}

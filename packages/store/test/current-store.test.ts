@@ -1,0 +1,215 @@
+/** The quota, the history, the accounts and imports. After each command, a copy from a snapshot must be equal. */
+import { RequestWriter, QueryWriter } from "@synod/replica";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { expect, test } from "vitest";
+import * as calls from "../src/internal.ts";
+import { bytes, text } from "./store-model.ts";
+
+const mebibyte = 1024 * 1024;
+type Write = (writer: ByteWriter) => void;
+
+function written(write: Write): Uint8Array {
+  const writer = new ByteWriter();
+  write(writer);
+  return writer.view();
+}
+
+class Store {
+  readonly machine: calls.KeyValueMachine;
+  #slot = 0;
+
+  constructor(machine = calls.newStore()) {
+    this.machine = machine;
+  }
+
+  apply<Answer>(write: Write, read: (reply: ByteReader) => Answer): Answer {
+    const copy = calls.newKeyValueMachine();
+    copy.restore(this.machine.snapshot());
+    this.#slot += 1;
+    const [reply, same] = [this.machine, copy].map((machine) =>
+      Buffer.from(written((writer) => machine.apply(new ByteReader(written(write)), writer, this.#slot))),
+    );
+    const [one, other] = [this.machine, copy].map((machine) => Buffer.concat([...machine.snapshot()]));
+    expect([reply?.equals(same ?? Buffer.of()), one?.equals(other ?? Buffer.of())]).toEqual([true, true]);
+    return read(new ByteReader(reply ?? Buffer.of()));
+  }
+
+  query<Answer>(write: Write, read: (reply: ByteReader) => Answer): Answer {
+    return read(new ByteReader(written((reply) => this.machine.query(new ByteReader(written(write)), reply))));
+  }
+
+  put = (key: string, size: number) => this.apply((c) => calls.encodePut(c, key, new Uint8Array(size)), calls.readOk);
+  delete = (key: string) => this.apply((c) => calls.encodeDelete(c, key), calls.readInteger);
+  grant = (id = 0n) => this.apply((c) => calls.encodeGrant(c, id, 10), calls.readLease);
+  setQuota = (size: number) => this.apply((c) => calls.encodeSetQuota(c, size, true), calls.readStoreRevision);
+  transact = (...success: readonly calls.Operation[]) =>
+    this.apply((c) => calls.encodeTransaction(c, { compare: [], success, failure: [] }), calls.readTransactionReply);
+  status = () => this.query(calls.encodeStatus, calls.readStatus);
+  import = (source: string, through: number, ...changes: readonly calls.KeyChange[]) =>
+    this.apply((c) => calls.encodeImport(c, { source, through, changes }), calls.readImported);
+  all = (revision?: number) =>
+    this.query(
+      (q) => calls.encodeRange(q, { key: Uint8Array.of(0), end: Uint8Array.of(0), revision }),
+      calls.readRangePage,
+    ).records.map((each) => `${text(each.key)} ${each.createRevision} ${each.modRevision} ${each.version}`);
+  due = (...members: readonly (Record<string, unknown> | undefined)[]) =>
+    Array.from(this.machine.due({ nowMs: 0, members }), ({ name }) => name);
+}
+
+const noSpace = expect.objectContaining({ reason: "noSpace" });
+
+test("a new store has revisions and takes the largest value in its first slot", () => {
+  const store = new Store();
+  store.put("a", 1536 * 1024);
+  expect(store.all()).toEqual(["a 2 2 1"]);
+  expect(store.grant()).toMatchObject({ revision: 2 });
+});
+
+test("old history goes first, then writes that add data are refused, and the alarm ends with its cause", () => {
+  const store = new Store();
+  store.setQuota(mebibyte);
+  for (let count = 0; count < 5; count++) store.put("a", 300_000);
+  expect(store.status()).toMatchObject({ compacted: 5, isFull: false });
+  store.put("b", 300_000);
+  store.put("c", 300_000);
+  expect(store.status().historyBytes).toBeLessThan(1000);
+  const put = { kind: "put", key: bytes("d"), value: new Uint8Array(300_000) } as const;
+  expect(() => store.put("d", 300_000)).toThrow(noSpace);
+  expect(() => store.transact(put)).toThrow(noSpace);
+  expect(() => store.transact({ ...put, previous: true })).toThrow(noSpace);
+  expect(() => store.apply((c) => calls.encodeAppend(c, "a", put.value), calls.readInteger)).toThrow(noSpace);
+  expect(store.status()).toMatchObject({ isFull: true, revision: 8 });
+  store.put("a", 300_000);
+  store.transact({ kind: "delete", key: bytes("a") }, put);
+  expect(store.status().isFull).toBe(true);
+  store.delete("b");
+  expect(store.status().isFull).toBe(false);
+  store.put("e", 300_000);
+  expect(store.status().isFull).toBe(false);
+});
+
+test("the quota is the lowest wish of the members, and only a setting raises it while one is unknown", () => {
+  const store = new Store();
+  const wish = (size: number, isQuotaSet = false) => ({ quotaBytes: size * mebibyte, isQuotaSet });
+  expect(store.due(wish(2048), wish(2048), undefined)).toEqual([]);
+  expect(store.due(wish(4096, true), wish(256), undefined)).toEqual([`quota ${256 * mebibyte} false`]);
+  store.setQuota(mebibyte);
+  expect(store.due(wish(2048), undefined)).toEqual([]);
+  expect(store.due(wish(2048), { quotaBytes: "many" })).toEqual([]);
+  expect(store.due(wish(2, true), undefined)).toEqual([`quota ${2 * mebibyte} true`]);
+  expect(store.due(wish(2048), wish(2048))).toEqual([`quota ${2048 * mebibyte} false`]);
+  expect([1024, 100_000].map((size) => calls.quotaWishOf(undefined, size * mebibyte))).toEqual([wish(256), wish(2048)]);
+});
+
+test("an earlier store switches only when all members can, and keeps room to grow", () => {
+  const store = new Store(calls.newKeyValueMachine());
+  store.apply(calls.encodeBegin, calls.readOk);
+  store.put("a", mebibyte);
+  const able = { store: calls.storeFormat };
+  expect([store.due(able, {}), store.due(able, undefined), store.due(able, able)]).toEqual([[], [], ["upgrade"]]);
+  expect(() => store.setQuota(mebibyte)).toThrow("earlier release");
+  expect(() => store.transact({ kind: "delete", key: new Uint8Array(1025) })).toThrow("at most 1024 bytes");
+  expect(store.grant().revision).toBeUndefined();
+  store.apply(calls.encodeUpgrade, calls.readOk);
+  store.apply((c) => calls.encodeSetQuota(c, mebibyte, false), calls.readStoreRevision);
+  store.put("b", 900_000);
+  expect(store.status()).toMatchObject({ isCurrent: true, isFull: false });
+});
+
+test("the history for clients of etcd is a quarter of the quota, unless a program has set its own", () => {
+  const store = new Store();
+  store.setQuota(4 * mebibyte);
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  for (let count = 0; count < 6; count++) store.put("a", 300_000);
+  expect(store.status()).toMatchObject({ revision: 7, compacted: 5 });
+  expect(Array.from(store.machine.due(), ({ afterMs }) => afterMs)).toEqual([600_000, 600_000]);
+  store.apply((c) => calls.encodeRetain(c, { changes: 1, sizeBytes: mebibyte }), calls.readStoreRevision);
+  store.put("a", 1);
+  expect(store.status()).toMatchObject({ revision: 8, compacted: 8 });
+});
+
+test("no key reaches the accounts, they add no revision, and their calls are recognized in a message", () => {
+  const store = new Store();
+  const write =
+    (version: number): Write =>
+    (c) =>
+      calls.encodeWriteAccounts(c, { version, bytes: bytes("users") });
+  const read: Write = (q) => calls.encodeAccounts(q, undefined);
+  expect(store.apply(write(0), calls.readAccountsWritten)).toEqual({ isWritten: true, version: 1, revision: 1 });
+  expect(store.apply(write(0), calls.readAccountsWritten)).toMatchObject({ isWritten: false, version: 1 });
+  store.put("", 1);
+  store.transact({ kind: "delete", key: new Uint8Array(0), end: Uint8Array.of(0) });
+  expect(store.query(read, calls.readAccounts)).toMatchObject({ version: 1, bytes: bytes("users") });
+  const get: Write = (c) => calls.encodeGet(c, "\x18\x19");
+  const needs = (...writes: readonly Write[]) => {
+    const [request, query] = [new RequestWriter(), new QueryWriter()];
+    request.begin({ client: 8, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+    query.begin(1);
+    for (const each of writes) for (const writer of [request, query]) writer.add(each);
+    return [{ command: request.take() }, { query: query.take() }].map(calls.needsAdministration);
+  };
+  expect([needs(get), needs(get, write(1)), needs(() => undefined, read)].flat()).toEqual([
+    false,
+    false,
+    true,
+    true,
+    true,
+    true,
+  ]);
+});
+
+function change(
+  key: string,
+  createRevision: number,
+  modRevision: number,
+  version: number,
+  lease = 0n,
+): calls.KeyChange {
+  const record = {
+    key: new Uint8Array(bytes(key)),
+    value: new Uint8Array(1),
+    createRevision,
+    modRevision,
+    version,
+    lease,
+  };
+  return { kind: version === 0 ? "delete" : "put", record };
+}
+
+test("an import into a new store keeps all revisions, continues within a revision, and can be repeated", () => {
+  const store = new Store();
+  const first = [change("b", 3, 40, 7), change("a", 50, 50, 1, 9n)];
+  expect(store.import("etcd", 49, ...first)).toEqual({ offset: 0, through: 49, revision: 50 });
+  const rest = [change("gone", 0, 50, 0), change("c", 50, 50, 1), change("b", 0, 60, 0)];
+  expect(store.import("etcd", 3048, ...rest)).toEqual({ offset: 0, through: 3048, revision: 3048 });
+  expect(store.import("etcd", 3048, ...first, ...rest).revision).toBe(3048);
+  expect([store.all(45), store.all(59), store.all()]).toEqual([
+    ["b 3 40 7"],
+    ["a 50 50 1", "b 3 40 7", "c 50 50 1"],
+    ["a 50 50 1", "c 50 50 1"],
+  ]);
+  store.grant(9n);
+  expect(store.apply((c) => calls.encodeRevoke(c, 9n), calls.readStoreRevision)).toBe(3049);
+  expect(store.all()).toEqual(["c 50 50 1"]);
+});
+
+test("an import into a store with data goes above both, and keeps the order of creation", () => {
+  const store = new Store();
+  for (const key of ["own", "own", "own"]) store.put(key, 1);
+  expect(store.import("etcd", 6, change("waiter", 5, 5, 1), change("holder", 2, 6, 2))).toMatchObject({
+    offset: 4,
+    revision: 10,
+  });
+  store.put("own", 1);
+  store.import("etcd", 7, change("late", 7, 7, 1));
+  expect(store.all()).toEqual(["holder 6 10 2", "late 11 12 1", "own 2 11 4", "waiter 9 9 1"]);
+  expect(() => store.import("other", 9, change("x", 9, 9, 1), change("y", 8, 8, 1))).toThrow("in the order");
+  expect(store.status()).toMatchObject({ revision: 12, imported: { source: "etcd", through: 7 } });
+});
+
+test("a restored store grants no lease id that the original may have granted", () => {
+  const store = new Store();
+  store.grant();
+  store.machine.passOverRevisions(1e15);
+  expect(store.grant().id).toBeGreaterThan(10n ** 15n);
+});
