@@ -20,6 +20,10 @@ const groups = [
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },
   { names: ["import", "export"], open: async () => (await import("./etcd/copy-commands.ts")).copyCommands },
+  {
+    names: ["reset-accounts"],
+    open: async () => [(await import("./etcd/reset-accounts-command.ts")).resetAccountsCommand],
+  },
   { names: ["lock", "elect"], open: async () => (await import("./lock/command.ts")).lockCommands },
   { names: ["trace"], open: async () => [(await import("./trace-command.ts")).traceCommand] },
   { names: ["play"], open: async () => [(await import("./play/command.ts")).playCommand] },

@@ -123,3 +123,21 @@ test("a certificate without a permission may only read if the cluster has signed
   const permissions = [own, foreign].map(({ authority }) => permissionsOf(own)(new X509Certificate(authority)));
   expect(permissions).toEqual(["read", "administer"]);
 });
+
+test("only a certificate that may administer resets the accounts", async () => {
+  const folder = await newCluster();
+  await runHere(["certificate", "client", "writer", "--may", "write", "--dir", folder]);
+  const { node, port } = await startNode(folder, folder);
+  await node.noticed(/clients of etcd are served at https/);
+  const file = join(folder, "password");
+  writeFileSync(file, "secret\n");
+  const reset = (holder: string, ...flags: string[]) =>
+    runHere(["reset-accounts", "--config", join(folder, holder, "synod.yaml"), ...flags]);
+  const refusal = (why: string) => ({ code: 1, stderr: expect.stringContaining(why) });
+  expect(await reset("client")).toMatchObject(refusal("give either"));
+  expect(await reset("client-writer", "--logins-off")).toMatchObject(refusal("may administer"));
+  expect(await reset("client", "--root-password-file", file)).toMatchObject({ code: 0 });
+  expect(await reset("client", "--logins-off")).toMatchObject(refusal("add --force"));
+  const { session } = await open(port, folder);
+  expect(await text(post(session, "/v3/auth/authenticate", { name: "root", password: "secret" }))).toContain("token");
+});

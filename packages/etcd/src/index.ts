@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
+import { storageOf } from "./legacy/upgrading-accounts.ts";
 import { withLongBounds } from "./long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
 import { Gateway } from "./server/gateway.ts";
@@ -22,6 +23,7 @@ import { maintenanceMethods } from "./services/maintenance.ts";
 import { watchMethods } from "./services/watch.ts";
 import type { EtcdStore } from "./store.ts";
 
+export { resetAccounts, type ResetOptions } from "./auth/reset-accounts.ts";
 export { exportToEtcd, storedAccounts, type Exported } from "./copy/export-to-etcd.ts";
 export { downloadSnapshot, importFromEtcd, type Imported } from "./copy/import-from-etcd.ts";
 export { GrpcError } from "./errors.ts";
@@ -67,6 +69,7 @@ export class EtcdServer implements AsyncDisposable {
   static async start({ cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
     const store = withLongBounds(options.store);
     const access = new Access(store, {
+      storage: storageOf(options.store),
       permissionOf: permissionsIn(options),
       clusterId: cluster.clusterId,
       maxPasswordChecks: options.maxPasswordChecks,

@@ -1,39 +1,26 @@
 /** Tests a node that has not heard yet of the changes of accounts that another node has acknowledged. */
-import { once } from "node:events";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { internalsOf } from "@synod/client/internal";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { clusterSource, EtcdServer } from "../src/index.ts";
+import { enableLogins, post, root } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
 let first: SynodServer;
 let late: EtcdServer;
 
-async function post({ port }: { readonly port: number }, route: string, body: object, token?: string) {
-  const headers = token === undefined ? {} : { authorization: token };
-  const answer = await fetch(`http://127.0.0.1:${port}/v3/${route}`, {
-    method: "POST",
-    headers,
-    body: JSON.stringify(body),
-  });
-  return (await answer.json()) as { readonly token?: string; readonly error?: string };
-}
-
-const root = { name: "root", password: "secret" };
 const key = { key: "YQ==" };
 
 beforeAll(async () => {
   first = await startSynod();
-  await post(first, "auth/user/add", root);
-  await post(first, "auth/role/add", { name: "root" });
-  await post(first, "auth/user/grant", { user: "root", role: "root" });
-  await post(first, "auth/enable", {});
-  const store = {
-    range: first.store.range.bind(first.store),
-    transact: first.store.transact.bind(first.store),
-    changes: async function* ({ signal }: { readonly signal: AbortSignal }) {
-      await once(signal, "abort");
-      yield* [];
-    },
-  } as unknown as EtcdStore;
+  await enableLogins(first);
+  const internals = internalsOf(first.store);
+  if (internals === undefined) throw new Error("the client has no internals");
+  const accounts = internals.accounts.bind(internals);
+  // The long poll of the late node is never answered.
+  vi.spyOn(internals, "accounts").mockImplementation((options) =>
+    options?.after === undefined ? accounts(options) : new Promise(() => undefined),
+  );
+  const { store } = first;
   const status = async () => ({ leader: 1, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 2, members: () => [], status });
   late = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
@@ -58,4 +45,13 @@ test("a user that another node has just added can log in", async () => {
   const user = { name: "ada", password: "other" };
   await post(first, "auth/user/add", user, token);
   expect(await post(late, "auth/authenticate", user)).toHaveProperty("token");
+});
+
+test("a token has the roles that another node granted before the login", async () => {
+  const { token } = await post(first, "auth/authenticate", root);
+  const user = { name: "grace", password: "other" };
+  await post(late, "auth/user/add", user, token);
+  await post(first, "auth/user/grant", { user: "grace", role: "root" }, token);
+  const own = (await post(first, "auth/authenticate", user)).token;
+  expect((await post(late, "kv/range", key, own)).error).toBeUndefined();
 });

@@ -17,7 +17,7 @@ test.for([
   ["election/resign", { leader: {} }],
 ] as const)("%s refuses an empty key, and leaves it alone", async ([route, body]) => {
   const { revision } = await server.store.range({ key: new Uint8Array() });
-  expect((await post(server, route, body)).error).toBe("etcdserver: key is not provided");
+  expect(await post(server, route, body)).toMatchObject({ code: 2, error: "etcdserver: key is not provided" });
   expect(await server.store.range({ key: new Uint8Array() })).toMatchObject({ revision });
 });
 

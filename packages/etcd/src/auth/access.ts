@@ -1,10 +1,11 @@
 /** Determines who calls and what that caller may do. */
 import type { X509Certificate } from "node:crypto";
 import { etcdError } from "../errors.ts";
-import { AccountsKey } from "../legacy/accounts-key.ts";
 import { findLogin, newStoredToken, withLogin } from "../legacy/stored-logins.ts";
+import { storageOf } from "../legacy/upgrading-accounts.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
+import type { AccountStorage } from "./account-storage.ts";
 import { findUser, type Accounts } from "./accounts.ts";
 import { Caller, type Permission } from "./caller.ts";
 import { GuardedStore } from "./guarded-store.ts";
@@ -15,6 +16,8 @@ import { signToken, tokenMs, verifyToken } from "./tokens.ts";
 export type { Permission };
 
 export interface AccessOptions {
+  /** By default, the place of the accounts in the given store. */
+  readonly storage?: AccountStorage;
   /** Returns the permission in a client's certificate; by default, every certificate allows everything. */
   readonly permissionOf?: ((certificate: X509Certificate) => Permission) | undefined;
   /** Tokens are valid only in the cluster with this id. */
@@ -29,10 +32,10 @@ export class Access {
   readonly #permissionOf: (certificate: X509Certificate) => Permission;
   readonly #clusterId: bigint;
 
-  constructor(store: EtcdStore, { permissionOf, clusterId = 0n, maxPasswordChecks }: AccessOptions = {}) {
+  constructor(store: EtcdStore, { storage, permissionOf, clusterId = 0n, maxPasswordChecks }: AccessOptions = {}) {
     this.passwords = new Passwords(maxPasswordChecks);
     this.#store = store;
-    this.#known = new KnownAccounts(new AccountsKey(store));
+    this.#known = new KnownAccounts(storage ?? storageOf(store));
     this.#permissionOf = permissionOf ?? (() => "administer");
     this.#clusterId = clusterId;
   }

@@ -1,4 +1,9 @@
 /** The place of the accounts in the store. All nodes have the same accounts, and a backup contains them. */
+import { NotPermitted } from "@synod/client";
+import type { StoreInternals } from "@synod/client/internal";
+import { codes, GrpcError } from "../errors.ts";
+
+export type AccountInternals = Pick<StoreInternals, "status" | "accounts" | "writeAccounts">;
 
 export interface StoredAccounts {
   /** Undefined if there are none. */
@@ -16,4 +21,42 @@ export interface AccountStorage {
   write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined>;
   /** The changes after `seen`, until the signal fires. */
   follow(seen: StoredAccounts, signal: AbortSignal): AsyncIterable<StoredAccounts>;
+}
+
+/** The accounts of a current store, which no key reaches. */
+export class InternalAccounts implements AccountStorage {
+  readonly #internals: AccountInternals;
+
+  constructor(internals: AccountInternals) {
+    this.#internals = internals;
+  }
+
+  async read(): Promise<StoredAccounts> {
+    return storedOf(await this.#internals.accounts().catch(explained));
+  }
+
+  async write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined> {
+    const { isWritten, version } = await this.#internals.writeAccounts(seen.version, bytes).catch(explained);
+    return isWritten ? { bytes, version, isLegacy: false } : undefined;
+  }
+
+  async *follow(seen: StoredAccounts, signal: AbortSignal): AsyncGenerator<StoredAccounts, void> {
+    for (let after = seen.version; !signal.aborted;) {
+      const stored = storedOf(await this.#internals.accounts({ after, deadlineMs: Infinity, signal }));
+      after = Math.max(after, stored.version);
+      yield stored;
+    }
+  }
+}
+
+/** Only accounts that were never written are missing. Empty bytes are unreadable. */
+function storedOf({ version, bytes }: { readonly version: number; readonly bytes: Uint8Array }): StoredAccounts {
+  return { bytes: version === 0 ? undefined : bytes, version, isLegacy: false };
+}
+
+/** etcd's "permission denied" would blame the etcd client, whose permissions do not matter here. */
+function explained(failure: unknown): never {
+  if (!(failure instanceof NotPermitted)) throw failure;
+  const text = "synod: users and roles can be read only with a certificate of the cluster that may administer";
+  throw new GrpcError(codes.permissionDenied, text);
 }

@@ -26,6 +26,16 @@ export class AccountsKey implements AccountStorage {
     return succeeded ? { bytes, version: revision, isLegacy: true } : undefined;
   }
 
+  /** Deletes the key if it has this value. Resolves with whether it had. */
+  async remove(bytes: Uint8Array): Promise<boolean> {
+    const { succeeded } = await this.#store.transact({
+      compare: [{ key, target: "value", is: "equal", operand: bytes }],
+      success: [{ kind: "delete", key }],
+      failure: [],
+    });
+    return succeeded;
+  }
+
   async *follow(seen: StoredAccounts, signal: AbortSignal): AsyncGenerator<StoredAccounts, void> {
     for await (const { changes, revision } of this.#store.changes({ key, from: seen.version + 1, signal })) {
       for (const { kind, record } of changes) {

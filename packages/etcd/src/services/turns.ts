@@ -56,7 +56,8 @@ export async function takeTurn(
 /** The store for a call that changes the key which its request names. */
 export async function storeForKey(backing: Backing, key: Uint8Array, call: Call): Promise<EtcdStore> {
   (await backing.access.of(call)).requireCertificate("write");
-  if (key.length === 0) throw etcdError("emptyKey");
+  // etcd loses the code of this error on its way through these services.
+  if (key.length === 0) throw new GrpcError(codes.unknown, etcdError("emptyKey").message);
   return backing.storeFor(call);
 }
 

@@ -1,0 +1,94 @@
+/** The accounts of a current store, and its signed tokens. */
+import { internalsOf } from "@synod/client/internal";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { encodeAccounts } from "../src/auth/accounts-format.ts";
+import { noAccounts } from "../src/auth/accounts.ts";
+import { clusterSource, EtcdServer, resetAccounts } from "../src/index.ts";
+import { enableLogins, login, post, readError } from "./json-calls.ts";
+import { startSynod, type SynodServer } from "./synod-server.ts";
+
+const invalidToken = "etcdserver: invalid auth token";
+const needsLogin = "etcdserver: user name is empty";
+
+let server: SynodServer;
+let token: string;
+
+beforeAll(async () => {
+  server = await startSynod();
+  token = await enableLogins(server);
+});
+afterAll(() => server[Symbol.asyncDispose]());
+
+/** Another node with the same store. */
+async function otherServer(name = "test"): Promise<EtcdServer> {
+  const status = async () => ({ leader: 1, roles: [], sentMessages: 0 });
+  const cluster = clusterSource({ name, node: 2, members: () => [], status });
+  const other = await EtcdServer.start({ store: server.store, cluster, host: "127.0.0.1", port: 0 });
+  onTestFinished(() => other.close());
+  return other;
+}
+
+function internals() {
+  const found = internalsOf(server.store);
+  if (found === undefined) throw new Error("the client has no internals");
+  return found;
+}
+
+test("accounts add no revision, logins write nothing, and no key shows them", async () => {
+  const { version } = await internals().accounts();
+  await Promise.all(Array.from({ length: 150 }, () => login(server)));
+  expect(await internals().accounts()).toMatchObject({ version, revision: 1 });
+  expect(await server.store.range({ key: new Uint8Array(), end: Uint8Array.of(0) })).toMatchObject({ count: 0 });
+});
+
+test("the empty key does not turn logins off", async () => {
+  await server.store.put("", encodeAccounts({ ...noAccounts, revision: 99 }));
+  expect([await readError(server), await readError(await otherServer())]).toEqual([needsLogin, needsLogin]);
+});
+
+test("a token works on every node of its cluster, and only there", async () => {
+  expect(await readError(await otherServer(), token)).toBeUndefined();
+  expect(await readError(await otherServer("other"), token)).toBe(invalidToken);
+});
+
+test("a token with any other character is refused", async () => {
+  for (const [index, character] of [...token].entries()) {
+    const changed = token.slice(0, index) + (character === "1" ? "2" : "1") + token.slice(index + 1);
+    expect(await readError(server, changed)).toBe(invalidToken);
+  }
+});
+
+test("a token expires after 24 hours", async () => {
+  const later = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 24 * 60 * 60 * 1000);
+  onTestFinished(() => later.mockRestore());
+  expect(await readError(server, token)).toBe(invalidToken);
+});
+
+test("another node learns by itself that a user was deleted", async () => {
+  const [other, user] = [await otherServer(), { name: "ada", password: "ada" }];
+  await post(server, "auth/user/add", user, token);
+  const own = await login(other, user);
+  expect(await readError(other, own)).toBe("etcdserver: permission denied");
+  await post(server, "auth/user/delete", user, token);
+  await expect.poll(() => readError(other, own)).toBe(invalidToken);
+});
+
+test("readable accounts are replaced only by force", async () => {
+  await expect(resetAccounts(server.store, { rootPassword: undefined })).rejects.toThrow("add --force");
+  await resetAccounts(server.store, { rootPassword: "secret", force: true });
+  await expect.poll(() => readError(server, token)).toBe(invalidToken);
+});
+
+test.for(["", "no JSON", "null", "{}", '{"isEnabled":false}'])(
+  "the accounts %j refuse every call until they are reset",
+  async (text) => {
+    await internals().writeAccounts((await internals().accounts()).version, Buffer.from(text));
+    await expect.poll(() => readError(server)).toContain("run synod reset-accounts");
+    const restarted = await otherServer();
+    for (const route of ["auth/status", "auth/authenticate", "auth/disable", "lease/grant", "cluster/member/list"]) {
+      expect((await post(restarted, route)).error).toContain("run synod reset-accounts");
+    }
+    await resetAccounts(server.store, { rootPassword: undefined });
+    expect([await readError(server), await readError(restarted)]).toEqual([undefined, undefined]);
+  },
+);
