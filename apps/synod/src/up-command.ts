@@ -5,7 +5,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { folder, loaded, nodes, placement, protocol, signatures, volatile } from "./cluster-flags.ts";
 import { quorums, reads, recovery, replies, wholeNumber } from "./command-line.ts";
-import { etcd } from "./etcd/flag.ts";
+import { etcd, etcdHistory } from "./etcd/flag.ts";
 import { failWith } from "./failure.ts";
 import { up } from "./up.ts";
 
@@ -29,6 +29,7 @@ export const upCommand = Command.make(
       Flag.optional,
     ),
     etcd,
+    etcdHistory,
     ...replies,
   },
   Effect.fnUntraced(

@@ -2,6 +2,7 @@
  * `synod up`: runs a cluster in this process, with a prompt. If the commands come from a pipe, it prints only replies.
  */
 import type { Placement, QuorumSizes } from "@synod/actors";
+import type { EtcdHistory } from "@synod/etcd";
 import type { Place } from "@synod/transports/network";
 import { Cluster, type ClusterOptions, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
@@ -26,6 +27,7 @@ export interface UpSettings extends ReplyOptions {
   readonly quotaBytes?: number | undefined;
   /** The address for clients of etcd; undefined for none. */
   readonly etcd: Place | undefined;
+  readonly etcdHistory?: EtcdHistory;
 }
 
 /** How long the start waits for a leader before it takes commands anyway, in milliseconds. */
@@ -60,7 +62,7 @@ export const up = Effect.fnUntraced(function* (
   yield* leaderKnown(cluster);
   if (settings.etcd !== undefined) {
     const { serveUp } = yield* Effect.promise(() => import("./etcd/serve-up.ts"));
-    notice(`clients of etcd are served at ${yield* serveUp(cluster, settings.etcd)}`);
+    notice(`clients of etcd are served at ${yield* serveUp(cluster, settings.etcd, settings.etcdHistory)}`);
   }
   const target = { openCommands: (quit: () => void) => openCommands(cluster, quit), status: () => cluster.status() };
   yield* runCommands(target, terminal, settings);

@@ -131,3 +131,27 @@ test("streams that require a leader outlast an election and end with the majorit
   expect(await restarted.post("maintenance/status")).toMatchObject({ errors: [message] });
   expect([await restarted.get("/livez"), await restarted.get("/readyz")]).toEqual([200, 503]);
 });
+
+test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
+  const start = await newCluster(0);
+  const member = await start(1);
+  expect([await member.get("/livez"), await member.get("/readyz")]).toEqual([200, 503]);
+  await start(2);
+  await expect.poll(() => member.get("/readyz")).toBe(200);
+  const key = btoa("k".repeat(2000));
+  const watch = member.stream("watch");
+  watch.send([{ create_request: { key } }]);
+  await watch.next();
+  for (const [path, body] of [
+    ["lease/grant", { ID: 7, TTL: 60 }],
+    ["kv/txn", { success: [{ request_put: { key, lease: 7 } }] }],
+    ["lock/lock", { name: btoa("lock"), lease: 7 }],
+    ["kv/compaction", { revision: 2 }],
+    ["auth/user/add", { name: "root", password: "secret" }],
+    ["cluster/member/list", {}],
+    ["maintenance/status", {}],
+  ] as const) {
+    expect(await member.post(path, body), path).toHaveProperty("header");
+  }
+  expect(await watch.next()).toMatchObject({ result: { events: [{ kv: { key } }] } });
+});

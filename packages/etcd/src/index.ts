@@ -1,9 +1,10 @@
 /** Serves etcd's protocol for a client of the key-value store. */
+import { internalsOf } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
 import { storageOf } from "./legacy/upgrading-accounts.ts";
-import { withLongBounds } from "./long-bounds.ts";
+import { withLongBounds } from "./legacy/long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
 import { Gateway } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
@@ -15,6 +16,7 @@ import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
 import { electionMethods } from "./services/election.ts";
 import { healthPages } from "./services/health.ts";
+import { History, type EtcdHistory } from "./services/history.ts";
 import { kvMethods } from "./services/kv.ts";
 import { requiringLeader } from "./services/leader.ts";
 import { leaseMethods } from "./services/lease.ts";
@@ -32,6 +34,7 @@ export { NoBoltFile } from "./snapshot/bolt-reader.ts";
 export { takeSnapshot, type Snapshot } from "./snapshot/take-snapshot.ts";
 export { clusterSource, type SeenCluster, type SeenMember } from "./cluster-source.ts";
 export type { Administration, AlarmView, ClusterSource, ClusterView, MemberView } from "./services/backing.ts";
+export type { EtcdHistory };
 export type { EtcdStore } from "./store.ts";
 
 export interface EtcdServerOptions {
@@ -47,6 +50,8 @@ export interface EtcdServerOptions {
   readonly permissionOf?: ((certificate: X509Certificate) => Permission) | undefined;
   /** How many passwords may wait to be checked or hashed; 1,000 by default. Further logins are refused. */
   readonly maxPasswordChecks?: number | undefined;
+  /** How much history the store keeps. It applies to the whole cluster, unless a program calls `retain`. */
+  readonly history?: EtcdHistory | undefined;
   /** @deprecated Use `permissionOf`. */
   readonly mayWrite?: ((certificate: X509Certificate) => boolean) | undefined;
 }
@@ -67,14 +72,16 @@ export class EtcdServer implements AsyncDisposable {
    *   port: 2379 });
    */
   static async start({ cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
-    const store = withLongBounds(options.store);
+    const history = new History(options.history);
+    const internals = internalsOf(options.store);
+    const store = withLongBounds(options.store, internals);
     const access = new Access(store, {
       storage: storageOf(options.store),
       permissionOf: permissionsIn(options),
       clusterId: cluster.clusterId,
       maxPasswordChecks: options.maxPasswordChecks,
     });
-    const backing = new Backing(store, cluster, access);
+    const backing = new Backing(store, cluster, access, internals);
     const feed = new Feed(backing);
     const methods = [
       ...kvMethods(backing),
@@ -103,7 +110,8 @@ export class EtcdServer implements AsyncDisposable {
       },
       onRequest: (request, response) => serveHttp1(gateway, request, response),
     });
-    return new EtcdServer(listener, [feed, access]);
+    if (internals !== undefined) void history.apply(internals);
+    return new EtcdServer(listener, [history, feed, access]);
   }
 
   get port(): number {

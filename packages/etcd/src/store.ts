@@ -18,6 +18,7 @@ export type {
   Transaction,
   TransactionReply,
 } from "@synod/client";
+export type { StoreInternals, StoreStatus } from "@synod/client/internal";
 
 export type EtcdStore = Pick<
   KeyValueClient,

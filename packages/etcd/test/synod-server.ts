@@ -3,7 +3,7 @@
  */
 import type { KeyValueClient } from "@synod/client";
 import { Cluster } from "@synod/cluster";
-import { clusterSource, EtcdServer } from "@synod/etcd";
+import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
 
 export interface SynodServer extends AsyncDisposable {
   readonly endpoint: string;
@@ -11,8 +11,13 @@ export interface SynodServer extends AsyncDisposable {
   readonly store: KeyValueClient;
 }
 
-export async function startSynod(): Promise<SynodServer> {
-  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined });
+interface Limits {
+  readonly history?: EtcdHistory;
+  readonly quotaBytes?: number;
+}
+
+export async function startSynod({ history, ...quota }: Limits = {}): Promise<SynodServer> {
+  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined, ...quota });
   const client = cluster.client();
   let url = "";
   const server = await EtcdServer.start({
@@ -25,6 +30,7 @@ export async function startSynod(): Promise<SynodServer> {
     }),
     host: "127.0.0.1",
     port: 0,
+    history,
   });
   const { port } = server;
   const endpoint = `127.0.0.1:${port}`;

@@ -6,6 +6,10 @@ import { MemberListRequest, MembersResponse } from "../src/messages/cluster.ts";
 import { RawClient } from "./raw-client.ts";
 
 const report = vi.fn<() => Promise<number>>();
+const store = {
+  range: async () => ({ revision: 1, records: [], more: false, count: 0 }),
+  async *changes() {},
+} as unknown as EtcdStore;
 let now = 0;
 let server: EtcdServer;
 
@@ -14,7 +18,7 @@ beforeEach(async () => {
   report.mockReset().mockResolvedValue(7);
   const view = async () => ({ leader: 1n, term: await report(), index: 1, appliedIndex: 1, storedBytes: 0 });
   const cluster = { clusterId: 1n, memberId: 1n, view, members: async () => [] };
-  server = await EtcdServer.start({ store: {} as EtcdStore, cluster, host: "127.0.0.1", port: 0 });
+  server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -43,8 +47,11 @@ test("a member that was idle during an election answers with the new term", asyn
 
 test("a busy member asks once a second, and its calls do not wait for that", async () => {
   await termAfter(0);
-  report.mockResolvedValue(8);
-  expect([await termAfter(999), await termAfter(1), await termAfter(0)]).toEqual([7, 7, 8]);
+  const reported = Promise.withResolvers<number>();
+  report.mockReturnValue(reported.promise);
+  expect([await termAfter(999), await termAfter(1)]).toEqual([7, 7]);
+  reported.resolve(8);
+  expect(await termAfter(0)).toBe(8);
   expect(report).toHaveBeenCalledTimes(2);
 });
 

@@ -73,6 +73,8 @@ reads: leased
 machine: { module: ./ledger.js, factory: newLedger }
 snapshotBytes: 1000000
 segmentBytes: 500000
+etcdHistorySeconds: 3600
+etcdHistoryBytes: 1000
 clients:
   tokens:
     - { name: 007, may: Write, sha256: ${"AB".repeat(32)} }`,
@@ -88,6 +90,8 @@ clients:
     machine: { url: pathToFileURL(join(dirname(file), "ledger.js")).href, factory: "newLedger" },
     snapshotBytes: 1_000_000,
     segmentBytes: 500_000,
+    etcdHistorySeconds: 3600,
+    etcdHistoryBytes: 1000,
     // A name is text, whatever it looks like.
     clients: { tokens: [{ name: "007", may: "write", sha256: "ab".repeat(32) }] },
   });

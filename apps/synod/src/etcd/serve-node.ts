@@ -31,6 +31,7 @@ export const serveNode = Effect.fnUntraced(function* (
           ...place,
           // The node itself answers serializable reads, even if it cannot reach the others.
           store: cluster.client({ replica: node }),
+          history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes },
           tls: shown && tlsOptionsOf(shown),
           permissionOf: permissionsOf(own),
           cluster: clusterSource({

@@ -1,6 +1,6 @@
 /** Serves etcd's protocol for a cluster in this process. */
 import type { Cluster } from "@synod/cluster";
-import { clusterSource, EtcdServer } from "@synod/etcd";
+import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
 import { showPlace, type Place } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
@@ -15,6 +15,7 @@ const member = 1;
 export const serveUp = Effect.fnUntraced(function* (
   cluster: Cluster,
   place: Place,
+  history?: EtcdHistory,
 ): Effect.fn.Return<string, ProgramError, Scope.Scope> {
   const store = yield* Effect.acquireRelease(
     Effect.try({
@@ -33,7 +34,7 @@ export const serveUp = Effect.fnUntraced(function* (
   });
   const server = yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: () => EtcdServer.start({ store, cluster: source, ...place }),
+      try: () => EtcdServer.start({ store, cluster: source, history, ...place }),
       catch: (failure) => new ProgramError({ message: refusalOf(place, failure) }),
     }),
     (started) => Effect.promise(() => started.close()),

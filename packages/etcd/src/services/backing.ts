@@ -3,7 +3,7 @@ import type { Access } from "../auth/access.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
-import type { EtcdStore } from "../store.ts";
+import type { EtcdStore, StoreInternals } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
 import { Leader } from "./leader.ts";
 import { Term } from "./term.ts";
@@ -58,6 +58,8 @@ export interface ClusterSource {
 export class Backing {
   /** The store without restrictions, for the server's own calls. */
   readonly store: EtcdStore;
+  /** Undefined if the store is not a client of Synod, but only has its methods. */
+  readonly internals: StoreInternals | undefined;
   readonly cluster: ClusterSource;
   readonly access: Access;
   readonly term = new Term(async () => (await this.cluster.view()).term);
@@ -68,7 +70,8 @@ export class Backing {
   /** The highest revision that this server has seen; 0 before the first. */
   knownRevision = 0;
 
-  constructor(store: EtcdStore, cluster: ClusterSource, access: Access) {
+  constructor(store: EtcdStore, cluster: ClusterSource, access: Access, internals?: StoreInternals) {
+    this.internals = internals;
     this.store = store;
     this.cluster = cluster;
     this.access = access;

@@ -2,14 +2,17 @@
 import { etcdVersion, storageVersion } from "./maintenance.ts";
 import { asked, grpcErrorOf, serializable } from "./asking.ts";
 import type { Backing } from "./backing.ts";
+import { stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
 
 export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
   const anything = { key: Uint8Array.of(0), countOnly: true };
   const read = async (): Promise<void> => {
     await asked(backing.store.range(anything));
+    // Without the accounts, all calls are refused.
+    await backing.access.ready();
   };
-  /** Reads the data of this node. If a new store answers that it has no revisions yet, the node works, too. */
+  /** Reads the data of this node. If the store of an earlier release answers that it has no revisions yet, the node works, too. */
   const readOwn = async (): Promise<void> => {
     try {
       // Revisions would begin only with all nodes.
@@ -52,7 +55,7 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
   const illness = async (query: URLSearchParams): Promise<string | undefined> => {
     const excluded = query.getAll("exclude");
     const isAlone = query.get("serializable") === "true";
-    const { leader, alarms: raised = [] } = await backing.view();
+    const { leader, alarms: raised } = await stateOf(backing);
     const alarm = raised.find((each) => !excluded.includes(each.alarm));
     if (alarm !== undefined) return `ALARM ${alarm.alarm}`;
     if (!isAlone && leader === 0n) return "RAFT NO LEADER";

@@ -16,7 +16,7 @@ import {
 } from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
-import { stream, unary, type Method } from "../server/method.ts";
+import { stream, unary, type Call, type Method } from "../server/method.ts";
 import type { LeaseRecord } from "../store.ts";
 import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
@@ -29,6 +29,9 @@ const longestSeconds = 9_000_000_000;
 const maxRenewals = 1024;
 
 export function leaseMethods(backing: Backing): readonly Method[] {
+  /** A missing lease has no revision, nor has one of an earlier store. A failed read must not hide that a grant succeeded. */
+  const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
+    backing.header(lease?.revision ?? (await backing.revision(call).catch(() => backing.knownRevision)));
   return [
     unary(
       "/etcdserverpb.Lease/LeaseGrant",
@@ -40,7 +43,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
         const wanted = { ...(id === 0n ? {} : { id }), ttlSeconds: Math.max(seconds, shortestSeconds) };
         const store = await backing.storeFor(call);
         const granted = await asked(store.grantLease(wanted, optionsOf(call)));
-        return { header: await backing.headerNow(call), ID: granted.id, TTL: granted.ttlSeconds };
+        return { header: await headerOf(granted, call), ID: granted.id, TTL: granted.ttlSeconds };
       },
     ),
     unary(
@@ -50,8 +53,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseRevokeResponse,
       async ({ ID: id }, call) => {
         const store = await backing.storeFor(call);
-        await asked(store.revokeLease(id, optionsOf(call)));
-        return { header: await backing.headerNow(call) };
+        return { header: backing.header(await asked(store.revokeLease(id, optionsOf(call)))) };
       },
     ),
     unary(
@@ -60,9 +62,9 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseTimeToLiveRequest,
       LeaseTimeToLiveResponse,
       async ({ ID: id, keys }, call) => {
-        const header = await backing.headerNow(call);
         const store = await backing.storeFor(call);
         const lease = await unlessGone(store.lease(id, { ...optionsOf(call), keys }));
+        const header = await headerOf(lease, call);
         if (lease === undefined) return { header, ID: id, TTL: -1 };
         const { remainingSeconds, ttlSeconds, keys: held } = lease;
         return { header, ID: id, TTL: Math.floor(remainingSeconds), grantedTTL: ttlSeconds, keys: held };
@@ -86,12 +88,12 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseKeepAliveResponse,
       async (requests, send, call) => {
         const renew = async ({ ID: id }: Message<typeof LeaseKeepAliveRequest>) => {
-          // The client must not see a revision that is later than one in which its lease still existed.
+          // For answers without a revision. The client must not see a later one than the last in which its lease existed.
           const before = backing.knownRevision || (await backing.revision(call));
           const store = await backing.storeFor(call);
           // A missing lease does not end the stream, because the stream renews other leases, too.
           const lease = await unlessGone(store.renewLease(id, optionsOf(call)));
-          return { header: backing.header(before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
+          return { header: backing.header(lease?.revision ?? before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
         };
         await answerInOrder(requests, renew, send, maxRenewals);
       },

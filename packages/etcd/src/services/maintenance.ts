@@ -44,14 +44,15 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
   };
   return [
     unary(`${path}/Status`, ["/v3/maintenance/status"], Nothing, StatusResponse, async (_, call) => {
-      const { leader, term, index, appliedIndex, storedBytes, alarms, revision } = await stateFor(backing, call);
-      // etcdctl 3.6 divides by the size, and fails when it is 0, as for a node whose roles have stopped.
-      const sizeBytes = Math.max(1, storedBytes);
+      const { leader, term, index, appliedIndex, storedBytes, usedBytes, quotaBytes, alarms, revision } =
+        await stateFor(backing, call);
       return {
         header: backing.header(revision),
         version: etcdVersion,
-        dbSize: sizeBytes,
-        dbSizeInUse: sizeBytes,
+        // etcdctl 3.6 divides by the size, and fails when it is 0.
+        dbSize: Math.max(1, storedBytes),
+        dbSizeInUse: Math.max(1, usedBytes),
+        dbSizeQuota: quotaBytes,
         leader,
         raftIndex: index,
         raftAppliedIndex: appliedIndex,

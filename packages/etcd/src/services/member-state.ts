@@ -2,6 +2,7 @@
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import { grpcErrorOf, serializable } from "./asking.ts";
+import type { StoreStatus } from "../store.ts";
 import type { AlarmView, Backing, ClusterView } from "./backing.ts";
 import { within } from "./within.ts";
 
@@ -12,16 +13,39 @@ const ownMs = 200;
 export interface MemberState extends ClusterView {
   readonly alarms: readonly AlarmView[];
   readonly revision: number;
+  /** The size of the store with its history, and without. */
+  readonly storedBytes: number;
+  readonly usedBytes: number;
+  /** 0 for none. */
+  readonly quotaBytes: number;
 }
 
 export async function stateOf(backing: Backing): Promise<MemberState> {
   const view = await backing.view();
-  const read = (options: { readonly deadlineMs: number; readonly staleMs?: number }) =>
+  const read = (options: {
+    readonly deadlineMs: number;
+    readonly staleMs?: number;
+  }): Promise<Partial<StoreStatus> | undefined> => {
+    const status =
+      backing.internals?.status(options) ?? backing.store.range({ key: Uint8Array.of(0), countOnly: true }, options);
     // A member whose store does not answer still tells what it knows.
-    backing.store.range({ key: Uint8Array.of(0), countOnly: true }, options).catch(() => undefined);
-  const current = view.leader === 0n ? undefined : await read({ deadlineMs: linearizableMs });
-  const store = current ?? (await read({ ...serializable, deadlineMs: ownMs }));
-  return { ...view, alarms: view.alarms ?? [], revision: Math.max(store?.revision ?? 0, backing.knownRevision) };
+    return status.catch(() => undefined);
+  };
+  const newest = view.leader === 0n ? undefined : await read({ deadlineMs: linearizableMs });
+  const store = newest ?? (await read({ ...serializable, deadlineMs: ownMs })) ?? {};
+  const { revision = 0, sizeBytes = 0, historyBytes = 0, quotaBytes = 0 } = store;
+  const { memberId } = backing.cluster;
+  const { alarms = [] } = view;
+  const isRaised = alarms.some((each) => each.memberId === memberId && each.alarm === "NOSPACE");
+  return {
+    ...view,
+    alarms: store.isFull === true && !isRaised ? [...alarms, { memberId, alarm: "NOSPACE" }] : alarms,
+    revision: Math.max(revision, backing.knownRevision),
+    // A size that is compared with the quota must be the one that the quota limits, not that of the files.
+    storedBytes: quotaBytes > 0 ? sizeBytes + historyBytes : view.storedBytes,
+    usedBytes: quotaBytes > 0 ? sizeBytes : view.storedBytes,
+    quotaBytes,
+  };
 }
 
 /**
@@ -33,7 +57,7 @@ export async function stateFor(backing: Backing, call: Call): Promise<MemberStat
   const [state, known] = await Promise.all([stateOf(backing), within(ownMs, user.catch(unlessUnavailable))]);
   if (known !== undefined) return state;
   if (state.leader !== 0n) return user.then(() => state);
-  return { ...state, index: 0, appliedIndex: 0, storedBytes: 0, revision: 0 };
+  return { ...state, index: 0, appliedIndex: 0, storedBytes: 0, usedBytes: 0, quotaBytes: 0, revision: 0 };
 }
 
 function unlessUnavailable(failure: unknown): undefined {

@@ -3,7 +3,7 @@ import { codes, GrpcError } from "../errors.ts";
 import type { RangeRequest, RangeStreamResponse } from "../messages/kv.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import type { Call, Send } from "../server/method.ts";
-import type { KeyRecord } from "../store.ts";
+import type { KeyRecord, RangeReply } from "../store.ts";
 import { optionsOf, serializable } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { keyValueOf, rangeOf } from "./conversions.ts";
@@ -22,20 +22,27 @@ export async function streamRange(
   requireStreamable(request);
   (await backing.access.of(call)).requireRead(range);
   const options = { ...optionsOf(call), ...(request.serializable ? serializable : {}), signal: call.signal };
-  const { records, revision, more, count } = await backing.store.range(range, options);
+  const pages = backing.internals?.pages(range, options) ?? [await backing.store.range(range, options)];
   let part: KeyRecord[] = [];
   let sizeBytes = 0;
-  for (const record of records) {
-    const addedBytes = record.key.length + record.value.length + recordHeadBytes;
-    if (part.length > 0 && sizeBytes + addedBytes > partBytes) {
-      await send({ range_response: { kvs: part.map(keyValueOf) } });
-      if (call.signal.aborted) return;
-      [part, sizeBytes] = [[], 0];
+  let first: Pick<RangeReply, "revision" | "count"> | undefined;
+  let more = false;
+  for await (const page of pages) {
+    first ??= { revision: page.revision, count: page.count };
+    ({ more } = page);
+    for (const record of page.records) {
+      const addedBytes = record.key.length + record.value.length + recordHeadBytes;
+      if (part.length > 0 && sizeBytes + addedBytes > partBytes) {
+        await send({ range_response: { kvs: part.map(keyValueOf) } });
+        if (call.signal.aborted) return;
+        [part, sizeBytes] = [[], 0];
+      }
+      part.push(record);
+      sizeBytes += addedBytes;
     }
-    part.push(record);
-    sizeBytes += addedBytes;
   }
-  await send({ range_response: { kvs: part.map(keyValueOf), header: backing.header(revision), more, count } });
+  const header = backing.header(first?.revision);
+  await send({ range_response: { kvs: part.map(keyValueOf), header, more, count: first?.count } });
 }
 
 /** Refuses what etcd refuses, with its texts. Clients then use `Range`. */

@@ -25,6 +25,9 @@ export interface NodeConfig {
   readonly etcd?: Place | undefined;
   /** The certificate for clients of etcd; the node's own by default. */
   readonly etcdTls?: EtcdFiles | "plain" | undefined;
+  /** How long, and up to which size, the store keeps its history for clients of etcd. */
+  readonly etcdHistorySeconds?: number | undefined;
+  readonly etcdHistoryBytes?: number | undefined;
   /** The data folder of the node, as an absolute path. */
   readonly data: string;
   readonly protocol: string;

@@ -75,6 +75,8 @@ export const nodeFields = {
   observe: Schema.optional(place("127.0.0.1:4401", 0)),
   etcd: Schema.optional(place("127.0.0.1:2379", 0)),
   etcdTls: Schema.optional(plainOr(etcdFiles, "certificate and key")),
+  etcdHistorySeconds: Schema.optional(wholeNumber(1, 2 ** 31 - 1)),
+  etcdHistoryBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   data: text("expected the data folder of the node"),
   protocol: unlessTold(
     "multi",

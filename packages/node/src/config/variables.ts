@@ -80,6 +80,18 @@ export const nodeVariables = [
     value: "FILE",
     about: "The authority of the certificates of etcd clients. Without it, these clients need no certificate",
   },
+  {
+    name: "etcd-history-seconds",
+    path: ["etcdHistorySeconds"],
+    value: "NUMBER",
+    about: "How long the store keeps its history for clients of etcd. Default: 600",
+  },
+  {
+    name: "etcd-history-bytes",
+    path: ["etcdHistoryBytes"],
+    value: "NUMBER",
+    about: "The largest size of that history. Default: a quarter of the quota",
+  },
   { name: "data", path: ["data"], value: "FOLDER", about: "The data folder of the node" },
   { name: "protocol", path: ["protocol"], value: "NAME", about: "The protocol. Default: multi" },
   { name: "quorums", path: ["quorums"], value: "NAME=SIZE,...", form: "map", about: "Sizes of the quorums" },

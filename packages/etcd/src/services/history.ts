@@ -1,0 +1,56 @@
+/** Sets how much history the store keeps for clients of etcd, which read and watch earlier revisions. */
+import { Closed, NotPermitted, WrongService } from "@synod/client";
+import { setTimeout } from "node:timers/promises";
+import type { StoreInternals } from "../store.ts";
+
+export interface EtcdHistory {
+  /** How long earlier revisions are kept; 600 by default. Kubernetes compacts them itself after 5 to 10 minutes. */
+  readonly seconds?: number | undefined;
+  /** Their largest size; a quarter of the store's quota by default. */
+  readonly sizeBytes?: number | undefined;
+}
+
+const defaultSeconds = 600;
+/** The pause before the next attempt, in milliseconds. */
+const retryMs = 1000;
+
+export class History {
+  readonly #closing = new AbortController();
+  readonly #limits: { readonly seconds: number; readonly sizeBytes: number };
+
+  /** @throws RangeError */
+  constructor({ seconds, sizeBytes }: EtcdHistory = {}) {
+    for (const [name, value] of Object.entries({ seconds, sizeBytes })) {
+      if (value === undefined || (Number.isSafeInteger(value) && value >= 1)) continue;
+      throw new RangeError(`history.${name}: expected a whole number of at least 1, got ${value}`);
+    }
+    this.#limits = { seconds: seconds ?? defaultSeconds, sizeBytes: sizeBytes ?? 0 };
+  }
+
+  /**
+   * Tries until the store has taken the limits, and never rejects. The commands of a client take effect in order, so this
+   * one comes before all writes of the server, even if the cluster has no majority yet.
+   */
+  async apply(store: Pick<StoreInternals, "keepHistory" | "upgrade">): Promise<void> {
+    const { signal } = this.#closing;
+    const options = { deadlineMs: Infinity, signal };
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      try {
+        // The store of an earlier release refuses the command until it has switched.
+        if (isFirst || (await store.upgrade(options))) return await store.keepHistory(this.#limits, options);
+      } catch (failure) {
+        if (isFinal(failure)) return;
+      }
+      await setTimeout(retryMs, undefined, { ref: false });
+    }
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+}
+
+/** A client that is closed or may only read cannot set the history, and a protocol without revisions has none. */
+function isFinal(failure: unknown): boolean {
+  return [Closed, NotPermitted, WrongService].some((Kind) => failure instanceof Kind);
+}
