@@ -40,8 +40,8 @@ export class RealEtcd {
     return etcd;
   }
 
-  async run(): Promise<void> {
-    const url = `http://${this.endpoint}`;
+  async run(endpoint = this.endpoint): Promise<void> {
+    const url = `http://${endpoint}`;
     const urls = [`--listen-peer-urls=${this.#peer}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
     const timing = ["--heartbeat-interval=20", "--election-timeout=200"];
     this.#process = spawn("etcd", [...this.#memberFlags(), ...urls, ...timing], { stdio: "ignore" });
@@ -51,6 +51,16 @@ export class RealEtcd {
 
   async kill(): Promise<void> {
     if (this.#process?.kill("SIGKILL") === true) await once(this.#process, "exit");
+  }
+
+  /** Runs etcd at another address for a while, so that it changes without its clients noticing. */
+  async unreachable(meanwhile: (moved: { readonly endpoint: string }) => Promise<void>): Promise<void> {
+    const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
+    await this.kill();
+    await this.run(endpoint);
+    await meanwhile({ endpoint });
+    await this.kill();
+    await this.run();
   }
 
   ctl(words: string): Promise<string> {

@@ -1,14 +1,20 @@
 /** `synod import` and `synod export`: copy data between a cluster and an etcd, or a snapshot of an etcd. */
 import { LimitError } from "@synod/client";
+import { visibleData } from "@synod/client/prompt";
 import {
   downloadSnapshot,
   EtcdConnection,
   exportToEtcd,
+  followEtcd,
   importFromEtcd,
+  ImportRefused,
   NoBoltFile,
   storedAccounts,
   takeSnapshot,
   type EtcdAddress,
+  type EtcdStore,
+  type Followed,
+  type FollowProgress,
 } from "@synod/etcd";
 import { readTextFile } from "@synod/node";
 import { errorCode, errorMessage } from "@synod/storage";
@@ -20,8 +26,8 @@ import * as Flag from "effect/cli/Flag";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { json } from "../command-line.ts";
-import { failWith, type ProgramError } from "../failure.ts";
+import { json, plainFlag } from "../command-line.ts";
+import { failWith, ProgramError } from "../failure.ts";
 import { print } from "../output.ts";
 import { pathFlag } from "../path-flag.ts";
 import { openLine } from "../progress-line.ts";
@@ -57,25 +63,96 @@ type Shown = { readonly [Name in keyof typeof etcdFlags]: Option.Option<string> 
 type Asked = Place & Shown & { readonly where: string; readonly json: boolean };
 
 const importEtcd = Effect.fnUntraced(
-  function* ({ where, json: asJson, ...flags }: Asked) {
+  function* ({ where, json: asJson, follow, ...flags }: Asked & { readonly follow: boolean }) {
+    const endpoints = endpointsOf(where);
+    if (follow && endpoints === undefined) {
+      return yield* new ProgramError({
+        message: `--follow needs the endpoints of a running etcd, not the file ${where}`,
+      });
+    }
     const cluster = yield* reach(flags);
     const client = yield* Effect.acquireRelease(
       Effect.sync(() => cluster.client()),
       (opened) => Effect.sync(() => opened.close()),
     );
     const show = yield* openLine("connecting");
-    const endpoints = endpointsOf(where);
+    if (follow && endpoints !== undefined) {
+      return yield* followUntilStopped(yield* addressOf(endpoints, flags), client, asJson, show);
+    }
     const path = endpoints === undefined ? resolve(where) : yield* download(endpoints, flags, show);
     const copied = yield* attemptCopy(where, () =>
-      importFromEtcd(path, client, (done, keys) => show(`${done} of ${keys} keys`)),
+      importFromEtcd(path, client, (done, keys) => show(`${done} of ${keys} keys`), { onNotice: noticeAbove(show) }),
     );
     const { keys, leases, users, revision } = copied;
     const text = `copied ${keys} keys, ${leases} leases and ${users} users from ${where}, as they were at revision ${revision}`;
+    show("");
     yield* print(asJson ? JSON.stringify(copied) : text);
   },
   Effect.scoped,
   failWith,
 );
+
+/** Returns a function that prints a notice on stderr in place of the progress line. */
+const noticeAbove =
+  (show: (text: string) => void) =>
+  (text: string): void => {
+    show("");
+    process.stderr.write(`${visibleData(text)}\n`);
+  };
+
+/** Follows until SIGINT or SIGTERM. Then it copies the last changes, and prints how far it has come. */
+const followUntilStopped = Effect.fnUntraced(function* (
+  address: EtcdAddress,
+  store: EtcdStore,
+  asJson: boolean,
+  show: (text: string) => void,
+) {
+  const where = address.endpoints.join(",");
+  const onNotice = noticeAbove(show);
+  let [hasCaughtUp, lastLine] = [false, ""];
+  const onProgress = (progress: FollowProgress): void => {
+    if (progress.phase === "following") {
+      if (progress.behind === 0 && !hasCaughtUp) {
+        hasCaughtUp = true;
+        onNotice(
+          `caught up at revision ${progress.revision}; to switch over, stop the writes to etcd, then this command`,
+        );
+      }
+      const line = jsonOf(progress, false);
+      // A slow reader misses lines, so that they do not pile up.
+      if (asJson && line !== lastLine && !process.stdout.writableNeedDrain) {
+        lastLine = line;
+        show("");
+        void Effect.runPromiseExit(print(line));
+      }
+    }
+    show(progressText(progress));
+  };
+  const stop = new AbortController();
+  const following = followEtcd(address, store, { signal: stop.signal, onProgress, onNotice });
+  const finish = Effect.gen(function* () {
+    stop.abort();
+    const followed = yield* attemptCopy(where, () => following);
+    const rest = followed.behind === 0 ? "all that etcd had" : "but etcd may have later changes";
+    show("");
+    yield* print(asJson ? jsonOf(followed, true) : `copied ${where} up to revision ${followed.revision}, ${rest}`);
+  });
+  yield* attemptCopy(where, () => following).pipe(
+    Effect.onInterrupt(() => Effect.catch(finish, ({ message }) => Effect.sync(() => onNotice(message)))),
+  );
+});
+
+function jsonOf({ revision, behind }: Followed, stopped: boolean): string {
+  return JSON.stringify({ revision, behind: behind ?? null, stopped });
+}
+
+function progressText(progress: FollowProgress): string {
+  if (progress.phase === "downloading") return `received ${progress.receivedBytes} bytes`;
+  if (progress.phase === "copying") return `${progress.copied} of ${progress.keys} keys`;
+  const { revision, behind } = progress;
+  if (behind === undefined) return `revision ${revision}, waiting for etcd`;
+  return `revision ${revision}, ${behind === 0 ? "up to date" : `${behind} behind etcd`}`;
+}
 
 /** Downloads a snapshot to a file, which is removed when the scope closes. */
 const download = Effect.fnUntraced(function* (
@@ -129,9 +206,20 @@ async function* streamed(parts: Iterable<Uint8Array>): AsyncGenerator<Uint8Array
 
 const open = Effect.fnUntraced(function* (
   endpoints: readonly string[],
-  { etcdAuthority, etcdCertificate, etcdKey, etcdUser }: Shown,
+  flags: Shown,
 ): Effect.fn.Return<EtcdConnection, ProgramError, Scope.Scope> {
-  const address = yield* attempt(async (): Promise<EtcdAddress> => {
+  const address = yield* addressOf(endpoints, flags);
+  return yield* Effect.acquireRelease(
+    attempt(() => EtcdConnection.open(address)),
+    (opened) => Effect.sync(() => opened[Symbol.dispose]()),
+  );
+});
+
+function addressOf(
+  endpoints: readonly string[],
+  { etcdAuthority, etcdCertificate, etcdKey, etcdUser }: Shown,
+): Effect.Effect<EtcdAddress, ProgramError> {
+  return attempt(async (): Promise<EtcdAddress> => {
     const files = { ca: etcdAuthority, cert: etcdCertificate, key: etcdKey };
     const keys = Object.entries(files).flatMap(([name, file]) =>
       Option.isSome(file) ? [[name, readTextFile(file.value)] as const] : [],
@@ -144,20 +232,16 @@ const open = Effect.fnUntraced(function* (
       ...(name === undefined ? {} : { user: { name, password } }),
     };
   });
-  return yield* Effect.acquireRelease(
-    attempt(() => EtcdConnection.open(address)),
-    (opened) => Effect.sync(() => opened[Symbol.dispose]()),
-  );
-});
+}
 
-/** Adds to an error that the copy can be continued: existing data is compared and not written again. */
+/** Adds to an error that the copy can be continued. */
 function attemptCopy<Done>(place: string, run: () => Promise<Done>): Effect.Effect<Done, ProgramError> {
   return attempt(async () => {
     try {
       return await run();
     } catch (failure) {
       const isFile = failure instanceof NoBoltFile || errorCode(failure) !== undefined;
-      const isFinal = isFile || failure instanceof LimitError;
+      const isFinal = isFile || failure instanceof LimitError || failure instanceof ImportRefused;
       const advice = isFinal ? "" : "; run the command again to continue";
       throw new Error(`${place}: ${errorMessage(failure)}${advice}`, { cause: failure });
     }
@@ -172,6 +256,9 @@ export const copyCommands = [
     "import",
     {
       where: where("from-etcd", "The endpoints of etcd, or a file from etcdctl snapshot save"),
+      follow: plainFlag("follow").pipe(
+        Flag.withDescription("Keep copying the changes, deletions and leases of etcd until this command is stopped"),
+      ),
       ...etcdFlags,
       json,
       ...place,
@@ -179,7 +266,7 @@ export const copyCommands = [
     importEtcd,
   ).pipe(
     Command.withDescription(
-      "Copy all keys, leases, users and roles of an etcd into the cluster. Other data in the cluster is kept",
+      "Copy all keys, leases, users and roles of an etcd into the cluster. A new cluster gets the revisions of etcd; in another one, they are higher, and other data is kept",
     ),
     Command.withShortDescription("copies all data of etcd into the cluster"),
   ),

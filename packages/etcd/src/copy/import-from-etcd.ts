@@ -1,24 +1,16 @@
-/** Copies an etcd into a store: its keys, leases, users and roles. */
+/** Copies an etcd into a store: its keys with their history, leases, users and roles. */
 import { open } from "node:fs/promises";
-import { Access } from "../auth/access.ts";
-import { merge } from "../auth/accounts.ts";
 import { Nothing, SnapshotResponse } from "../messages/cluster.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
-import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
-import { endedLease } from "../snapshot/read-store.ts";
-import type { CallOptions, EtcdStore } from "../store.ts";
-import { copy } from "./copy.ts";
-import { storeTarget } from "./store-target.ts";
+import { NoBoltFile } from "../snapshot/bolt-reader.ts";
+import { verifyChecksum } from "../snapshot/checksum.ts";
+import type { EtcdStore } from "../store.ts";
+import { Importer, type Imported, type ImportOptions } from "./importer.ts";
 
-export interface Imported {
-  readonly keys: number;
-  readonly leases: number;
-  readonly users: number;
-  /** The revision of the etcd that was copied. */
-  readonly revision: number;
-}
-
-/** Writes a snapshot of an etcd to a new file that only its owner can read. Rejects with a GrpcError. */
+/**
+ * Writes a snapshot of an etcd to a new file that only its owner can read. Rejects with a GrpcError, or with NoBoltFile
+ * if the snapshot arrived damaged.
+ */
 export async function downloadSnapshot(
   etcd: EtcdConnection,
   path: string,
@@ -35,29 +27,22 @@ export async function downloadSnapshot(
   } finally {
     await file.close();
   }
+  if (!(await verifyChecksum(path))) throw new NoBoltFile("the snapshot has ended before its SHA-256");
 }
 
 /**
- * Copies a snapshot into the store. Other data in the store is kept, and so are existing users and roles. Rejects with
- * NoBoltFile, or with an error of the store. After an error, calling it again continues the copy.
+ * Copies a snapshot into the store. A new store gets the revisions of etcd. In a store with data, they are raised by
+ * the store's revision; its other keys are kept, and so are existing users and roles. Rejects with NoBoltFile,
+ * ImportRefused, or an error of the store. Calling it again, also with a newer snapshot, continues the copy.
  */
 export async function importFromEtcd(
   path: string,
   store: EtcdStore,
   tell: (copied: number, keys: number) => void = () => undefined,
-  options?: CallOptions,
+  options?: ImportOptions,
 ): Promise<Imported> {
-  using snapshot = new EtcdSnapshot(path);
-  const { accounts, revision, size } = snapshot;
-  const leases = [...snapshot.leases()];
-  const source = { leases, records: snapshot.records(), leaseOf: async (id: bigint) => endedLease(id) };
-  const keys = await copy(source, storeTarget(store, options), (copied) => tell(copied, size));
-  const access = new Access(store);
-  try {
-    await access.ready();
-    await access.change((there) => merge(there, accounts));
-  } finally {
-    access.close();
-  }
-  return { keys, leases: leases.length, users: Object.keys(accounts.users).length, revision };
+  using importer = new Importer(store, options);
+  const imported = await importer.copySnapshot(path, tell);
+  await importer.leases.renewAll();
+  return imported;
 }

@@ -23,6 +23,7 @@ export class EtcdUnreachable extends Error {
 
 /** How long to wait for the first answer of an endpoint, in milliseconds. */
 const connectMs = 5000;
+const defaultIdleMs = 60_000;
 const headBytes = 5;
 
 export class EtcdConnection implements Disposable {
@@ -54,7 +55,7 @@ export class EtcdConnection implements Disposable {
       } catch (failure) {
         session.destroy();
         if (failure instanceof GrpcError && failure.code !== codes.unavailable) throw failure;
-        reasons.push(`${endpoint}: ${failure instanceof Error ? failure.message : String(failure)}`);
+        reasons.push(`${endpoint}: ${reasonOf(failure)}`);
       }
     }
     throw new EtcdUnreachable(`no etcd can be reached: ${reasons.join("; ")}`);
@@ -70,36 +71,38 @@ export class EtcdConnection implements Disposable {
     requestType: MessageType<unknown, Written>,
     answerType: MessageType<Read, unknown>,
     request: Written,
+    idleMs = defaultIdleMs,
   ): Promise<Read> {
-    for await (const answer of this.stream(path, requestType, answerType, request)) return answer;
+    for await (const answer of this.stream(path, requestType, answerType, request, idleMs)) return answer;
     throw new GrpcError(codes.internal, "the call has no answer");
   }
 
-  /** Makes a call whose answer is a stream. Throws a GrpcError. */
+  /**
+   * Makes a call whose answer is a stream. Throws a GrpcError.
+   *
+   * @param idleMs how long etcd may be silent before the call fails; 0 for no limit
+   */
   async *stream<Written, Read>(
     path: string,
     requestType: MessageType<unknown, Written>,
     answerType: MessageType<Read, unknown>,
     request: Written,
+    idleMs = defaultIdleMs,
   ): AsyncGenerator<Read, void> {
-    const stream = this.#open(path);
-    const over = endOf(stream);
-    // The error is reported after everything that came before it was read.
-    over.catch(() => undefined);
-    stream.end(encodeFrame(requestType, request));
+    let stream: ClientHttp2Stream | undefined;
     try {
-      let rest: Buffer = Buffer.alloc(0);
-      for await (const chunk of stream as AsyncIterable<Buffer>) {
-        rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-        while (rest.length >= headBytes && rest.length >= headBytes + rest.readUInt32BE(1)) {
-          const end = headBytes + rest.readUInt32BE(1);
-          yield decode(answerType, rest.subarray(headBytes, end));
-          rest = rest.subarray(end);
-        }
-      }
+      const opened = (stream = this.#open(path));
+      const over = endOf(opened);
+      // The error is reported after everything that came before it was read.
+      over.catch(() => undefined);
+      opened.setTimeout(idleMs, () => opened.destroy(new Error(`no answer in ${idleMs} ms`)));
+      opened.end(encodeFrame(requestType, request));
+      for await (const message of messagesOf(opened)) yield decode(answerType, message);
       await over;
+    } catch (failure) {
+      throw failure instanceof GrpcError ? failure : new GrpcError(codes.unavailable, reasonOf(failure));
     } finally {
-      stream.destroy();
+      stream?.destroy();
     }
   }
 
@@ -128,6 +131,29 @@ export class EtcdConnection implements Disposable {
   }
 }
 
+function reasonOf(failure: unknown): string {
+  return failure instanceof Error ? failure.message : String(failure);
+}
+
+/** Splits a stream into the messages of gRPC. The chunks of a large message are joined only once. */
+async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  let chunks: Buffer[] = [];
+  let [sizeBytes, neededBytes] = [0, headBytes];
+  for await (const chunk of stream) {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes < neededBytes) continue;
+    let rest = Buffer.concat(chunks);
+    for (;;) {
+      neededBytes = headBytes + (rest.length < headBytes ? 0 : rest.readUInt32BE(1));
+      if (rest.length < neededBytes) break;
+      yield rest.subarray(headBytes, neededBytes);
+      rest = rest.subarray(neededBytes);
+    }
+    [chunks, sizeBytes] = [[rest], rest.length];
+  }
+}
+
 /** Resolves when a call has succeeded. Otherwise rejects with the reason from the server or the connection. */
 function endOf(stream: ClientHttp2Stream): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -139,7 +165,10 @@ function endOf(stream: ClientHttp2Stream): Promise<void> {
     stream.on("close", () => {
       const status = told["grpc-status"];
       if (status === "0") return resolve();
-      if (status === undefined) return reject(new GrpcError(codes.unavailable, "the answer is not that of an etcd"));
+      if (status === undefined)
+        return reject(
+          new GrpcError(codes.unavailable, "the connection has ended, or the answer is not that of an etcd"),
+        );
       reject(new GrpcError(Number(status), decodeURIComponent(String(told["grpc-message"] ?? ""))));
     });
   });

@@ -4,18 +4,16 @@
  */
 import { noAccounts, type Accounts, type Grant, type User } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
-import { decode } from "../protobuf/binary.ts";
-import type { KeyRecord } from "../store.ts";
-import { BoltFile, NoBoltFile } from "./bolt-reader.ts";
+import { decode, MalformedMessage } from "../protobuf/binary.ts";
+import type { Message, MessageType } from "../protobuf/message.ts";
+import type { KeyChange } from "../store.ts";
+import { BoltFile, damaged, NoBoltFile } from "./bolt-reader.ts";
 import type { Lease } from "./read-store.ts";
 import { authKey, buckets, isDeletion, metaKey, revisionOf, StoredLease, StoredRole, StoredUser } from "./schema.ts";
 
+/** Each method throws NoBoltFile if the part that it reads is damaged. */
 export class EtcdSnapshot implements Disposable {
   readonly #file: BoltFile;
-  /** For each key, the index of its last change. If that was a deletion, the key does not exist. */
-  readonly #last = new Map<string, number>();
-  /** The revision of the store. */
-  readonly revision: number;
 
   /** @throws NoBoltFile, or the system's error */
   constructor(path: string) {
@@ -24,55 +22,39 @@ export class EtcdSnapshot implements Disposable {
       this.#file[Symbol.dispose]();
       throw new NoBoltFile("it does not contain the keys of an etcd");
     }
-    let [change, revision] = [0, this.#compacted()];
-    for (const { key, value } of this.#file.entries(buckets.keys)) {
-      change += 1;
-      revision = Math.max(revision, revisionOf(key));
-      const name = nameOf(decode(KeyValue, value).key);
-      if (isDeletion(key)) this.#last.delete(name);
-      else this.#last.set(name, change);
-    }
-    this.revision = revision;
   }
 
   [Symbol.dispose](): void {
     this.#file[Symbol.dispose]();
   }
 
-  /** The number of keys. */
-  get size(): number {
-    return this.#last.size;
-  }
-
-  /** The last version of each key, in the order of writing. */
-  *records(): Generator<KeyRecord, void> {
-    let change = 0;
+  /** All versions and deletions that etcd has not compacted, in the order of writing. */
+  *changes(): Generator<KeyChange, void> {
+    let last = 1;
     for (const { key, value } of this.#file.entries(buckets.keys)) {
-      change += 1;
-      if (isDeletion(key)) continue;
-      const { key: name, value: held, version, lease, ...revisions } = decode(KeyValue, value);
-      if (this.#last.get(nameOf(name)) !== change) continue;
-      yield {
-        key: Uint8Array.from(name),
-        value: Uint8Array.from(held),
-        createRevision: revisions.create_revision,
-        modRevision: revisions.mod_revision,
-        version,
-        lease: BigInt.asUintN(64, lease),
-      };
+      const revision = revisionOf(key);
+      const stored = read(KeyValue, value);
+      const isPut = !isDeletion(key);
+      if (revision < last || !Number.isSafeInteger(revision) || stored.key.length === 0) throw damaged();
+      if (isPut && (stored.mod_revision !== revision || stored.create_revision > revision)) throw damaged();
+      if (isPut && (stored.create_revision < 1 || stored.version < 1)) throw damaged();
+      last = revision;
+      yield changeOf(isPut ? "put" : "delete", { ...stored, mod_revision: revision });
     }
   }
 
   *leases(): Generator<Lease, void> {
     for (const { value } of this.#file.entries(buckets.leases)) {
-      const { ID: id, TTL: ttlSeconds } = decode(StoredLease, value);
+      const { ID: id, TTL: ttlSeconds } = read(StoredLease, value);
+      if (id === 0n || ttlSeconds < 1) throw damaged();
       yield { id: BigInt.asUintN(64, id), ttlSeconds };
     }
   }
 
-  get accounts(): Accounts {
-    const auth = new Map(Array.from(this.#file.entries(buckets.auth), ({ key, value }) => [key.toString(), value]));
+  accounts(): Accounts {
+    const auth = this.#valuesOf(buckets.auth);
     const revision = auth.get(authKey.revision);
+    if (revision !== undefined && revision.length !== 8) throw damaged();
     return {
       ...noAccounts,
       isEnabled: auth.get(authKey.isEnabled)?.[0] === 1,
@@ -82,31 +64,51 @@ export class EtcdSnapshot implements Disposable {
     };
   }
 
-  #compacted(): number {
-    for (const { key, value } of this.#file.entries(buckets.meta)) {
-      if (key.toString() === metaKey.compacted) return revisionOf(value);
-    }
-    return 1;
+  /** The oldest revision that can be read. A compaction counts from its start, because it deletes as it goes. */
+  compacted(): number {
+    const meta = this.#valuesOf(buckets.meta);
+    const revisions = [metaKey.compacted, metaKey.compacting].flatMap((name) => meta.get(name) ?? []).map(revisionOf);
+    if (!revisions.every(Number.isSafeInteger)) throw damaged();
+    return Math.max(1, ...revisions);
+  }
+
+  #valuesOf(bucket: string): ReadonlyMap<string, Buffer> {
+    return new Map(Array.from(this.#file.entries(bucket), ({ key, value }) => [key.toString(), value]));
+  }
+}
+
+export function changeOf(kind: KeyChange["kind"], stored: Message<typeof KeyValue>): KeyChange {
+  const record = {
+    key: new Uint8Array(stored.key),
+    value: new Uint8Array(stored.value),
+    createRevision: stored.create_revision,
+    modRevision: stored.mod_revision,
+    version: stored.version,
+    lease: BigInt.asUintN(64, stored.lease),
+  };
+  return { kind, record, previous: undefined };
+}
+
+function read<Read>(type: MessageType<Read, unknown>, bytes: Buffer): Read {
+  try {
+    return decode(type, bytes);
+  } catch (failure) {
+    throw failure instanceof MalformedMessage ? damaged() : failure;
   }
 }
 
 function userOf(stored: Buffer): readonly [name: string, user: User] {
-  const { name, password, roles, options } = decode(StoredUser, stored);
+  const { name, password, roles, options } = read(StoredUser, stored);
   const hash = options?.no_password === true ? undefined : Buffer.from(password).toString();
   return [Buffer.from(name).toString(), { password: hash, roles }];
 }
 
 function roleOf(stored: Buffer): readonly [name: string, grants: readonly Grant[]] {
-  const { name, keyPermission } = decode(StoredRole, stored);
+  const { name, keyPermission } = read(StoredRole, stored);
   const grants = keyPermission.flatMap(({ permType: type, key, range_end: end }) =>
     type === "unrecognized"
       ? []
       : [{ type, key: Buffer.from(key).toString("base64"), end: Buffer.from(end).toString("base64") }],
   );
   return [Buffer.from(name).toString(), grants];
-}
-
-/** A key as text, in which each character stands for a byte. */
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key).toString("latin1");
 }

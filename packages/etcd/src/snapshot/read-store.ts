@@ -1,12 +1,14 @@
 /**
  * Reads a whole store, in parts.
  */
+import { internalsOf } from "@synod/client/internal";
 import type { CallOptions, EtcdStore, KeyRecord } from "../store.ts";
 
-/** How many keys and leases are read at once. */
+/** How many keys are read at once. */
 const pageKeys = 1000;
-const pageLeases = 100;
-const endedSeconds = 1;
+const maxCalls = 250;
+/** Long enough that an import can renew the lease in time on a busy machine. */
+const endedSeconds = 5;
 
 export interface Page {
   /** All pages have the same revision. */
@@ -19,13 +21,20 @@ export interface Lease {
   readonly ttlSeconds: number;
 }
 
-/** All keys in order, at a given revision or now. */
+/** All keys in order, at a given revision or now. The client of a cluster holds that revision while it reads. */
 export async function* pagesOf(
   store: Pick<EtcdStore, "range">,
   options?: CallOptions,
   at?: number,
 ): AsyncGenerator<Page, void> {
   const end = Uint8Array.of(0);
+  const internals = internalsOf(store);
+  if (internals !== undefined) {
+    for await (const { revision, records } of internals.pages({ key: end, end, revision: at }, options)) {
+      yield { revision: at ?? revision, records };
+    }
+    return;
+  }
   let key: Uint8Array = end;
   let revision = at;
   for (;;) {
@@ -43,12 +52,19 @@ export async function leasesOf(
   ids: Iterable<bigint>,
   options?: CallOptions,
 ): Promise<readonly Lease[]> {
-  const left = [...ids];
-  const leases: Lease[] = [];
-  while (left.length > 0) {
-    leases.push(...(await Promise.all(left.splice(0, pageLeases).map((id) => leaseOf(store, id, options)))));
+  return inGroups([...ids], (id) => leaseOf(store, id, options));
+}
+
+/** Makes a call for each item, with a limit on the calls that run at the same time. */
+export async function inGroups<Item, Result>(
+  items: readonly Item[],
+  call: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  for (let start = 0; start < items.length; start += maxCalls) {
+    results.push(...(await Promise.all(items.slice(start, start + maxCalls).map(call))));
   }
-  return leases;
+  return results;
 }
 
 export async function leaseOf(store: Pick<EtcdStore, "lease">, id: bigint, options?: CallOptions): Promise<Lease> {

@@ -1,0 +1,242 @@
+/** Writes the history of an etcd into a store, with etcd's revisions: first from a snapshot, then change by change. */
+import { LimitError } from "@synod/client";
+import { internalsOf, type StoreInternals } from "@synod/client/internal";
+import { randomUUID } from "node:crypto";
+import { Access } from "../auth/access.ts";
+import { merge, type Accounts } from "../auth/accounts.ts";
+import { verifyChecksum } from "../snapshot/checksum.ts";
+import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
+import { endedLease, pagesOf, refusalOf } from "../snapshot/read-store.ts";
+import type { CallOptions, EtcdStore, KeyChange } from "../store.ts";
+import { contentsOf, keyOf, nameOf, planOf, type Contents, type Plan, type Position } from "./import-plan.ts";
+import { ImportRefused } from "./import-refused.ts";
+import { ImportedLeases } from "./imported-leases.ts";
+
+export interface Imported {
+  readonly keys: number;
+  readonly leases: number;
+  readonly users: number;
+  /** The revision of the etcd that was copied. */
+  readonly revision: number;
+}
+
+export interface ImportOptions extends CallOptions {
+  /** Gets what the operator must know, for example that clients will see other revisions than in etcd. */
+  readonly onNotice?: ((text: string) => void) | undefined;
+}
+
+/** How long each call of the store may take, in milliseconds. */
+const defaultDeadlineMs = 60_000;
+/** A batch ends with the first revision that takes it above this size. Only a very large revision is split. */
+const batchBytes = 256 * 1024;
+const maxBatchBytes = 1280 * 1024;
+/** At most what a change needs besides its key and value. */
+const changeBytes = 48;
+const maxShownKeys = 5;
+
+export class Importer implements Disposable {
+  readonly leases: ImportedLeases;
+  readonly #store: EtcdStore;
+  readonly #internals: StoreInternals;
+  readonly #options: CallOptions;
+  readonly #notice: (text: string) => void;
+  #position: Position = { source: "", offset: 0, through: 0 };
+  #hasOtherWriters = false;
+
+  constructor(store: EtcdStore, { onNotice = () => undefined, ...options }: ImportOptions = {}) {
+    const internals = internalsOf(store);
+    if (internals === undefined) throw new TypeError("an import needs the client of a cluster, not a wrapper of it");
+    this.#store = store;
+    this.#internals = internals;
+    this.#options = { deadlineMs: defaultDeadlineMs, ...options };
+    this.#notice = onNotice;
+    this.leases = new ImportedLeases(store, this.#options);
+  }
+
+  [Symbol.dispose](): void {
+    this.leases[Symbol.dispose]();
+  }
+
+  /** The last revision of etcd that is completely copied. */
+  get through(): number {
+    return this.#position.through;
+  }
+
+  /** Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged. */
+  async copySnapshot(path: string, tell: (copied: number, keys: number) => void): Promise<Imported> {
+    using snapshot = new EtcdSnapshot(path);
+    const hasChecksum = await verifyChecksum(path);
+    const { imported: last, quotaBytes } = await this.#status();
+    const contents = await contentsOf(snapshot, last);
+    const { keys, revision, histories, usedLeases } = contents;
+    const accounts = snapshot.accounts();
+    const leases = [...snapshot.leases()];
+    if (!hasChecksum) this.#notice(noChecksum);
+    if (contents.sizeBytes > quotaBytes) {
+      const sizes = `etcd has ${contents.sizeBytes} bytes of keys and values, but the quota of the cluster is ${quotaBytes}`;
+      throw new ImportRefused(`${sizes}: raise the quota`);
+    }
+    const isKnownEtcd = last?.source === this.#position.source;
+    const plan = await planOf(contents, pagesOf(this.#store, this.#options), last, isKnownEtcd);
+    if (!plan.isSameEtcd) {
+      await this.leases.requireNoCollision(leases, (id, key) => histories.get(nameOf(key))?.lease === id);
+    }
+
+    await this.#begin(plan, last);
+    // Accounts come first, so that the keys are never readable without a login.
+    await this.#addAccounts(accounts);
+    await this.leases.add(leases);
+    await this.leases.add(Array.from(usedLeases, endedLease));
+    const counted = new Counted(contents, this.through);
+    await this.write(this.#missing(snapshot, plan, counted), revision, () => tell(counted.keys, keys));
+    if (this.#position.offset === 0) await this.#compact(contents.compacted);
+    return { keys, leases: leases.length, users: Object.keys(accounts.users).length, revision };
+  }
+
+  /** Writes changes, which must be all that etcd made after the copied ones, up to the revision `through`. */
+  async write(changes: Iterable<KeyChange>, through: number, onBatch: () => void = () => undefined): Promise<void> {
+    let batch: KeyChange[] = [];
+    let sizeBytes = 0;
+    for (const change of changes) {
+      const { modRevision } = change.record;
+      const isNewRevision = modRevision !== batch.at(-1)?.record.modRevision;
+      const isFull = sizeBytes + bytesOf(change) > maxBatchBytes || (isNewRevision && sizeBytes >= batchBytes);
+      if (isFull && batch.length > 0) {
+        await this.#writeBatch(batch, modRevision - 1);
+        onBatch();
+        [batch, sizeBytes] = [[], 0];
+      }
+      batch.push(change);
+      sizeBytes += bytesOf(change);
+    }
+    await this.#writeBatch(batch, through);
+    onBatch();
+  }
+
+  async #status() {
+    const status = await this.#internals.status(this.#options);
+    if (status.isCurrent) return status;
+    if (await this.#internals.upgrade(this.#options)) return this.#internals.status(this.#options);
+    throw new ImportRefused("the cluster has the store of an earlier release: upgrade and start all of its nodes");
+  }
+
+  async #begin({ continues, isSameEtcd }: Plan, last: Position | undefined): Promise<void> {
+    if (continues && last !== undefined) this.#position = last;
+    else {
+      const source = `etcd ${randomUUID()}`;
+      const { offset } = await this.#internals.importChanges({ source, changes: [], through: 0 }, this.#options);
+      this.#position = { source, offset, through: 0 };
+      if (isSameEtcd) this.#notice(startsAgain);
+    }
+    if (this.#position.offset > 0) this.#notice(higherRevisions(this.#position.offset));
+  }
+
+  async #addAccounts(accounts: Accounts): Promise<void> {
+    const access = new Access(this.#store);
+    try {
+      await access.ready();
+      await access.change((there) => merge(there, accounts));
+    } finally {
+      access.close();
+    }
+  }
+
+  /** The changes that make the store equal to the snapshot. */
+  *#missing(
+    snapshot: EtcdSnapshot,
+    { staleKeys, ownKeys, isWritten }: Plan,
+    counted: Counted,
+  ): Generator<KeyChange, void> {
+    const { offset, through } = this.#position;
+    // In a store with data, a stale key cannot be told from one that its own clients wrote during the import.
+    if (staleKeys.length > 0) this.#notice((offset === 0 ? deletedKeys : remainingKeys)(staleKeys));
+    if (offset === 0) for (const name of staleKeys) yield deletionOf(name, through + 1);
+    for (const change of snapshot.changes()) {
+      if (change.record.modRevision <= through) continue;
+      const name = nameOf(change.record.key);
+      if (!ownKeys.has(name) && !isWritten(change.record)) yield change;
+      counted.add(name, change);
+    }
+  }
+
+  async #writeBatch(changes: readonly KeyChange[], through: number): Promise<void> {
+    this.leases.requireAlive();
+    const { source, offset } = this.#position;
+    const written = await this.#internals
+      .importChanges({ source, changes, through }, this.#options)
+      .catch((failure: unknown) => Promise.reject(explained(failure, changes)));
+    if (written.offset !== offset) throw new ImportRefused("another import runs in this cluster: stop it first");
+    this.#position = { source, offset, through: written.through };
+    const expected = Math.max(written.through, changes.at(-1)?.record.modRevision ?? 0) + offset;
+    if (changes.length === 0 || written.revision <= expected || this.#hasOtherWriters) return;
+    this.#hasOtherWriters = true;
+    this.#notice(otherWriters);
+  }
+
+  /** Without this, a watch from an earlier revision would silently miss the changes that etcd has compacted. */
+  async #compact(revision: number): Promise<void> {
+    if (revision === 1) return;
+    try {
+      await this.#store.compact(revision, this.#options);
+    } catch (failure) {
+      if (refusalOf(failure) !== "compacted") throw failure;
+    }
+  }
+}
+
+/** Counts the keys whose last version is copied. */
+class Counted {
+  readonly #histories: Contents["histories"];
+  keys = 0;
+
+  constructor({ histories }: Contents, through: number) {
+    this.#histories = histories;
+    for (const { sizeBytes, lastRevision } of histories.values()) {
+      if (sizeBytes > 0 && lastRevision <= through) this.keys += 1;
+    }
+  }
+
+  add(name: string, { kind, record }: KeyChange): void {
+    if (kind === "put" && this.#histories.get(name)?.lastRevision === record.modRevision) this.keys += 1;
+  }
+}
+
+function bytesOf({ record: { key, value } }: KeyChange): number {
+  return key.length + value.length + changeBytes;
+}
+
+function deletionOf(name: string, modRevision: number): KeyChange {
+  const record = { key: keyOf(name), value: new Uint8Array(0), createRevision: 0, modRevision, version: 0, lease: 0n };
+  return { kind: "delete", record, previous: undefined };
+}
+
+function explained(failure: unknown, [first]: readonly KeyChange[]): unknown {
+  if (refusalOf(failure) === "noSpace") {
+    const advice = "raise the quota or delete keys, and then run the import again to continue";
+    return new ImportRefused(`the cluster has reached its quota: ${advice}`, { cause: failure });
+  }
+  if (!(failure instanceof LimitError) || first === undefined) return failure;
+  // A change that is too large has a batch of its own.
+  const key = shown([nameOf(first.record.key)]);
+  const advice = "delete it in etcd or make it smaller, and compact etcd";
+  return new ImportRefused(`the key ${key} is too large (${failure.message}): ${advice}`, { cause: failure });
+}
+
+function shown(names: readonly string[]): string {
+  const first = names.slice(0, maxShownKeys).map((name) => Buffer.from(name.slice(0, 200), "latin1").toString());
+  return first.map((text) => JSON.stringify(text)).join(", ") + (names.length > maxShownKeys ? ", ..." : "");
+}
+
+const noChecksum =
+  "the file has no SHA-256, like a database from a data folder, so damaged values cannot be detected; it may also lack the last writes, which etcdctl snapshot save includes";
+const startsAgain =
+  "the keys of the last import have changed in the cluster, or the snapshot is older, so everything is copied again";
+const otherWriters =
+  "the cluster has got other writes during the import, so some changes have later revisions than planned; clients that come from etcd must read their keys again";
+
+const higherRevisions = (offset: number): string =>
+  `the cluster already had data, so each revision is ${offset} higher than in etcd; keys keep their order of creation. Restart the clients that come from etcd: a resumed watch would repeat changes, and comparisons and locks would use the old revisions`;
+const deletedKeys = (names: readonly string[]): string =>
+  `etcd has compacted changes that were not copied yet; deleting ${names.length} keys that it no longer has: ${shown(names)}`;
+const remainingKeys = (names: readonly string[]): string =>
+  `etcd has compacted changes that were not copied yet; ${names.length} keys that it does not have remain in the cluster, because other clients may have written them: ${shown(names)}`;

@@ -1,0 +1,243 @@
+/** Imports of snapshots whose histories are written by hand, in the format of etcd. */
+import { Cluster } from "@synod/cluster";
+import { freePorts } from "@synod/transports/network";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdStore } from "../src/index.ts";
+import { KeyValue } from "../src/messages/kv.ts";
+import { encode } from "../src/protobuf/binary.ts";
+import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
+import { withChecksum } from "../src/snapshot/checksum.ts";
+import { pagesOf } from "../src/snapshot/read-store.ts";
+import { numberBytes, StoredLease, writeRevision } from "../src/snapshot/schema.ts";
+
+let folder = "";
+beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), "synod-import-test-"))));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** A put, or without a value a deletion. */
+type Change = readonly [revision: number, key: string, value?: string, lease?: bigint];
+
+let files = 0;
+function fileOf(bytes: Uint8Array): string {
+  const path = join(folder, `${files++}.db`);
+  writeFileSync(path, bytes);
+  return path;
+}
+
+function revisionKey(revision: number, change = 0): Buffer {
+  const key = Buffer.alloc(17);
+  writeRevision(key, 0, revision, change);
+  return key;
+}
+
+/** The snapshot of an etcd with this history. Its leases last a minute. */
+function snapshotOf(history: readonly Change[], { compacted = 0, leases = [] as readonly bigint[] } = {}): string {
+  const existing = new Map<string, { create_revision: number; version: number }>();
+  const lastCompacted = new Map(history.filter(([at]) => at <= compacted).map(([at, key]) => [key, at]));
+  const entries = history.flatMap(([revision, key, value, lease = 0n], index) => {
+    const { create_revision, version } = existing.get(key) ?? { create_revision: revision, version: 0 };
+    if (value === undefined) existing.delete(key);
+    else existing.set(key, { create_revision, version: version + 1 });
+    if (revision <= compacted && (value === undefined || lastCompacted.get(key) !== revision)) return [];
+    const put = value !== undefined && {
+      ...existing.get(key),
+      mod_revision: revision,
+      value: Buffer.from(value),
+      lease,
+    };
+    const place = Buffer.concat([revisionKey(revision, index), Buffer.from(put ? "" : "t")]);
+    return [[place, encode(KeyValue, { key: Buffer.from(key), ...put })] as const];
+  });
+  const buckets = new Map([
+    ["key", entriesOf(entries)],
+    ["lease", entriesOf(leases.map((ID) => [numberBytes(ID), encode(StoredLease, { ID, TTL: 60 })]))],
+    ["meta", entriesOf(compacted === 0 ? [] : [[Buffer.from("scheduledCompactRev"), revisionKey(compacted)]])],
+  ]);
+  return fileOf(Buffer.concat([...withChecksum(boltFile(buckets)).parts]));
+}
+
+async function newStore(): Promise<EtcdStore> {
+  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined });
+  const client = cluster.client();
+  onTestFinished(() => {
+    client.close();
+    return cluster.close();
+  });
+  return client;
+}
+
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+
+/** The revision of the store, and each key as "KEY=VALUE CREATED MODIFIED VERSION". */
+async function stateOf(store: EtcdStore, at?: number): Promise<readonly (number | string)[]> {
+  const state: (number | string)[] = [];
+  for await (const { revision, records } of pagesOf(store, undefined, at)) {
+    if (state.length === 0) state.push(revision);
+    for (const { key, value, createRevision, modRevision, version } of records) {
+      state.push(`${text(key)}=${text(value.subarray(0, 10))} ${createRevision} ${modRevision} ${version}`);
+    }
+  }
+  return state;
+}
+
+function put(store: EtcdStore, key: string, value: string, lease = 0n) {
+  const operation = { kind: "put", key: Buffer.from(key), value: Buffer.from(value), lease } as const;
+  return store.transact({ compare: [], success: [operation], failure: [] });
+}
+
+/** Imports a snapshot, and resolves with the notices. */
+async function imported(store: EtcdStore, path: string): Promise<string> {
+  const notices: string[] = [];
+  await importFromEtcd(path, store, undefined, { onNotice: (notice) => notices.push(notice) });
+  return notices.join("\n");
+}
+
+const history: readonly Change[] = [
+  [2, "b", "1"],
+  [3, "a", "1"],
+  [4, "b", "2"],
+  [5, "c", "1"],
+  [6, "c"],
+];
+
+describe("a new store", () => {
+  test("gets the revisions, versions and history of etcd, and a newer snapshot continues", async () => {
+    const store = await newStore();
+    const path = snapshotOf(history, { compacted: 3 });
+    expect(await importFromEtcd(path, store)).toEqual({ keys: 2, leases: 0, users: 0, revision: 6 });
+    expect(await stateOf(store)).toEqual([6, "a=1 3 3 1", "b=2 2 4 2"]);
+    expect(await stateOf(store, 3)).toEqual([3, "a=1 3 3 1", "b=1 2 2 1"]);
+    await expect(stateOf(store, 2)).rejects.toMatchObject({ reason: "compacted" });
+
+    expect(await imported(store, path)).toBe("");
+    expect(await imported(store, snapshotOf([...history, [7, "a"], [8, "d", "1"]], { compacted: 3 }))).toBe("");
+    expect(await stateOf(store)).toEqual([8, "b=2 2 4 2", "d=1 8 8 1"]);
+  });
+
+  test("loses the keys whose deletion a newer snapshot has compacted", async () => {
+    const store = await newStore();
+    await imported(store, snapshotOf(history));
+    const newer = snapshotOf([...history, [7, "a"], [8, "d", "1"]], { compacted: 2 ** 33 });
+    expect(await imported(store, newer)).toContain('deleting 1 keys that it no longer has: "a"');
+    expect(await stateOf(store)).toEqual([2 ** 33, "b=2 2 4 2", "d=1 8 8 1"]);
+  });
+
+  test("gets leases with negative ids, and a short one for a key whose lease has ended", async () => {
+    const store = await newStore();
+    const changes: readonly Change[] = [
+      [2, "negative", "1", -5n],
+      [3, "orphan", "1", 8n],
+      [4, "gone", "1", 9n],
+      [5, "gone"],
+    ];
+    await imported(store, snapshotOf(changes, { leases: [-5n] }));
+    const leases = await Promise.all([2n ** 64n - 5n, 8n].map((id) => store.lease(id, { keys: true })));
+    expect(leases.map(({ ttlSeconds, keys }) => [ttlSeconds, ...keys.map(text)])).toEqual([
+      [60, "negative"],
+      [5, "orphan"],
+    ]);
+    expect(await store.leases()).toHaveLength(2);
+  });
+
+  test("gets each change once, however often the import is interrupted within a large revision", async () => {
+    const store = await newStore();
+    const large = ["a", "b", "c", "d"].map((key): Change => [3, key, "x".repeat(700_000)]);
+    const path = snapshotOf([[2, "first", "1"], ...large, [4, "last", "1"]]);
+    for (let attempts = 0; attempts < 3; attempts++) {
+      const stop = new AbortController();
+      const tell = (): void => stop.abort();
+      await expect(importFromEtcd(path, store, tell, { signal: stop.signal })).rejects.toThrow("cancelled");
+    }
+    expect(await imported(store, path)).toBe("");
+    const copies = large.map(([, key]) => `${key}=xxxxxxxxxx 3 3 1`);
+    expect(await stateOf(store)).toEqual([4, ...copies, "first=1 2 2 1", "last=1 4 4 1"]);
+    const seen: string[] = [];
+    for await (const { revision, changes } of store.changes({ key: Buffer.of(0), end: Buffer.of(0), from: 3 })) {
+      seen.push(...changes.map(({ record }) => text(record.key)));
+      if (revision === 4) break;
+    }
+    expect(seen).toEqual(["a", "b", "c", "d", "last"]);
+  });
+});
+
+describe("a store with data", () => {
+  test("goes above both revisions, keeps its own keys and the order of creation, and says so", async () => {
+    const store = await newStore();
+    await put(store, "c", "own");
+    await put(store, "a", "own");
+    expect(await imported(store, snapshotOf(history))).toContain("each revision is 3 higher than in etcd");
+    expect(await stateOf(store)).toEqual([9, "a=1 6 6 1", "b=2 5 7 2", "c=own 2 2 1"]);
+
+    const newer = snapshotOf([...history, [7, "a"]], { compacted: 7 });
+    expect(await imported(store, newer)).toContain(
+      'remain in the cluster, because other clients may have written them: "a"',
+    );
+    expect(await stateOf(store)).toEqual([10, "a=1 6 6 1", "b=2 5 7 2", "c=own 2 2 1"]);
+  });
+
+  test("does not take another etcd for the one of the last import", async () => {
+    const store = await newStore();
+    await imported(store, snapshotOf([[2, "a", "first"]]));
+    await imported(store, snapshotOf([[2, "b", "second"]]));
+    await imported(store, snapshotOf([[50, "c", "third"]], { compacted: 50 }));
+    expect(await stateOf(store)).toEqual([54, "a=first 2 2 1", "b=second 4 4 1", "c=third 54 54 1"]);
+  });
+
+  test("gets everything again if an imported key has changed", async () => {
+    const store = await newStore();
+    const path = snapshotOf(history);
+    await imported(store, path);
+    await put(store, "a", "changed");
+    expect(await imported(store, path)).toContain("everything is copied again");
+    expect(await stateOf(store)).toEqual([13, "a=1 10 10 1", "b=2 9 11 2"]);
+  });
+
+  test("refuses a different lease with the id of one of its own, and accepts the same lease", async () => {
+    const store = await newStore();
+    await store.grantLease({ id: 255n, ttlSeconds: 60 });
+    await put(store, "own", "1", 255n);
+    const other = snapshotOf([[2, "other", "1", 255n]], { leases: [255n] });
+    await expect(imported(store, other)).rejects.toThrow("different leases with the id ff");
+    expect(await stateOf(store)).toEqual([2, "own=1 2 2 1"]);
+    await imported(store, snapshotOf([[2, "own", "2", 255n]], { leases: [255n] }));
+    expect((await store.lease(255n, { keys: true })).keys.map(text)).toEqual(["own"]);
+  });
+});
+
+test("a damaged file changes nothing, and a database without a checksum is imported with a notice", async () => {
+  const store = await newStore();
+  const bytes = readFileSync(snapshotOf([[2, "balance", "amount=1000"]]));
+  const database = bytes.subarray(0, -32);
+  const changed = (from: Buffer, at: number, byte: number): Uint8Array => Uint8Array.from(from).fill(byte, at, at + 1);
+  const damages = [
+    [changed(bytes, bytes.indexOf("1000"), 0x39), "its SHA-256 does not match"],
+    [bytes.subarray(0, -1), "damaged or cut short"],
+    [database.subarray(0, -4096), "damaged or cut short"],
+    // The length of the key.
+    [changed(database, database.indexOf("balance") - 1, 0x7f), "damaged or cut short"],
+    [Buffer.from("no snapshot"), "does not begin like an etcd database"],
+  ] as const;
+  for (const [damaged, reason] of damages) {
+    const importing = imported(store, fileOf(damaged));
+    await expect(importing).rejects.toThrow(NoBoltFile);
+    await expect(importing).rejects.toThrow(reason);
+  }
+  expect(await stateOf(store)).toEqual([1]);
+  expect(await imported(store, fileOf(database))).toContain("the file has no SHA-256");
+  expect(await stateOf(store)).toEqual([2, "balance=amount=100 2 2 1"]);
+});
+
+test("a key above the limit of the store is named", async () => {
+  const path = snapshotOf([[2, "large", "x".repeat(8_000_000)]]);
+  await expect(imported(await newStore(), path)).rejects.toThrow('the key "large" is too large');
+});
+
+test("the error for an etcd that does not answer contains the reason", async () => {
+  const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const open = EtcdConnection.open({ endpoints: [endpoint] });
+  await expect(open).rejects.toThrow(EtcdUnreachable);
+  await expect(open).rejects.toThrow(`connect ECONNREFUSED ${endpoint}`);
+});
