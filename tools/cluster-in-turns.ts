@@ -6,7 +6,7 @@
 import { Connection, KeyValueClient } from "@synod/client";
 import { clientsEndpoint, endpointOf, loadProtocol, routes, type AnyMessage } from "@synod/actors";
 import { Host } from "@synod/driver";
-import { KeyValueMachine } from "@synod/machines";
+import { newStore } from "@synod/machines";
 import { addressOf, tickMilliseconds } from "@synod/protocol";
 import { changeBuffers, MemoryLog, MemorySnapshots, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage";
 import type { Log } from "@synod/storage";
@@ -71,7 +71,7 @@ export async function newClusterInTurns(
         node,
         random: () => node / 4,
         clock: () => now / tickMilliseconds,
-        newMachine: () => new KeyValueMachine(),
+        newMachine: newStore,
         openSnapshots: () => new MemorySnapshots(newMemorySnapshotArea()),
         snapshotBytes: Infinity,
         later: (job: () => void) => void place.due.push(job),

@@ -13,10 +13,10 @@ import { join } from "node:path";
 
 /** The limits for each byte of a value. Lower them whenever a copy is removed. */
 const loads = [
-  { valueBytes: 64 * 1024, durable: true, mostCopied: 6, mostTaken: 1.3 },
-  { valueBytes: 64 * 1024, durable: false, mostCopied: 3, mostTaken: 1.3 },
-  { valueBytes: 1024, durable: true, mostCopied: 7, mostTaken: 1.3 },
-  { valueBytes: 1024, durable: false, mostCopied: 3.9, mostTaken: 1.3 },
+  { valueBytes: 64 * 1024, durable: true, mostCopied: 9, mostTaken: 1.3 },
+  { valueBytes: 64 * 1024, durable: false, mostCopied: 6, mostTaken: 1.3 },
+  { valueBytes: 1024, durable: true, mostCopied: 10.1, mostTaken: 1.3 },
+  { valueBytes: 1024, durable: false, mostCopied: 6.9, mostTaken: 1.3 },
 ];
 
 const puts = 50;

@@ -148,7 +148,7 @@ describe("input", () => {
       "put ключ 値🗝️\nget ключ\nappend ключ ë\n",
       'get missing\nput k ""\nget k\nput k "\nnothing\n',
       Uint8Array.of(0x67, 0x65, 0x74, 0x20, 0xff, 0x0a),
-      `put k ${longest}\nput k ${longest}y\nappend k y\nput ${"k".repeat(limits.keyBytes + 1)} v\n`,
+      `put k ${longest}\nput k ${longest}y\nappend k y\nput ${"k".repeat(limits.largeStoredBytes + 1)} v\n`,
       `put k ${"x".repeat(maxLineBytes)}\ndelete k`,
     ];
     const { stdout, code } = await runHere(quick, Buffer.concat(lines.map((line) => Buffer.from(line))));
@@ -167,7 +167,7 @@ describe("input", () => {
       "OK",
       `(error) a value of ${limits.largeStoredBytes + 1} bytes is over the limit of ${limits.largeStoredBytes} bytes (storedBytes)`,
       `(error) a value of ${limits.largeStoredBytes + 1} bytes is over the limit of ${limits.largeStoredBytes} bytes (storedBytes)`,
-      `(error) a key of ${limits.keyBytes + 1} bytes is over the limit of ${limits.keyBytes} bytes (keyBytes)`,
+      `(error) a key of ${limits.largeStoredBytes + 1} bytes is over the limit of ${limits.largeStoredBytes} bytes (keyBytes)`,
       `(error) line 18 has ${maxLineBytes + 6} bytes: at most ${maxLineBytes} are read`,
       "(integer) 1",
     ]);

@@ -43,17 +43,17 @@ test("half a surrogate pair is refused everywhere, because two different ones wo
   using client = new KeyValueClient(connectToOneNode().connection);
   const cut = "🗝".slice(0, 1);
   for (const [field, call] of [
-    ["key", client.put(`a${cut}`, "v")],
-    ["value", client.put("k", `v${cut}`)],
-    ["key", client.get(`a${cut}`)],
-    ["key", client.getBytes(`a${cut}`)],
-    ["key", client.append(`a${cut}`, "v")],
-    ["value", client.append("k", `v${cut}`)],
-    ["key", client.delete(`a${cut}`)],
-    ["expected value", client.cas("k", `v${cut}`, "v")],
-    ["value", client.cas("k", undefined, `v${cut}`)],
+    ["key", () => client.put(`a${cut}`, "v")],
+    ["value", () => client.put("k", `v${cut}`)],
+    ["key", () => client.get(`a${cut}`)],
+    ["key", () => client.getBytes(`a${cut}`)],
+    ["key", () => client.append(`a${cut}`, "v")],
+    ["value", () => client.append("k", `v${cut}`)],
+    ["key", () => client.delete(`a${cut}`)],
+    ["expected value", () => client.cas("k", `v${cut}`, "v")],
+    ["value", () => client.cas("k", undefined, `v${cut}`)],
   ] as const) {
-    const failure = await call.catch((each: unknown) => each);
+    const failure = await call().catch((each: unknown) => each);
     expect(failure).toBeInstanceOf(CommandRefused);
     expect(failure).toMatchObject({
       message: `${field}: expected well-formed text, got half a surrogate pair at index 1, as a cut within a character leaves it`,

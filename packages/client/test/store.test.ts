@@ -4,6 +4,7 @@
 import { StoreError } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
+import { newKeyValueMachine } from "@synod/machines";
 import { expect, test } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { commandsOf, revisionVerbs, runLine, showText } from "../src/prompt/index.ts";
@@ -31,8 +32,8 @@ test("a transaction function runs again if a key that it has read was changed, a
   });
 });
 
-test("a read can leave a new store without revisions", async () => {
-  using client = new KeyValueClient(connectToOneNode().connection);
+test("a read can leave the store of an earlier release without revisions", async () => {
+  using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection);
   const key = bytes("a");
   for (const range of [{ key }, { key, end: bytes("b") }, { key }]) {
     await expect(client.range({ ...range, beginRevisions: false })).rejects.toEqual(new StoreError("noRevisions"));

@@ -1,7 +1,8 @@
 /**
  * Opens the data folders that earlier releases have written, by the number of their format.
  */
-import { cpSync, readdirSync } from "node:fs";
+import { internalsOf } from "@synod/client/internal";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
@@ -11,12 +12,12 @@ import { patient } from "./load.ts";
 const released = join(import.meta.dirname, "released");
 
 /**
- * Each was written in the same way, with small log files and snapshots: sixty keys, ten appends, node 4 in place of
+ * It was written with small log files and snapshots: sixty keys, ten appends, node 4 in place of
  * node 1, a deletion, two more keys, and kill -9 after the last acknowledgement.
  */
-test.each(readdirSync(released))("%s opens whole, with what was acknowledged and who is a member", async (format) => {
+test("format 3 opens whole, with what was acknowledged and who is a member", async () => {
   const data = newFolder();
-  cpSync(join(released, format), data, { recursive: true });
+  cpSync(join(released, "format-3"), data, { recursive: true });
   await using cluster = await Cluster.start({ data, placement: "node" });
   const client = cluster.client();
   for (let i = 0; i < 60; i++) {
@@ -37,4 +38,26 @@ test.each(readdirSync(released))("%s opens whole, with what was acknowledged and
   });
   // Earlier programs have stored slots as revisions.
   expect(revision).toBeGreaterThanOrEqual(slots);
+});
+
+/** One key before the revisions, a lease with a key, the user root, twenty puts of a counter, a deletion, and kill -9. */
+test("format 3 with revisions, leases and accounts opens whole, and becomes the current store", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-3-with-revisions"), data, { recursive: true });
+  const key = (name: string) => ({ key: new TextEncoder().encode(name) });
+  for (const _start of ["first", "after the switch"]) {
+    await using cluster = await Cluster.start({ data, placement: "cluster" });
+    const client = cluster.client();
+    const internals = internalsOf(client);
+    await expect.poll(async () => (await internals?.status(patient))?.isCurrent).toBe(true);
+    const [counter] = (await client.range(key("counter"), patient)).records;
+    expect(counter).toMatchObject({ createRevision: 9, modRevision: 28, version: 20 });
+    expect(await client.range({ ...key("before"), revision: 28 }, patient)).toMatchObject({ count: 1, revision: 30 });
+    expect(await client.lease(1n, { keys: true, ...patient })).toMatchObject({
+      ttlSeconds: 3600,
+      keys: [key("leased").key],
+    });
+    const accounts = JSON.parse(new TextDecoder().decode((await internals?.accounts(patient))?.bytes));
+    expect(accounts).toMatchObject({ isEnabled: true, users: { root: { roles: ["root"] } } });
+  }
 });

@@ -1,6 +1,7 @@
 /**
  * Tests the calls that need revisions, on one cluster.
  */
+import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { patient, soon } from "./load.ts";
@@ -136,4 +137,14 @@ test("when a client disappears, the next one gets its place in a semaphore, and 
   await watching;
   expect(reported).toEqual(["10.0.0.4:8080", undefined]);
   await place.release();
+});
+
+test("the quota that is set reaches the store through the log, and deletes continue above it", async () => {
+  await using small = await Cluster.start({ nodes: 3, placement: "cluster", quotaBytes: 2 ** 20 });
+  const client = small.client();
+  await expect.poll(async () => (await internalsOf(client)?.status(patient))?.quotaBytes).toBe(2 ** 20);
+  await client.put("a", new Uint8Array(600_000), patient);
+  await expect(client.put("b", new Uint8Array(600_000), patient)).rejects.toMatchObject({ reason: "noSpace" });
+  await client.delete("a", patient);
+  await client.put("b", new Uint8Array(600_000), patient);
 });

@@ -44,8 +44,9 @@ test("after a long absence, a watch reads all keys again, or reports that it mis
   const changes = client.watch("a/");
   await next(changes, "a/kept", "1");
   await client.delete("a/gone", patient);
-  const large = "v".repeat(500_000);
-  for (let count = 0; count < 20; count++) await client.put("b", large, patient);
+  await client.retain({ changes: 1, sizeBytes: 1 }, patient);
+  const large = "v".repeat(1_500_000);
+  for (let count = 0; count < 60; count++) await client.put("b", large, patient);
   await next(changes, "a/gone", undefined);
   await expect(client.watch("a/", { from: 1 }).next()).rejects.toThrow(ChangesMissed);
   const first = KeyValue.over(client).watch("a/").pipe(Stream.take(1), Stream.runCollect);

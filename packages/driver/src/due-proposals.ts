@@ -14,6 +14,8 @@ export interface Proposing {
   /** Passes a request to the proposer of this node, which accepts it only if it leads. */
   readonly propose: (request: Request) => void;
   readonly clock: Clock;
+  /** Whether the host calls `heard`. Otherwise all time counts, also that without a leader. */
+  readonly hearsLeader?: boolean;
   /** What each member has said about itself. */
   readonly members?: (() => Parameters<Replica["due"]>[1]) | undefined;
 }
@@ -46,13 +48,14 @@ export class DueProposals {
   };
 
   readonly tick = (): void => {
-    const { propose, clock, members } = this.#proposing;
+    const { propose, clock, hearsLeader, members } = this.#proposing;
     const now = clock();
     if (now < this.#checksAt) return;
     this.#checksAt = now + everyTicks;
     this.#checks += 1;
     // A renewal must not be dated earlier than it was applied, so the count is brought up to date.
-    if (this.#replica.appliedSlot !== this.#appliedSlot) this.#count(now);
+    if (hearsLeader !== true) this.#countedTicks = now;
+    else if (this.#replica.appliedSlot !== this.#appliedSlot) this.#count(now);
     this.#appliedSlot = this.#replica.appliedSlot;
     const nowMs = this.#countedTicks * tickMilliseconds;
     if (this.#ballot > this.#checkedBallot && this.#checkedBallot > 0) this.#replica.elected(nowMs);

@@ -8,7 +8,11 @@ function leased() {
   const replica = new Replica({ machine: newStore(), node: 1 });
   const sender = { client: 56, replyTo: 1 };
   let [ticks, sequence, isDue] = [0, 0, false];
-  const proposals = new DueProposals(replica, { clock: () => ticks, propose: () => void (isDue = true) });
+  const proposals = new DueProposals(replica, {
+    clock: () => ticks,
+    hearsLeader: true,
+    propose: () => void (isDue = true),
+  });
   const apply = (value: Uint8Array): void => replica.apply(replica.appliedSlot + 1, value, () => undefined);
   const run = (write: (command: ByteWriter) => void): void => {
     const request = new RequestWriter();

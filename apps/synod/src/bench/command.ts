@@ -148,9 +148,9 @@ export const benchCommand = Command.make(
           print(report, showStream),
         );
       }
-      if (operation !== "send" && cluster.payloadBytes > limits.storedBytes) {
+      if (operation !== "send" && cluster.payloadBytes > limits.largeStoredBytes) {
         return yield* refuse(
-          `--payload ${cluster.payloadBytes}: a stored value has at most ${limits.storedBytes} bytes`,
+          `--payload ${cluster.payloadBytes}: a stored value has at most ${limits.largeStoredBytes} bytes`,
         );
       }
       const settings = { ...cluster, operation, senders: sending };

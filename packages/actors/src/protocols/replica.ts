@@ -38,7 +38,7 @@ export function replicationOf<Message, Entry>(
     facts?.runs(machine, memberships?.latest.membership.members);
     const replica = new Replica({ machine, node, ...(unordered && { unordered }) });
     const propose = (request: Request): void => front.send(addressOf("proposer", node), request);
-    const due = proposes && new DueProposals(replica, { propose, clock, members: () => facts?.all });
+    const due = proposes && new DueProposals(replica, { propose, clock, hearsLeader: true, members: () => facts?.all });
     return new Replication({
       ...front,
       learner,

@@ -38,7 +38,7 @@ export const storeVerbs: Readonly<Record<string, Verb<StoreClient>>> = {
     help: "appends to a value, and prints its new length in bytes",
     words: 2,
     endsWithText: true,
-    mostBytes: limits.storedBytes,
+    mostBytes: limits.largeStoredBytes,
     takesLock: true,
     run: async (client, [key = "", value = ""], { lastWord = value, ...options } = {}) =>
       client.append(key, lastWord, options),
@@ -65,7 +65,7 @@ export const storeVerbs: Readonly<Record<string, Verb<StoreClient>>> = {
     usage: "cas KEY OLD NEW",
     help: "stores NEW if the value is OLD; prints 1 if it did, otherwise 0",
     words: 3,
-    mostBytes: limits.storedBytes,
+    mostBytes: limits.largeStoredBytes,
     takesLock: true,
     run: async (client, [key = "", expected = "", value = ""], { lastWord = value, ...options } = {}) =>
       client.cas(key, expected, lastWord, options),

@@ -1,7 +1,7 @@
 /**
  * Checks the promises of leases. A lease never ends before its time, whatever leader measures it. And it ends soon after
- * its time if a leader works: replicas measure from the moment when they applied the last renewal, so a change of leader
- * does not extend a lease.
+ * its time if a leader works. Time without a leader does not count, and of all elections between two renewals, only one
+ * gives a lease its full time again.
  */
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
@@ -11,6 +11,8 @@ const fastest = 0.9;
 const slowest = 1.1;
 /** Leaders look for due commands four times per second, and propose a command again after a second. */
 const latestMicroseconds = 2_000_000;
+/** A node does not count a time of a second in which it hears no leader. */
+const silentMicroseconds = 1_000_000 * fastest;
 
 interface Lease {
   readonly lifeMicroseconds: number;
@@ -25,6 +27,8 @@ export class LeaseChecker {
   readonly #report: Report;
   readonly #reached: Tally;
   readonly #leases = new Map<bigint, Lease>();
+  /** For each node, the last heartbeat of the newest leader, and when it first heard that leader. */
+  readonly #heard = new Map<number, { readonly at: number; readonly ballot: number; readonly since: number }>();
 
   /** @param now the simulated time in microseconds */
   constructor(now: () => number, report: Report, reached: Tally) {
@@ -79,6 +83,18 @@ export class LeaseChecker {
     for (const { seen } of this.#leases.values()) seen.delete(node);
   }
 
+  hearsLeader(node: number, ballot: number): void {
+    const now = this.#now();
+    const last = this.#heard.get(node) ?? { at: 0, ballot: 0, since: 0 };
+    if (ballot < last.ballot) return;
+    this.#heard.set(node, { at: now, ballot, since: ballot > last.ballot ? now : last.since });
+    if (now - last.at < silentMicroseconds) return;
+    for (const { seen } of this.#leases.values()) {
+      const at = seen.get(node);
+      if (at !== undefined) seen.set(node, Math.min(now, at + now - last.at));
+    }
+  }
+
   /** A replica has applied all slots up to this one. */
   applies(node: number, slot: number): void {
     for (const { renewed, seen } of this.#leases.values()) {
@@ -88,8 +104,13 @@ export class LeaseChecker {
 
   /** Checks that no lease exists much longer than its time. Only for a time in which a leader has always worked. */
   noneIsOverdue(): void {
-    for (const [id, { lifeMicroseconds, seen }] of this.#leases) {
-      const late = this.#now() - Math.max(...seen.values()) - lifeMicroseconds * slowest;
+    const electedAt = Math.max(0, ...Array.from(this.#heard.values(), ({ since }) => since));
+    for (const [id, { lifeMicroseconds, seen, renewed }] of this.#leases) {
+      const life = lifeMicroseconds * slowest;
+      const end = Math.max(...seen.values()) + life;
+      // An election that comes while the expiry is being proposed extends the lease, too.
+      const extended = electedAt < renewed.at ? end : Math.min(electedAt + life, end + latestMicroseconds + life);
+      const late = this.#now() - Math.max(end, extended);
       if (seen.size === 0 || late < latestMicroseconds) continue;
       this.#report("leases", `lease ${id} of ${seconds(lifeMicroseconds)} still exists ${seconds(late)} after its end`);
     }

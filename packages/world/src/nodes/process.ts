@@ -341,6 +341,7 @@ function watchedBacking<Message, Entry, Delivery>(
 ): Backing<Message, Entry, Delivery> {
   return {
     tick: backing.tick,
+    heard: backing.heard,
     recover: () => backing.recover(),
     get damage() {
       return backing.damage;

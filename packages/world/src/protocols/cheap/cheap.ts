@@ -103,7 +103,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
   const replicas = new Replicas<multi.Message, multi.Entry>({
     newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }),
     replication: (options, life) =>
-      new Replication({ ...proposingDue(options, life), memberships: multi.firstMemberships(configuration) }),
+      new Replication({ ...proposingDue(options, life, checkers), memberships: multi.firstMemberships(configuration) }),
     pace: drawPaceByBytes(randomness),
     reached,
   });

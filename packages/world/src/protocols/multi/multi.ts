@@ -96,7 +96,10 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const replicas = new Replicas<multi.Message, multi.Entry>({
     newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }, parts.replica),
     replication: (options, life) =>
-      parts.replication({ ...proposingDue(options, life), memberships: multi.firstMemberships(configuration) }),
+      parts.replication({
+        ...proposingDue(options, life, checkers),
+        memberships: multi.firstMemberships(configuration),
+      }),
     snapshots: parts.snapshots,
     pace: drawPaceByBytes(randomness),
     reached,

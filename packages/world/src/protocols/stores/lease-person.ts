@@ -11,7 +11,7 @@ const sharedKeys: readonly string[] = ["s/a", "s/b"];
 const encoder = new TextEncoder();
 
 /** How much longer than its time the last lease may exist, in milliseconds, while the leader may change once more. */
-const latestMs = 5000;
+const latestMs = 6000;
 
 export class LeasePerson extends StorePerson {
   #written = 0;

@@ -111,6 +111,11 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
     this.#once.responds(node, reply);
   }
 
+  /** The learner of a node receives a heartbeat. */
+  hearsLeader(node: number, ballot: number): void {
+    this.#store?.leases.hearsLeader(node, ballot);
+  }
+
   /** Observes the commands and states of a replica. */
   watchedReplica(
     options: ReplicaOptions,

@@ -1,6 +1,5 @@
 /** The calls of a store with revisions, through the session of a simulated client. */
 import {
-  encodeBegin,
   encodeCompact,
   encodeGrant,
   encodeRange,
@@ -17,6 +16,7 @@ import {
   type RangePage,
   type Transaction,
 } from "@synod/machines";
+import { encodeUpgrade } from "@synod/store/internal";
 import type { Session } from "@synod/client";
 import { answerTo, type Routine } from "@synod/client/routines";
 import type { ByteReader, ByteWriter } from "@synod/wire";
@@ -30,9 +30,9 @@ export class StoreCalls {
     this.#session = session;
   }
 
-  /** Gives the store revisions, if it has none. */
+  /** Makes the store current, if it is not. */
   begin(): Routine<void> {
-    return this.#command(encodeBegin, readOk);
+    return this.#command(encodeUpgrade, readOk);
   }
 
   /** @returns the revision after it */
