@@ -1,16 +1,17 @@
 /** Imports of snapshots whose histories are written by hand, in the format of etcd. */
+import { internalsOf } from "@synod/client/internal";
 import { Cluster } from "@synod/cluster";
 import { freePorts } from "@synod/transports/network";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdStore } from "../src/index.ts";
 import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/binary.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
 import { withChecksum } from "../src/snapshot/checksum.ts";
-import { pagesOf } from "../src/snapshot/read-store.ts";
+import { pagesOf, readable } from "../src/snapshot/read-store.ts";
 import { numberBytes, StoredLease, writeRevision } from "../src/snapshot/schema.ts";
 
 let folder = "";
@@ -59,8 +60,8 @@ function snapshotOf(history: readonly Change[], { compacted = 0, leases = [] as 
   return fileOf(Buffer.concat([...withChecksum(boltFile(buckets)).parts]));
 }
 
-async function newStore(): Promise<EtcdStore> {
-  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined });
+async function newStore(quota: { readonly quotaBytes?: number } = {}): Promise<EtcdStore> {
+  const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined, ...quota });
   const client = cluster.client();
   onTestFinished(() => {
     client.close();
@@ -74,7 +75,7 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 /** The revision of the store, and each key as "KEY=VALUE CREATED MODIFIED VERSION". */
 async function stateOf(store: EtcdStore, at?: number): Promise<readonly (number | string)[]> {
   const state: (number | string)[] = [];
-  for await (const { revision, records } of pagesOf(store, undefined, at)) {
+  for await (const { revision, records } of pagesOf(readable(store), undefined, at)) {
     if (state.length === 0) state.push(revision);
     for (const { key, value, createRevision, modRevision, version } of records) {
       state.push(`${text(key)}=${text(value.subarray(0, 10))} ${createRevision} ${modRevision} ${version}`);
@@ -228,6 +229,33 @@ test("a damaged file changes nothing, and a database without a checksum is impor
   expect(await stateOf(store)).toEqual([1]);
   expect(await imported(store, fileOf(database))).toContain("the file has no SHA-256");
   expect(await stateOf(store)).toEqual([2, "balance=amount=100 2 2 1"]);
+});
+
+test("data above the quota is refused, and the import continues when there is room", async () => {
+  const store = await newStore({ quotaBytes: 4 * 1024 ** 2 });
+  await expect.poll(async () => internalsOf(store)?.status()).toMatchObject({ quotaBytes: 4 * 1024 ** 2 });
+  const large = "x".repeat(1_000_000);
+  const keys = (count: number) => Array.from({ length: count }, (_, index): Change => [2 + index, `k${index}`, large]);
+  await expect(imported(store, snapshotOf(keys(5)))).rejects.toThrow("the quota of the cluster is 4194304");
+  expect(await stateOf(store)).toEqual([1]);
+
+  for (const key of ["own1", "own2"]) await put(store, key, large);
+  const path = snapshotOf(keys(3));
+  await expect(imported(store, path)).rejects.toThrow("the cluster has reached its quota");
+  await store.transact({ compare: [], success: [{ kind: "delete", key: Buffer.from("own1") }], failure: [] });
+  expect(await imported(store, path)).toContain("other writes during the import");
+  expect((await stateOf(store)).slice(1).map((line) => String(line).split("=")[0])).toEqual(["k0", "k1", "k2", "own2"]);
+});
+
+test("an earlier store is upgraded first, or refused if that is not possible", async () => {
+  const store = await newStore();
+  const internals = internalsOf(store) ?? expect.unreachable();
+  const earlier = { ...(await internals.status()), isCurrent: false, quotaBytes: 0 };
+  vi.spyOn(internals, "status").mockResolvedValueOnce(earlier).mockResolvedValueOnce(earlier);
+  vi.spyOn(internals, "upgrade").mockResolvedValueOnce(false).mockResolvedValueOnce(true);
+  await expect(imported(store, snapshotOf(history))).rejects.toThrow("upgrade and start all of its nodes");
+  await imported(store, snapshotOf(history));
+  expect(await stateOf(store)).toEqual([6, "a=1 3 3 1", "b=2 2 4 2"]);
 });
 
 test("a key above the limit of the store is named", async () => {

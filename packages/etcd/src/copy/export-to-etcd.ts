@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { Access } from "../auth/access.ts";
 import type { Accounts } from "../auth/accounts.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
-import { leaseOf, leasesOf, pagesOf } from "../snapshot/read-store.ts";
+import { leaseOf, leasesOf, pagesOf, readable } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore, KeyRecord } from "../store.ts";
 import { copy } from "./copy.ts";
 import { addAccounts, etcdTarget } from "./etcd-target.ts";
@@ -50,5 +50,5 @@ export async function exportToEtcd(
 }
 
 async function* recordsOf(store: EtcdStore, options?: CallOptions): AsyncGenerator<KeyRecord, void> {
-  for await (const { records } of pagesOf(store, options)) yield* records;
+  for await (const { records } of pagesOf(readable(store), options)) yield* records;
 }

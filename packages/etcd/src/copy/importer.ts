@@ -6,7 +6,7 @@ import { Access } from "../auth/access.ts";
 import { merge, type Accounts } from "../auth/accounts.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
-import { endedLease, pagesOf, refusalOf } from "../snapshot/read-store.ts";
+import { endedLease, pagesOf, readable, refusalOf } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore, KeyChange } from "../store.ts";
 import { contentsOf, keyOf, nameOf, planOf, type Contents, type Plan, type Position } from "./import-plan.ts";
 import { ImportRefused } from "./import-refused.ts";
@@ -77,7 +77,7 @@ export class Importer implements Disposable {
       throw new ImportRefused(`${sizes}: raise the quota`);
     }
     const isKnownEtcd = last?.source === this.#position.source;
-    const plan = await planOf(contents, pagesOf(this.#store, this.#options), last, isKnownEtcd);
+    const plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, isKnownEtcd);
     if (!plan.isSameEtcd) {
       await this.leases.requireNoCollision(leases, (id, key) => histories.get(nameOf(key))?.lease === id);
     }

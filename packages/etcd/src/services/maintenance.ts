@@ -21,7 +21,7 @@ import { KeyValue } from "../messages/kv.ts";
 import { encode } from "../protobuf/binary.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { pagesOf } from "../snapshot/read-store.ts";
-import { takeSnapshot } from "../snapshot/take-snapshot.ts";
+import { snapshotOf } from "../snapshot/take-snapshot.ts";
 import { compactedAt } from "../watch/watcher.ts";
 import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
@@ -90,7 +90,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     stream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
       await backing.access.requireAdministration(call);
-      const { revision, sizeBytes, parts } = await asked(takeSnapshot(backing.store, backing.access.accounts));
+      const { revision, sizeBytes, parts } = await asked(snapshotOf(backing, backing.access.accounts));
       let left = sizeBytes;
       for (const blob of joined(parts)) {
         if (call.signal.aborted) return;
@@ -156,7 +156,7 @@ function* joined(parts: Iterable<Buffer>): Generator<Buffer, void> {
 /** A checksum of all keys at a revision, or now for revision 0. All members return the same one. */
 async function hashAt(backing: Backing, at: number, call: Call) {
   let [hash, hashed] = [0, at];
-  const pages = pagesOf(backing.store, optionsOf(call), at > 0 ? at : undefined);
+  const pages = pagesOf(backing, optionsOf(call), at > 0 ? at : undefined);
   await asked(
     (async () => {
       for await (const { revision, records } of pages) {

@@ -2,7 +2,7 @@
  * Reads a whole store, in parts.
  */
 import { internalsOf } from "@synod/client/internal";
-import type { CallOptions, EtcdStore, KeyRecord } from "../store.ts";
+import type { CallOptions, EtcdStore, KeyRecord, StoreInternals } from "../store.ts";
 
 /** How many keys are read at once. */
 const pageKeys = 1000;
@@ -21,14 +21,23 @@ export interface Lease {
   readonly ttlSeconds: number;
 }
 
-/** All keys in order, at a given revision or now. The client of a cluster holds that revision while it reads. */
+/** A store with its internals, which a wrapper of a client cannot provide itself. */
+export interface ReadableStore {
+  readonly store: EtcdStore;
+  readonly internals: StoreInternals | undefined;
+}
+
+export function readable(store: EtcdStore): ReadableStore {
+  return { store, internals: internalsOf(store) };
+}
+
+/** All keys in order, at a given revision or now. With internals, the revision is held against compaction. */
 export async function* pagesOf(
-  store: Pick<EtcdStore, "range">,
+  { store, internals }: ReadableStore,
   options?: CallOptions,
   at?: number,
 ): AsyncGenerator<Page, void> {
   const end = Uint8Array.of(0);
-  const internals = internalsOf(store);
   if (internals !== undefined) {
     for await (const { revision, records } of internals.pages({ key: end, end, revision: at }, options)) {
       yield { revision: at ?? revision, records };

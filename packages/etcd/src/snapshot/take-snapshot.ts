@@ -9,7 +9,7 @@ import type { CallOptions, EtcdStore } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";
 import { KeyEntries } from "./key-entries.ts";
-import { leasesOf, pagesOf, refusalOf } from "./read-store.ts";
+import { leasesOf, pagesOf, readable, refusalOf, type ReadableStore } from "./read-store.ts";
 import {
   authKey,
   buckets,
@@ -27,7 +27,7 @@ import {
 /** The version of etcd that appears to have written the file. */
 const storageVersion = "3.6.0";
 
-/** How often the keys are read again because their revision was compacted meanwhile. */
+/** How often the keys are read if their revision is lost meanwhile, for example with the replica that held it. */
 const maxReadings = 5;
 
 export interface Snapshot {
@@ -38,8 +38,13 @@ export interface Snapshot {
   readonly parts: Iterable<Buffer>;
 }
 
-export async function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
-  const { entries, count, leases, revision } = await readKeys(store, options);
+export function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
+  return snapshotOf(readable(store), accounts, options);
+}
+
+export async function snapshotOf(source: ReadableStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
+  const { store } = source;
+  const { entries, count, leases, revision } = await readKeys(source, options);
   const held = await leasesOf(store, new Set([...leases, ...(await store.leases(options))]), options);
   const file = boltFile(
     new Map<string, Entries>([
@@ -56,7 +61,7 @@ export async function takeSnapshot(store: EtcdStore, accounts: Accounts, options
   return { revision, keys: count, ...withChecksum(file) };
 }
 
-async function readKeys(store: EtcdStore, options?: CallOptions) {
+async function readKeys(store: ReadableStore, options?: CallOptions) {
   for (let readings = 1; ; readings++) {
     try {
       return await readKeysOnce(store, options);
@@ -66,7 +71,7 @@ async function readKeys(store: EtcdStore, options?: CallOptions) {
   }
 }
 
-async function readKeysOnce(store: EtcdStore, options?: CallOptions) {
+async function readKeysOnce(store: ReadableStore, options?: CallOptions) {
   const keys = new KeyEntries();
   const leases = new Set<bigint>();
   // A new store has revision 1 without any change.
