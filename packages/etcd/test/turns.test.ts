@@ -1,5 +1,6 @@
 /** etcd's locks and elections. The names of the keys are those of `concurrency` in etcd's Go client. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { StoreError } from "@synod/client";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { base64, post } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
@@ -77,4 +78,32 @@ test("the key of a negative lease has a sign, as Go writes it", async () => {
   expect(key).toBe(base64("signed/-1a"));
   const { leader } = await post(server, "election/campaign", { name: base64("signs"), lease: -26 });
   expect(leader).toMatchObject({ key: base64("signs/-1a"), lease: "-26" });
+});
+
+test("an observer continues after a compaction, and is told each proclamation once", async () => {
+  const name = base64("observed");
+  const { leader } = await post(server, "election/campaign", { name, lease: await grant(), value: base64("one") });
+  const { store } = server;
+  const changes = store.changes.bind(store);
+  let isCompacted = false;
+  const watches = vi.spyOn(store, "changes").mockImplementation((options) => {
+    if (isCompacted) return changes(options);
+    isCompacted = true;
+    throw new StoreError("compacted");
+  });
+  const over = new AbortController();
+  onTestFinished(() => {
+    over.abort();
+    watches.mockRestore();
+  });
+  const request = { method: "POST", body: JSON.stringify({ name }), signal: over.signal };
+  const { body } = await fetch(`http://127.0.0.1:${server.port}/v3/election/observe`, request);
+  await expect.poll(() => watches.mock.calls.length).toBe(2);
+  await post(server, "election/proclaim", { leader, value: base64("two") });
+  let told = "";
+  for await (const part of body ?? []) {
+    told += Buffer.from(part).toString();
+    if (told.includes(base64("two"))) break;
+  }
+  expect(told.match(/"value":"[^"]+"/g)).toEqual(["one", "two"].map((value) => `"value":"${base64(value)}"`));
 });
