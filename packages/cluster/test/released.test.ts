@@ -61,3 +61,17 @@ test("format 3 with revisions, leases and accounts opens whole, and becomes the 
     expect(accounts).toMatchObject({ isEnabled: true, users: { root: { roles: ["root"] } } });
   }
 });
+
+/** One node: accounts, a key of 2,000 bytes, twenty puts of a counter, and kill -9. */
+test("format 4 opens whole", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-4"), data, { recursive: true });
+  await using cluster = await Cluster.start({ data, nodes: 1, placement: "node" });
+  const client = cluster.client();
+  const { records } = await client.range({ key: new Uint8Array(1), end: new Uint8Array(1) }, patient);
+  expect(records.map(({ key, modRevision }) => [key.length, modRevision])).toEqual([
+    [7, 22],
+    [2000, 2],
+  ]);
+  expect(await internalsOf(client)?.accounts(patient)).toMatchObject({ bytes: new TextEncoder().encode("accounts") });
+});
