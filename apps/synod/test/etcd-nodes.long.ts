@@ -155,3 +155,18 @@ test("a new cluster is ready with two of three nodes, and then serves every kind
   }
   expect(await watch.next()).toMatchObject({ result: { events: [{ kv: { key } }] } });
 });
+
+test.for(["up", "node"])("synod %s has a flag for the history", async (command) => {
+  const folder = newFolder();
+  const [port = 0, own] = await freePorts(2);
+  await runHere(["init", "--dir", folder, "--host", `1=127.0.0.1:${own}`]);
+  const node = ["--config", join(folder, "node1", "node.yaml"), "--observe", "127.0.0.1:0", "--etcd-tls", "plain"];
+  const flags = [...(command === "up" ? ["--volatile"] : node), "--etcd-history-seconds", "1"];
+  const program = new Program(command, ...flags, "--etcd", `127.0.0.1:${port}`);
+  await program.noticed(/clients of etcd are served/);
+  const member = new Member(program, port);
+  const key = btoa("a");
+  for (let count = 0; count < 3; count++) await member.post("kv/put", { key });
+  const message = "etcdserver: mvcc: required revision has been compacted";
+  await expect.poll(() => member.post("kv/range", { key, revision: 2 })).toMatchObject({ message });
+});
