@@ -1,7 +1,8 @@
 /** Moves from a real etcd to Synod. What etcd answers is what Synod must answer afterwards. */
+import { internalsOf } from "@synod/client/internal";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { downloadSnapshot, EtcdConnection, followEtcd, importFromEtcd, type EtcdAddress } from "../src/index.ts";
 import { RealEtcd } from "./real-etcd.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
@@ -129,6 +130,22 @@ test("following copies changes, deletions and leases, also across a restart of e
   expect(await stateOf(synod)).toEqual(await stateOf(etcd));
   expect(await stateOf(synod, 4)).toEqual(await stateOf(etcd, 4));
   expect((await synod.store.lease(1n, { keys: true })).keys).toHaveLength(1);
+});
+
+test("following copies the changes that arrive during a slow write together", async () => {
+  const { etcd, synod } = await start();
+  const { seen, stop } = follow({ endpoints: [etcd.endpoint] }, synod);
+  await expect.poll(() => seen.behind).toBe(0);
+  const internals = internalsOf(synod.store) ?? expect.unreachable();
+  const importChanges = internals.importChanges.bind(internals);
+  const writes = vi.spyOn(internals, "importChanges").mockImplementationOnce(async (...given) => {
+    for (let each = 0; each < 100; each++) await put(etcd, `key${each}`, "1");
+    return importChanges(...given);
+  });
+  await put(etcd, "first", "1");
+  await expect.poll(() => stateOf(synod)).toMatchObject({ revision: "102" });
+  await stop();
+  expect(writes.mock.calls.length).toBeLessThan(10);
 });
 
 test("following keeps a lease alive for as long as etcd has it", async () => {

@@ -110,9 +110,13 @@ const followUntilStopped = Effect.fnUntraced(function* (
   const where = address.endpoints.join(",");
   const onNotice = noticeAbove(show);
   let [hasCaughtUp, lastLine] = [false, ""];
+  // Under constant writes it is always a little behind, so it has caught up when it has what etcd had one report ago.
+  let reported = Infinity;
   const onProgress = (progress: FollowProgress): void => {
     if (progress.phase === "following") {
-      if (progress.behind === 0 && !hasCaughtUp) {
+      const isClose = progress.behind === 0 || progress.revision >= reported;
+      reported = progress.revision + (progress.behind ?? Infinity);
+      if (isClose && !hasCaughtUp) {
         hasCaughtUp = true;
         onNotice(
           `caught up at revision ${progress.revision}; to switch over, stop the writes to etcd, then this command`,

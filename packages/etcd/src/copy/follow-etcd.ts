@@ -154,17 +154,19 @@ class Follower {
     const start = this.#importer.through;
     const request = { create_request: { key: all, range_end: all, start_revision: start, fragment: true } };
     let waiting: KeyChange[] = [];
-    for await (const answer of etcd.stream("/etcdserverpb.Watch/Watch", WatchRequest, WatchResponse, request, 0)) {
-      if (answer.compact_revision > 0) {
+    // One write for each answer could not keep up with an etcd that has several writers.
+    for await (const answers of etcd.batches("/etcdserverpb.Watch/Watch", WatchRequest, WatchResponse, request, 0)) {
+      const end = answers.find(({ canceled, compact_revision }) => canceled || compact_revision > 0);
+      if (end !== undefined && end.compact_revision > 0) {
         this.#needsSnapshot = true;
         return false;
       }
-      if (answer.canceled) throw new GrpcError(codes.unavailable, `etcd has ended the watch: ${answer.cancel_reason}`);
-      for (const { type, kv } of answer.events) {
+      if (end !== undefined) throw new GrpcError(codes.unavailable, `etcd has ended the watch: ${end.cancel_reason}`);
+      for (const { type, kv } of answers.flatMap(({ events }) => events)) {
         if (kv !== undefined && kv.mod_revision > start) waiting.push(changeOf(type === "PUT" ? "put" : "delete", kv));
       }
       // The last revision of a fragment may continue in the next one.
-      const through = (waiting.at(-1)?.record.modRevision ?? 0) - (answer.fragment ? 1 : 0);
+      const through = (waiting.at(-1)?.record.modRevision ?? 0) - (answers.at(-1)?.fragment === true ? 1 : 0);
       const complete = waiting.filter(({ record }) => record.modRevision <= through);
       waiting = waiting.slice(complete.length);
       if (complete.length === 0) continue;

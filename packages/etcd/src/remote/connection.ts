@@ -89,6 +89,17 @@ export class EtcdConnection implements Disposable {
     request: Written,
     idleMs = defaultIdleMs,
   ): AsyncGenerator<Read, void> {
+    for await (const answers of this.batches(path, requestType, answerType, request, idleMs)) yield* answers;
+  }
+
+  /** Like `stream`, but yields together all answers that have arrived while the reader was busy. */
+  async *batches<Written, Read>(
+    path: string,
+    requestType: MessageType<unknown, Written>,
+    answerType: MessageType<Read, unknown>,
+    request: Written,
+    idleMs = defaultIdleMs,
+  ): AsyncGenerator<readonly Read[], void> {
     let stream: ClientHttp2Stream | undefined;
     try {
       const opened = (stream = this.#open(path));
@@ -97,7 +108,7 @@ export class EtcdConnection implements Disposable {
       over.catch(() => undefined);
       opened.setTimeout(idleMs, () => opened.destroy(new Error(`no answer in ${idleMs} ms`)));
       opened.end(encodeFrame(requestType, request));
-      for await (const message of messagesOf(opened)) yield decode(answerType, message);
+      for await (const messages of messagesOf(opened)) yield messages.map((message) => decode(answerType, message));
       await over;
     } catch (failure) {
       throw failure instanceof GrpcError ? failure : new GrpcError(codes.unavailable, reasonOf(failure));
@@ -136,21 +147,23 @@ function reasonOf(failure: unknown): string {
 }
 
 /** Splits a stream into the messages of gRPC. The chunks of a large message are joined only once. */
-async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<readonly Buffer[], void> {
   let chunks: Buffer[] = [];
   let [sizeBytes, neededBytes] = [0, headBytes];
   for await (const chunk of stream) {
     chunks.push(chunk);
     sizeBytes += chunk.length;
     if (sizeBytes < neededBytes) continue;
+    const messages: Buffer[] = [];
     let rest = Buffer.concat(chunks);
     for (;;) {
       neededBytes = headBytes + (rest.length < headBytes ? 0 : rest.readUInt32BE(1));
       if (rest.length < neededBytes) break;
-      yield rest.subarray(headBytes, neededBytes);
+      messages.push(rest.subarray(headBytes, neededBytes));
       rest = rest.subarray(neededBytes);
     }
     [chunks, sizeBytes] = [[rest], rest.length];
+    if (messages.length > 0) yield messages;
   }
 }
 
