@@ -1,50 +1,36 @@
 /**
- * Determines from the chosen log what the store with revisions contained at each revision, which changes led there, and
- * which leases there are.
+ * Runs the chosen log through the model of the store. So the checkers know what the store must have contained at each
+ * revision, which changes led there, which leases there are, and how each transaction must have ended.
  */
-import {
-  encodeHistory,
-  encodeLeases,
-  encodeRange,
-  newKeyValueMachine,
-  readHistory,
-  readLease,
-  readLeases,
-  readRangePage,
-  StoreError,
-  type HistoryPage,
-  type KeyRange,
-  type RangePage,
-} from "@synod/machines";
-import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
+import type { KeyChange, KeyRange, KeyRecord } from "@synod/machines";
+import { byteString } from "@synod/wire";
 import { LeaseChecker } from "./leases.ts";
+import { readCommand } from "./model/commands.ts";
+import { StoreModel, type Change, type Outcome, type Version } from "./model/store-model.ts";
 import type { RequestRun } from "./sessions.ts";
 
-/** The kinds of commands, as `key-value-format.ts` of @synod/machines numbers them. */
-const kinds = { compact: 12, grant: 13, revoke: 14, renew: 15, expire: 16 } as const;
-
-export type RecordedChange = HistoryPage["changes"][number];
+export type RecordedChange = KeyChange & { readonly revision: number };
 
 /** All keys that simulated clients write. */
 export const allKeys: KeyRange = { key: Uint8Array.of(1), end: Uint8Array.of(0) };
-
-const noKey = new Uint8Array(0);
 
 export class RecordedStore {
   readonly leases: LeaseChecker;
   /** All changes in order, since the store has revisions. */
   readonly changes: RecordedChange[] = [];
-  /** The present revision; 0 as long as the store has none. */
-  revision = 0;
   /** The highest revision that any client has received in an answer. */
   #known = 0;
-  readonly #machine = newKeyValueMachine();
-  readonly #reply = new ByteWriter();
-  readonly #query = new ByteWriter();
-  readonly #answer = new ByteWriter();
+  readonly #model = new StoreModel(false);
+  /** How each transaction has ended, by its bytes. */
+  readonly #outcomes = new Map<string, Outcome & { readonly revision: number }>();
 
   constructor(...parts: ConstructorParameters<typeof LeaseChecker>) {
     this.leases = new LeaseChecker(...parts);
+  }
+
+  /** The present revision; 0 as long as the store has none. */
+  get revision(): number {
+    return this.#model.revision;
   }
 
   get known(): number {
@@ -64,55 +50,45 @@ export class RecordedStore {
   }
 
   /** The records of a range as of a revision. */
-  range(range: KeyRange, revision: number): RangePage {
-    return this.#ask((query) => encodeRange(query, { ...range, revision }), readRangePage);
+  range({ key, end }: KeyRange, revision: number): { readonly records: readonly KeyRecord[] } {
+    return {
+      records: this.#model.range({ key: byteString(key), end: end && byteString(end) }, revision).map(recordOf),
+    };
   }
 
-  #run(slot: number, command: Uint8Array, isDue: boolean): void {
-    const [kind] = command;
-    // The record keeps the whole past.
-    if (kind === kinds.compact) return;
-    this.#reply.clear();
-    try {
-      this.#machine.apply(new ByteReader(command), this.#reply, slot);
-    } catch (failure) {
-      // The store refuses the command, and nothing changes.
-      if (!(failure instanceof DecodeError)) throw failure;
-      return;
-    }
-    if (this.#machine.format === undefined) return;
-    this.#takeChanges();
-    if (kind === kinds.grant || kind === kinds.renew) this.#takeLease(slot, kind === kinds.grant);
-    else if (kind === kinds.revoke || kind === kinds.expire) {
-      this.leases.remain(new Set(this.#ask(encodeLeases, readLeases)), isDue);
-    }
+  /** How a transaction with these bytes has last ended; undefined if none has run. */
+  outcomeOf(command: Uint8Array): (Outcome & { readonly revision: number }) | undefined {
+    return this.#outcomes.get(byteString(command));
   }
 
-  #takeChanges(): void {
-    // Revisions have begun with this command.
-    if (this.revision === 0) this.revision = this.range({ key: noKey }, 0).revision;
-    const from = { slot: this.revision + 1, index: 0 };
-    const page = this.#ask((query) => encodeHistory(query, { ...allKeys, from, previous: true }), readHistory);
-    this.changes.push(...page.changes);
-    this.revision = page.revision;
+  #run(slot: number, bytes: Uint8Array, isDue: boolean): void {
+    const model = this.#model;
+    const command = readCommand(bytes);
+    const outcome = model.apply(command, slot);
+    this.changes.push(...model.changes.slice(this.changes.length).map(changeOf));
+    const { lease } = outcome;
+    if (command.kind === "transaction") this.#outcomes.set(byteString(bytes), { ...outcome, revision: model.revision });
+    else if (command.kind === "grant" && lease !== undefined) this.leases.granted(lease, command.ttlSeconds, slot);
+    else if (command.kind === "renew" && lease !== undefined) this.leases.renewed(lease, slot);
+    else if (command.kind === "revoke" || command.kind === "expire")
+      this.leases.remain(new Set(model.leases.keys()), isDue);
   }
+}
 
-  /** A lease was granted or renewed, unless the store has refused that. */
-  #takeLease(slot: number, isNew: boolean): void {
-    try {
-      const { id, ttlSeconds } = readLease(new ByteReader(this.#reply.view(0)));
-      if (isNew) this.leases.granted(id, ttlSeconds, slot);
-      else this.leases.renewed(id, slot);
-    } catch (failure) {
-      if (!(failure instanceof StoreError)) throw failure;
-    }
-  }
+function changeOf({ revision, key, before, after }: Change): RecordedChange {
+  const deleted = { key, value: "", createRevision: 0, modRevision: revision, version: 0, lease: 0n };
+  return {
+    revision,
+    kind: after ? "put" : "delete",
+    record: recordOf(after ?? deleted),
+    ...(before && { previous: recordOf(before) }),
+  };
+}
 
-  #ask<Answer>(encode: (query: ByteWriter) => void, decode: (reply: ByteReader) => Answer): Answer {
-    this.#query.clear();
-    encode(this.#query);
-    this.#answer.clear();
-    this.#machine.query(new ByteReader(this.#query.view(0)), this.#answer);
-    return decode(new ByteReader(this.#answer.view(0)));
-  }
+function recordOf(version: Version): KeyRecord {
+  return { ...version, key: bytesOf(version.key), value: bytesOf(version.value) };
+}
+
+function bytesOf(text: string): Uint8Array<ArrayBuffer> {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

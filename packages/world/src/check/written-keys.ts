@@ -1,6 +1,9 @@
-/** Determines from the chosen log which values the keys of the key-value store have had. */
-import { encodeGet, newKeyValueMachine, readBytes } from "@synod/machines";
-import { ByteReader, byteString, ByteWriter } from "@synod/wire";
+/**
+ * Determines from the chosen log which values the keys of the store have had, by the model of the store. Watches of a store
+ * with revisions see these in place of slots, so `slot` is a revision then.
+ */
+import { readCommand } from "./model/commands.ts";
+import { StoreModel } from "./model/store-model.ts";
 import type { RequestRun } from "./sessions.ts";
 
 /** A value of a key, until the next one. */
@@ -20,14 +23,20 @@ export interface WrittenKey {
 }
 
 export class WrittenKeys {
-  readonly #machine = newKeyValueMachine();
-  readonly #reply = new ByteWriter();
-  readonly #query = new ByteWriter();
+  readonly #model: StoreModel;
   readonly #keys = new Map<
     string,
     { -readonly [Field in keyof WrittenKey]: WrittenKey[Field] } & { contents: Content[] }
   >();
   readonly #writes: { readonly slot: number; readonly key: WrittenKey }[] = [];
+
+  constructor(hasRevisions = false) {
+    this.#model = new StoreModel(hasRevisions);
+  }
+
+  get hasRevisions(): boolean {
+    return this.#model.revision > 0;
+  }
 
   /** All writes in order. */
   get writes(): readonly { readonly slot: number; readonly key: WrittenKey }[] {
@@ -43,28 +52,19 @@ export class WrittenKeys {
     for (const { commands } of requests) for (const command of commands) this.#run(slot, command);
   }
 
-  #run(slot: number, command: Uint8Array): void {
-    const reader = new ByteReader(command);
-    reader.u8("command kind");
-    const name = byteString(reader.bytes("key"));
-    this.#reply.clear();
-    this.#machine.apply(new ByteReader(command), this.#reply);
+  #run(chosenIn: number, bytes: Uint8Array): void {
+    const model = this.#model;
+    const command = readCommand(bytes);
+    const before = model.revision;
+    model.apply(command, chosenIn);
+    // Without revisions, watches also report commands that have changed nothing.
+    if (!("key" in command) || (this.hasRevisions && model.revision === before)) return;
+    const [name, slot] = [command.key, model.revision || chosenIn];
     const key = this.#keys.get(name) ?? { name, contents: [], lastSlot: slot };
     this.#keys.set(name, key);
-    const value = this.#valueOf(command);
+    const value = model.get(name)?.value;
     if (key.contents.at(-1)?.value !== value || key.contents.length === 0) key.contents.push({ slot, value });
     key.lastSlot = slot;
     this.#writes.push({ slot, key });
-  }
-
-  #valueOf(command: Uint8Array): string | undefined {
-    const reader = new ByteReader(command);
-    reader.u8("command kind");
-    this.#query.clear();
-    encodeGet(this.#query, reader.bytes("key"));
-    this.#reply.clear();
-    this.#machine.query(new ByteReader(this.#query.view(0)), this.#reply);
-    const value = readBytes(new ByteReader(this.#reply.view(0)));
-    return value && byteString(value);
   }
 }

@@ -71,7 +71,7 @@ export function newCheapProtocol(replaced: Partial<CheapParts> = {}): CheapProto
 }
 
 function castOf(setting: Setting, parts: CheapParts): CheapCast {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const configuration = drawConfiguration(randomness, setting);
   const { nodes, auxiliaries } = configuration;
   const { membersChange } = setting;
@@ -101,7 +101,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     idle: () => reached.count("auxiliary-idle"),
   });
   const replicas = new Replicas<multi.Message, multi.Entry>({
-    newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }),
+    newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options, life) =>
       new Replication({ ...proposingDue(options, life, checkers), memberships: multi.firstMemberships(configuration) }),
     pace: drawPaceByBytes(randomness),

@@ -49,7 +49,7 @@ export function newDerechoProtocol(replaced: Partial<DerechoParts> = {}): Derech
 }
 
 function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, derecho.Entry, derecho.Delivery> {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const configuration = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const { nodes, limits } = configuration;
   const members = nodes.map((node) => ({ node, life: 0 }));
@@ -62,7 +62,7 @@ function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, de
     reached,
   });
   const replicas = new Replicas<derecho.Message, derecho.Entry>({
-    newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }),
+    newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options) => new Replication(options),
     pace: drawPaceByBytes(randomness),
     reached,

@@ -67,7 +67,7 @@ export function fastBallots(quorums: fast.FastQuorums): BallotRules {
 }
 
 function castOf(setting: Setting, parts: FastParts): FastCast {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
   const { nodes, quorums, limits } = sound;
@@ -80,7 +80,7 @@ function castOf(setting: Setting, parts: FastParts): FastCast {
     reached,
   });
   const replicas = new Replicas<fast.Message, fast.Entry>({
-    newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }),
+    newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options) => new Replication(options),
     pace: drawPaceByBytes(randomness),
     reached,

@@ -83,7 +83,7 @@ export function newMultiProtocol(replaced: Partial<MultiParts> = {}): MultiProto
 }
 
 function castOf(setting: Setting, parts: MultiParts): MultiCast {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting);
   const configuration = parts.configuration(sound);
   const { nodes, quorums } = sound;
@@ -94,7 +94,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
   const replicas = new Replicas<multi.Message, multi.Entry>({
-    newReplica: (node) => checkers.watchedReplica({ machine: machine(), node }, parts.replica),
+    newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }, parts.replica),
     replication: (options, life) =>
       parts.replication({
         ...proposingDue(options, life, checkers),

@@ -1,10 +1,13 @@
 /**
  * A client that attaches keys to leases. It renews a lease for a while, and then revokes it or forgets about it. It writes
- * several keys in one transaction, also keys that other clients write.
+ * several keys in one transaction, also keys that other clients write. The model of the store judges each answer.
  */
-import type { Operation } from "@synod/machines";
+import { StoreError, type Operation, type Transaction } from "@synod/machines";
+import { encodePagedTransaction } from "@synod/store/internal";
+import { ByteWriter } from "@synod/wire";
 import type { Routine } from "@synod/client/routines";
 import { StorePerson } from "./store-person.ts";
+import { drawTransaction } from "./transactions.ts";
 
 const ttlSeconds: readonly number[] = [1, 1, 2, 5];
 const sharedKeys: readonly string[] = ["s/a", "s/b"];
@@ -15,6 +18,8 @@ const latestMs = 6000;
 
 export class LeasePerson extends StorePerson {
   #written = 0;
+  /** The last leases, of which the older ones have probably ended. */
+  #leases: readonly bigint[] = [];
 
   get waitsFor(): string {
     return `${this.name} waits for the end of its lease`;
@@ -25,7 +30,9 @@ export class LeasePerson extends StorePerson {
     const ttl = randomness.pick(ttlSeconds);
     const lease = yield* this.calls.grant(ttl);
     this.options.reached("leases-granted");
+    this.#leases = [lease, ...this.#leases.slice(0, 1)];
     yield* this.#write(lease);
+    for (let times = randomness.integer(0, 4); times > 0; times--) yield* this.#writeAnything();
     for (let times = randomness.integer(0, 4); times > 0; times--) {
       yield* this.mayLeave();
       yield* this.pause(randomness.integer(0, 900 * ttl));
@@ -55,12 +62,44 @@ export class LeasePerson extends StorePerson {
     const value = encoder.encode(`${address}.${this.#written}`);
     const shared = encoder.encode(randomness.pick(sharedKeys));
     const own: Operation = { kind: "put", key: encoder.encode(`s/${address}`), value, lease };
-    const revision = yield* this.calls.transact({
+    yield* this.#transact({
       compare: [{ key: shared, target: "version", is: "less", operand: randomness.integer(1, 4) }],
       success: [own, { kind: "put", key: shared, value, lease: randomness.pick([0n, lease]) }],
       failure: [{ kind: "delete", key: shared }, own],
     });
-    this.options.store.tells(revision);
-    this.options.reached("transactions");
+  }
+
+  *#writeAnything(): Routine<void> {
+    const { address, randomness } = this.surroundings;
+    const value = encoder.encode(`${address}.${(this.#written += 1)}`);
+    const drawn = drawTransaction(randomness, { leases: this.#leases, revision: this.options.store.known, value });
+    // This comparison always holds. It makes the bytes of the transaction unique.
+    const unique = { key: value, target: "version", is: "equal", operand: 0 } as const;
+    try {
+      yield* this.#transact({ ...drawn, compare: [unique, ...drawn.compare] });
+    } catch (failure) {
+      if (!(failure instanceof StoreError)) throw failure;
+    }
+  }
+
+  *#transact(transaction: Transaction): Routine<void> {
+    try {
+      const { revision, succeeded } = yield* this.calls.transact(transaction);
+      this.#judge(transaction, `${succeeded} at revision ${revision}`);
+      this.options.store.tells(revision);
+      this.options.reached("transactions");
+    } catch (failure) {
+      if (failure instanceof StoreError) this.#judge(transaction, failure.reason);
+      throw failure;
+    }
+  }
+
+  #judge(transaction: Transaction, answer: string): void {
+    const command = new ByteWriter();
+    encodePagedTransaction(command, transaction);
+    const outcome = this.options.store.outcomeOf(command.view());
+    const expected = outcome && (outcome.refusal ?? `${outcome.succeeded} at revision ${outcome.revision}`);
+    if (answer !== expected)
+      this.options.report("changes", `${this.name} gets ${answer} for a transaction, but should get ${expected}`);
   }
 }

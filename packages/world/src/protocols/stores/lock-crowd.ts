@@ -28,6 +28,8 @@ export interface LockCrowdOptions {
   readonly checkers: ReplicaCheckers<ChosenSlots>;
   readonly access: () => Access;
   readonly parts: LockParts;
+  /** Whether the replicas begin with the store that the checkers name. */
+  readonly mayHaveRevisions: boolean;
 }
 
 type NewPerson = (
@@ -36,13 +38,19 @@ type NewPerson = (
 ) => Person<ServiceMessage>;
 
 /** Creates the clients. There are none if the workload does not use the key-value store. */
-export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOptions): readonly NewPerson[] {
+export function drawLockCrowd({
+  setting,
+  checkers,
+  access,
+  parts,
+  mayHaveRevisions,
+}: LockCrowdOptions): readonly NewPerson[] {
   const { report, reached, machine, workload, locksAndWatches } = setting;
   const randomness = setting.randomness.stream("locks");
   if (machine !== undefined || workload !== undefined || access().unordered === true) return [];
   if (!(locksAndWatches ?? randomness.chance(chance))) return [];
   const locks = new LockChecker(report);
-  const written = checkers.recordWrites();
+  const written = checkers.recordWrites(mayHaveRevisions && setting.randomness.stream("new-store").chance(0.5));
   const count = (name: string): void => reached.count(name);
   const newStore = (process: ClientProcess): LockStore =>
     parts.lockStore(lockStoreOf(checkers.watchedSession(process.session), () => process.isOver));

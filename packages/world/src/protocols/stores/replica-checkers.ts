@@ -3,7 +3,7 @@
  * clients. A checker of the protocol itself determines the chosen values.
  */
 import { isMembershipValue, limits, noOp, type Value } from "@synod/protocol";
-import { Replica, type ReplicaOptions } from "@synod/machines";
+import { newKeyValueMachine, newStore, Replica, type ReplicaOptions, type StateMachine } from "@synod/machines";
 import type { Session } from "@synod/client";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import { AskedRequests } from "../../check/asked.ts";
@@ -165,9 +165,14 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   }
 
   /** Records the values of the store's keys, beginning with the first slot. */
-  recordWrites(): WrittenKeys {
-    this.#written ??= new WrittenKeys();
+  recordWrites(hasRevisions: boolean): WrittenKeys {
+    this.#written ??= new WrittenKeys(hasRevisions);
     return this.#written;
+  }
+
+  /** The store with which a replica begins: that of a new cluster, or that of an earlier release. */
+  newStore(): StateMachine {
+    return this.#written?.hasRevisions === true ? newStore() : newKeyValueMachine();
   }
 
   /** Records the changes and leases of a store with revisions, beginning with the first slot. */

@@ -5,18 +5,16 @@ import {
   encodeRange,
   encodeRenew,
   encodeRevoke,
-  encodeTransaction,
   readLease,
   readOk,
   readRangePage,
   readStoreRevision,
-  readTransactionReply,
   StoreError,
   type PageRequest,
   type RangePage,
   type Transaction,
 } from "@synod/machines";
-import { encodeUpgrade } from "@synod/store/internal";
+import { encodePagedTransaction, encodeUpgrade, readPagedReply, type PagedReply } from "@synod/store/internal";
 import type { Session } from "@synod/client";
 import { answerTo, type Routine } from "@synod/client/routines";
 import type { ByteReader, ByteWriter } from "@synod/wire";
@@ -35,10 +33,8 @@ export class StoreCalls {
     return this.#command(encodeUpgrade, readOk);
   }
 
-  /** @returns the revision after it */
-  *transact(transaction: Transaction): Routine<number> {
-    const reply = yield* this.#command((writer) => encodeTransaction(writer, transaction), readTransactionReply);
-    return reply.revision;
+  transact(transaction: Transaction): Routine<PagedReply> {
+    return this.#command((writer) => encodePagedTransaction(writer, transaction), readPagedReply);
   }
 
   *grant(ttlSeconds: number): Routine<bigint> {

@@ -50,8 +50,14 @@ export function storeCast<Message, Entry>({
     thinkMicroseconds,
   });
   const { access } = clients;
-  const lockCrowd = drawLockCrowd({ setting, checkers, access, parts: locks });
-  // Watches of lock keys report slots, which is only correct as long as the store has no revisions.
+  const lockCrowd = drawLockCrowd({
+    setting,
+    checkers,
+    access,
+    parts: locks,
+    mayHaveRevisions: access().answers === 1,
+  });
+  // The checker of watches does not follow a store whose revisions begin during the run.
   const others =
     lockCrowd.length > 0 || revisions === undefined
       ? lockCrowd

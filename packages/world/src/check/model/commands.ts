@@ -1,0 +1,157 @@
+/**
+ * Reads the commands of the store for the model. It follows the description of their bytes in `packages/store/src/format`,
+ * and shares no code with the store, so that a mistake there cannot hide itself. Keys and values are byte strings.
+ */
+
+/** One key, or the keys up to `end`. An end of one zero byte means all further keys. */
+export interface Keys {
+  readonly key: string;
+  readonly end?: string | undefined;
+}
+
+export interface Comparison extends Keys {
+  readonly target: "value" | "version" | "createRevision" | "modRevision" | "lease";
+  readonly is: "equal" | "notEqual" | "greater" | "less";
+  readonly operand: string | bigint;
+}
+
+export type Operation =
+  | { kind: "put"; key: string; value: string; lease: bigint; keepValue: boolean; keepLease: boolean }
+  | ({ kind: "delete" } & Keys)
+  | { kind: "range"; revision: number }
+  | Transaction;
+
+export interface Transaction {
+  readonly kind: "transaction";
+  readonly compare: readonly Comparison[];
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
+}
+
+export type Command =
+  | Transaction
+  | { kind: "set" | "append"; key: string; value: string }
+  | { kind: "remove" | "get"; key: string }
+  | { kind: "cas"; key: string; expected: string | undefined; value: string }
+  | { kind: "begin" }
+  | { kind: "compact"; revision: number }
+  | { kind: "grant"; id: bigint; ttlSeconds: number }
+  | { kind: "revoke" | "renew"; id: bigint }
+  | { kind: "expire"; id: bigint; renewal: number };
+
+class Bytes {
+  readonly #bytes: Uint8Array;
+  #at = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  /** A little-endian number of this many bytes. */
+  number(size: number): bigint {
+    return this.#take(size).reduceRight((sum, byte) => 256n * sum + BigInt(byte), 0n);
+  }
+
+  small(size: number): number {
+    return Number(this.number(size));
+  }
+
+  /** By default, a text that follows its length. */
+  text(size = this.small(4)): string {
+    return this.#take(size).reduce((text, byte) => text + String.fromCharCode(byte), "");
+  }
+
+  rest(): string {
+    return this.text(this.#bytes.length - this.#at);
+  }
+
+  oneOf<Name>(...names: readonly Name[]): Name {
+    const name = names[this.small(1)];
+    if (name === undefined) throw new RangeError(`the model expected one of ${names.join(", ")}`);
+    return name;
+  }
+
+  list<Item>(read: (bytes: Bytes) => Item): Item[] {
+    return Array.from({ length: this.small(4) }, () => read(this));
+  }
+
+  #take(size: number): Uint8Array {
+    if (this.#at + size > this.#bytes.length) throw new RangeError("the model got a command that is cut off");
+    return this.#bytes.subarray(this.#at, (this.#at += size));
+  }
+}
+
+/** @throws RangeError for a command that the model does not know, because it could not judge the store then */
+export function readCommand(command: Uint8Array): Command {
+  const bytes = new Bytes(command);
+  const kind = bytes.small(1);
+  switch (kind) {
+    case 0:
+    case 1:
+      return { kind: kind === 0 ? "set" : "append", key: bytes.text(), value: bytes.rest() };
+    case 2:
+    case 4:
+      return { kind: kind === 2 ? "remove" : "get", key: bytes.text() };
+    case 3:
+      return {
+        kind: "cas",
+        key: bytes.text(),
+        expected: bytes.small(1) === 1 ? bytes.text() : undefined,
+        value: bytes.rest(),
+      };
+    case 9:
+    case 22:
+      return { kind: "begin" };
+    case 10:
+    case 21:
+      return readTransaction(bytes);
+    case 12:
+      return { kind: "compact", revision: bytes.small(8) };
+    case 13:
+      return { kind: "grant", id: bytes.number(8), ttlSeconds: bytes.small(8) };
+    case 14:
+    case 15:
+      return { kind: kind === 14 ? "revoke" : "renew", id: bytes.number(8) };
+    case 16:
+      return { kind: "expire", id: bytes.number(8), renewal: bytes.small(8) };
+    default:
+      throw new RangeError(`the model knows no command of kind ${kind}`);
+  }
+}
+
+function readTransaction(bytes: Bytes): Transaction {
+  return {
+    kind: "transaction",
+    compare: bytes.list(readComparison),
+    success: bytes.list(readOperation),
+    failure: bytes.list(readOperation),
+  };
+}
+
+function readKeys(bytes: Bytes): Keys {
+  return { key: bytes.text(), end: bytes.small(1) === 1 ? bytes.text() : undefined };
+}
+
+function readComparison(bytes: Bytes): Comparison {
+  const keys = readKeys(bytes);
+  const target = bytes.oneOf<Comparison["target"]>("value", "version", "createRevision", "modRevision", "lease");
+  const is = bytes.oneOf<Comparison["is"]>("equal", "notEqual", "greater", "less");
+  return { ...keys, target, is, operand: target === "value" ? bytes.text() : bytes.number(8) };
+}
+
+function readOperation(bytes: Bytes): Operation {
+  const kind = bytes.oneOf<Operation["kind"]>("put", "delete", "range", "transaction");
+  if (kind === "transaction") return readTransaction(bytes);
+  if (kind === "put") {
+    const [key, value, flags] = [bytes.text(), bytes.text(), bytes.small(1)];
+    return { kind, key, value, keepValue: (flags & 2) !== 0, keepLease: (flags & 4) !== 0, lease: bytes.number(8) };
+  }
+  const keys = readKeys(bytes);
+  bytes.small(1);
+  if (kind === "delete") return { kind, ...keys };
+  // A range changes nothing. Only its revision matters, because it can make the store refuse the transaction.
+  bytes.small(1);
+  const revision = bytes.small(8);
+  bytes.text(6 * 8);
+  return { kind, revision };
+}

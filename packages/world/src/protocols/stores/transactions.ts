@@ -1,0 +1,61 @@
+/** Draws transactions of every kind, including those that the store must refuse. */
+import type { Comparison, KeyRange, Operation, Transaction } from "@synod/machines";
+import type { Randomness } from "../../base/randomness.ts";
+
+const encoder = new TextEncoder();
+const keys = ["s/a", "s/b", "s/c", "s/ca"].map((key) => encoder.encode(key));
+const ends = ["s/b", "s/c", "s/d"].map((key) => encoder.encode(key));
+
+/** What a client knows. Its leases may have ended, and its revision may be compacted. */
+export interface Knowledge {
+  readonly leases: readonly bigint[];
+  readonly revision: number;
+  /** A value that nobody else writes. */
+  readonly value: Uint8Array;
+}
+
+export function drawTransaction(randomness: Randomness, known: Knowledge, depth = 0): Transaction {
+  const some = <Item>(max: number, draw: () => Item): Item[] =>
+    Array.from({ length: randomness.integer(0, max) }, draw);
+  const operation = (): Operation => drawOperation(randomness, known, depth);
+  return {
+    compare: some(2, () => drawComparison(randomness, known)),
+    success: some(3, operation),
+    failure: some(2, operation),
+  };
+}
+
+function drawRange(randomness: Randomness): KeyRange {
+  return { key: randomness.pick(keys), end: randomness.chance(0.3) ? randomness.pick(ends) : undefined };
+}
+
+function drawComparison(randomness: Randomness, { leases, revision, value }: Knowledge): Comparison {
+  const target = randomness.pick(["value", "version", "createRevision", "modRevision", "lease"] as const);
+  const recent = Math.max(0, revision - randomness.integer(0, 5));
+  const operands = {
+    value,
+    version: randomness.integer(0, 3),
+    createRevision: recent,
+    modRevision: recent,
+    lease: randomness.pick([0n, ...leases]),
+  };
+  const is = randomness.pick(["equal", "notEqual", "greater", "less"] as const);
+  return { ...drawRange(randomness), target, is, operand: operands[target] };
+}
+
+function drawOperation(randomness: Randomness, known: Knowledge, depth: number): Operation {
+  const kind = randomness.pick(["put", "put", "put", "delete", "range", "transaction"] as const);
+  if (kind === "transaction" && depth < 2) return { kind, transaction: drawTransaction(randomness, known, depth + 1) };
+  if (kind === "delete") return { kind, ...drawRange(randomness), previous: randomness.chance(0.5) };
+  if (kind === "range")
+    return { kind, ...drawRange(randomness), revision: randomness.pick([0, 0, known.revision, known.revision + 20]) };
+  const [keepValue, keepLease] = [randomness.chance(0.1), randomness.chance(0.1)];
+  return {
+    kind: "put",
+    key: randomness.pick(keys),
+    value: known.value,
+    lease: randomness.pick([0n, 0n, ...known.leases]),
+    keepValue,
+    keepLease,
+  };
+}
