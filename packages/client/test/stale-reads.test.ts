@@ -75,3 +75,14 @@ describe("an invalid age is refused:", () => {
     await expect(get({ staleMs })).rejects.toThrow(`staleMs: expected a number from 0, got ${staleMs}`);
   });
 });
+
+test("a stale read does not wait behind linearizable reads that get no answer", () => {
+  const { cluster, asked, get } = newCluster();
+  for (let turn = 0; turn < 10; turn++) {
+    void get();
+    cluster.turn();
+  }
+  void get({ staleMs: Infinity });
+  cluster.turn();
+  expect(asked).toHaveLength(1);
+});

@@ -137,6 +137,13 @@ export class Outstanding {
     return count;
   }
 
+  /** How many of these accept older answers. */
+  get staleQuestions(): number {
+    let count = 0;
+    for (const { isPatient, staleMs } of this.reads.values()) if (!isPatient && staleMs !== undefined) count += 1;
+    return count;
+  }
+
   opens(nonce: number): Registering {
     this.opening = { ...newRetried(), until: Infinity, encode: (sender) => encodeOpen(sender, nonce) };
     return this.opening;

@@ -73,9 +73,12 @@ export class Queries {
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
   }
 
-  /** The next batch to send, if any. Without room for others, only patient queries are sent. */
-  take(now: number, hasRoom: boolean): Batch | undefined {
-    if (!hasRoom) return this.#takePatient(now);
+  /** The next batch to send, if any. Without room for linearizable and for stale reads, only long polls are sent. */
+  take(now: number, hasRoom: boolean, hasStaleRoom = hasRoom): Batch | undefined {
+    if (!hasRoom || !hasStaleRoom) {
+      const intake = hasRoom ? this.#linearizable : hasStaleRoom ? this.#stale : undefined;
+      return intake?.take(now) ?? this.#takePatient(now);
+    }
     const [first, second] = this.#order;
     this.#order = [second, first];
     const batch = first.take(now) ?? second.take(now) ?? this.#takePatient(now);

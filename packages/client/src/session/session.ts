@@ -202,8 +202,13 @@ export class Session implements HostedActor<ServiceMessage> {
   }
 
   #flushQueries(now: number): void {
-    const { readsUnderWay: mostReads = readsUnderWay } = this.#options.access;
-    const next = (): Batch | undefined => this.#queries.take(now, this.#sent.questions < mostReads);
+    const { readsUnderWay: maxReads = readsUnderWay } = this.#options.access;
+    const next = (): Batch | undefined => {
+      const { questions, staleQuestions } = this.#sent;
+      if (this.#options.askReplica === undefined) return this.#queries.take(now, questions < maxReads);
+      // A replica answers stale reads without a majority, so they must not wait behind reads that need one.
+      return this.#queries.take(now, questions - staleQuestions < maxReads, staleQuestions < maxReads);
+    };
     for (let batch = next(); batch !== undefined; batch = next()) this.#sendQueries(batch, now);
   }
 

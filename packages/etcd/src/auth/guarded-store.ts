@@ -70,6 +70,7 @@ export class GuardedStore implements EtcdStore {
   /** The keys of a lease are deleted with it, so changing a lease needs permission to write these keys. */
   async #requireLease(id: bigint, options: CallOptions | undefined): Promise<void> {
     this.#caller.requireLeases();
+    if (this.#caller.isRoot) return;
     for (const key of await this.#keysOf(id, options)) this.#caller.requireWrite({ key });
   }
 
