@@ -13,6 +13,7 @@ import { errorCodes } from "../src/http2/errors.ts";
 import { flags, frame, frameTypes, numbers, settingsFrame } from "../src/http2/frames.ts";
 import type { Http2Stream } from "../src/http2/stream.ts";
 import { Listener, sniff } from "../src/server/listener.ts";
+import { fedConnection, preface } from "./fed-connection.ts";
 
 const ok = [{ name: ":status", value: "200" }];
 let server: Server;
@@ -82,7 +83,6 @@ test("cancelled streams end, and others continue", async () => {
   expect((await ask(Buffer.from("on"))).body.toString()).toBe("on");
 });
 
-const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 const settings = settingsFrame([]);
 
 /** Sends bytes behind the preface. Resolves with the code with which the server ends the connection, and why. */
@@ -174,27 +174,25 @@ test("a client that sends requests without reading is disconnected", async () =>
 
 /** A connection whose frames come from the test, and the streams that it opens. */
 function newConnection() {
-  const sent: Buffer[] = [];
-  const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
-    sent.push(chunk);
-    done();
-  };
-  const socket = new Duplex({ read: () => undefined, write });
   const opened: Http2Stream[] = [];
-  const connection = new Http2Connection(socket as Socket, (stream) => void opened.push(stream));
-  socket.emit("data", Buffer.concat([preface, settings]));
-  return { socket, connection, opened, sent };
+  const client = fedConnection((stream) => void opened.push(stream));
+  client.feed(preface, settings);
+  return { ...client, opened };
 }
 
 test("streams that take too much memory are refused, and earlier ones continue", async () => {
-  const { socket, connection, opened, sent } = newConnection();
-  const block = Buffer.concat([Buffer.from([0, 1, 120, 127, 0xc1, 0x3d]), Buffer.alloc(8000, "x")]);
+  const { socket, connection, opened, frames } = newConnection();
+  const block = Buffer.concat([get, Buffer.from([0, 1, 120, 127, 0xc1, 0x3d]), Buffer.alloc(8000, "x")]);
   for (let id = 1; id < 6000; id += 2) socket.emit("data", frame(frameTypes.headers, endHeaders, id, block));
   expect(opened.length).toBeGreaterThan(1000);
   expect(opened.length).toBeLessThan(3000);
-  await new Promise((resolve) => setImmediate(resolve));
   // With this code, clients know that they may repeat the call.
-  expect(Buffer.concat(sent).includes(frame(frameTypes.reset, 0, 5999, numbers(errorCodes.refusedStream)))).toBe(true);
+  expect(await frames()).toContainEqual({
+    type: frameTypes.reset,
+    flag: 0,
+    stream: 5999,
+    content: numbers(errorCodes.refusedStream),
+  });
   for (const stream of opened) stream.end(ok);
   expect(connection.heldBytes).toBe(0);
 });
@@ -205,9 +203,8 @@ test.each([
   ["tiny", 1, 1_000_000],
 ])("streams that were opened before are reset when their %s parts take too much memory", (_, sizeBytes, parts) => {
   const { socket, connection, opened } = newConnection();
-  const block = Buffer.from([0, 1, 120, 1, 121]);
   const streams = Array.from({ length: 100 }, (_, index) => 2 * index + 1);
-  for (const id of streams) socket.emit("data", frame(frameTypes.headers, endHeaders, id, block));
+  for (const id of streams) socket.emit("data", frame(frameTypes.headers, endHeaders, id, get));
   const part = Buffer.alloc(sizeBytes, "x");
   for (const id of streams) {
     const data = frame(frameTypes.data, 0, id, part);

@@ -1,11 +1,10 @@
 import type { Http2Stream, RequestReader } from "./stream.ts";
 
-/** The body of a request. The client may send more as the parts are read. It ends early if the client cancels. */
+/** The body of a request. The client may send more as the parts are read. Reading fails if the stream closes before the request is complete. */
 export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
   readonly isStreaming = true;
   readonly #stream: Http2Stream;
-  readonly #parts: Buffer[] = [];
-  #isOver = false;
+  #parts: Buffer[] = [];
   #changed: () => void = () => undefined;
 
   /** Starts reading the request. */
@@ -20,22 +19,25 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
   }
 
   end(): void {
-    this.#isOver = true;
     this.#changed();
   }
 
   closed(): void {
-    this.end();
+    this.#changed();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void> {
     for (;;) {
-      const part = this.#parts.shift();
-      if (part !== undefined) {
+      const parts = this.#parts;
+      this.#parts = [];
+      for (const part of parts) {
         this.#stream.taken(part.length);
         yield part;
-      } else if (this.#isOver) return;
-      else await new Promise<void>((resolve) => (this.#changed = resolve));
+      }
+      if (parts.length > 0) continue;
+      if (this.#stream.hasRequest) return;
+      if (this.#stream.isClosed) throw new Error("the request was cancelled");
+      await new Promise<void>((resolve) => (this.#changed = resolve));
     }
   }
 }

@@ -6,7 +6,8 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
 import { clearTimeout, setTimeout } from "node:timers";
-import { ConnectionError, errorCodes } from "./errors.ts";
+import { ConnectionError, errorCodes, protocolError } from "./errors.ts";
+import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPadding } from "./frame-rules.ts";
 import {
   flags,
   frame,
@@ -19,7 +20,8 @@ import {
   settingsFrame,
   usualWindowBytes,
 } from "./frames.ts";
-import { HeaderReader, HeaderWriter, mostHeaderBytes } from "./headers.ts";
+import { HeaderReader, HeaderWriter, mostHeaderBytes, type Header } from "./headers.ts";
+import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
 import { uint32At } from "../uint32.ts";
@@ -29,6 +31,13 @@ const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
 /** How many bytes a client may send on all streams together before they have arrived. */
 const windowBytes = 16 * 1024 * 1024;
+/**
+ * How many streams a client may have open. A stream that the client has reset counts until its call has ended, because
+ * a client could otherwise start any number of calls.
+ */
+const maxStreams = 32_768;
+/** A shorter part of a request is copied, so that it does not keep everything in memory that was received with it. */
+const copiedBytes = 4096;
 /** What a stream takes beside its request, and more for each byte of its headers, because one byte can name a header. */
 const streamBytes = 1024;
 const headerFactor = 8;
@@ -58,6 +67,7 @@ const mostUnread = 1000;
 
 const greeting = Buffer.concat([
   settingsFrame([
+    [settings.streams, maxStreams],
     [settings.windowBytes, streamWindowBytes],
     [settings.headerBytes, mostHeaderBytes],
   ]),
@@ -71,6 +81,7 @@ export class Http2Connection implements StreamConnection {
   sendWindow = usualWindowBytes;
   heldBytes = 0;
   unsentBytes = 0;
+  cancelledCalls = 0;
   readonly #open: (stream: Http2Stream) => void;
   readonly #streams = new Map<number, Http2Stream>();
   /** Streams that wait for space in the client's window. */
@@ -79,18 +90,24 @@ export class Http2Connection implements StreamConnection {
   readonly #reader = new HeaderReader();
   #received: Buffer | undefined;
   #hasBegun = false;
+  #hasSettings = false;
   /** The number of the newest stream. */
   #last = 0;
+  /** The highest stream that this end has reset. Up to it, frames for closed streams may have been sent before the reset arrived. */
+  #lastReset = 0;
   #untoldBytes = 0;
   #streamWindow = usualWindowBytes;
   /** Headers that arrive in several frames. */
-  #partial: { readonly stream: number; readonly flag: number; readonly parts: Buffer[]; sizeBytes: number } | undefined;
+  #partial:
+    { readonly stream: number; readonly flag: number; readonly parts: Uint8Array[]; sizeBytes: number } | undefined;
   #output: Uint8Array[] = [];
   #outputBytes = 0;
   /** Whether the socket has more to send than it wants. */
   #isSending = false;
   /** The number of frames that were written although the client does not read. */
   #unread = 0;
+  /** Whether a window has grown. Blocked streams are visited once for all frames that arrive together. */
+  #hasMoreRoom = false;
   #isPinged = false;
   #isLeaving = false;
   /** Answers to pings that wait, and the timer after which they are sent. */
@@ -140,6 +157,12 @@ export class Http2Connection implements StreamConnection {
     this.#windows.release(stream);
   }
 
+  reset(id: number, code: number): void {
+    this.#lastReset = Math.max(this.#lastReset, id);
+    this.write(frame(frameTypes.reset, 0, id, numbers(code)));
+    this.#streams.get(id)?.close();
+  }
+
   /** Asks whether the client still exists. Returns false if it has not answered the last question. */
   ping(): boolean {
     if (this.#isPinged) return false;
@@ -171,6 +194,7 @@ export class Http2Connection implements StreamConnection {
 
   /** Lets the blocked streams send. Those that could send come last the next time, so that each has its turn. */
   #proceed(): void {
+    this.#hasMoreRoom = false;
     const blocked = this.#blocked;
     this.#blocked = new Set();
     const served: Http2Stream[] = [];
@@ -188,6 +212,7 @@ export class Http2Connection implements StreamConnection {
     try {
       const rest = this.#readFrames(bytes);
       if (rest < bytes.length) this.#received = bytes.subarray(rest);
+      if (this.#hasMoreRoom) this.#proceed();
     } catch (failure) {
       if (!(failure instanceof ConnectionError)) throw failure;
       const content = Buffer.concat([numbers(this.#last, failure.code), Buffer.from(failure.message)]);
@@ -224,32 +249,33 @@ export class Http2Connection implements StreamConnection {
     if (this.#partial !== undefined && (type !== frameTypes.continuation || stream !== this.#partial.stream)) {
       throw protocolError("the headers are incomplete");
     }
+    if (!this.#hasSettings && type !== frameTypes.settings) throw protocolError("the first frame must be SETTINGS");
+    if (type === frameTypes.data) return this.#takeData(flag, stream, content);
+    if (type === frameTypes.headers) return this.#takeHeaders(flag, stream, headerBlockOf(flag, stream, content));
+    checkControlFrame(type, flag, stream, content);
     switch (type) {
-      case frameTypes.data:
-        return this.#takeData(flag, stream, content);
-      case frameTypes.headers: {
-        const block = withoutPadding(flag, content);
-        return this.#takeHeaders(flag, stream, (flag & flags.priority) === 0 ? block : block.subarray(5));
-      }
       case frameTypes.continuation:
         return this.#continueHeaders(flag, content);
       case frameTypes.reset:
-        return this.#streams.get(stream)?.close();
+        return this.#stream(stream)?.close();
       case frameTypes.settings:
         return this.#takeSettings(flag, content);
       case frameTypes.ping:
-        if (content.length !== 8) throw new ConnectionError(errorCodes.frameSize, "a ping has 8 bytes");
         if ((flag & flags.acknowledged) !== 0) this.#isPinged = false;
         else this.#takePing(content);
         return;
       case frameTypes.window:
-        return this.#takeWindow(stream, content);
-      case frameTypes.pushPromise:
-        throw protocolError("a client must not send a push promise");
+        return this.#takeWindow(stream, uint32At(content, 0) & mostWindowBytes);
       default:
         // Other frames are ignored. They concern priorities or announce that the client will close the connection.
         return;
     }
+  }
+
+  /** Undefined if the stream is closed. */
+  #stream(id: number): Http2Stream | undefined {
+    if (id > this.#last || (id & 1) === 0) throw protocolError(`stream ${id} has not been opened`);
+    return this.#streams.get(id);
   }
 
   #takePing(content: Buffer): void {
@@ -270,23 +296,34 @@ export class Http2Connection implements StreamConnection {
       return;
     }
     const headers = this.#reader.read(block);
-    const present = this.#streams.get(id);
-    if (present !== undefined || id <= this.#last) {
-      // Headers after the request, which gRPC does not use. The stream may already be closed.
-      if ((flag & flags.endStream) !== 0) present?.requested();
-      return;
-    }
-    if (id % 2 === 0) throw protocolError(`${id} is not a valid stream number for a client`);
+    const isEnd = (flag & flags.endStream) !== 0;
+    if (id <= this.#last) return this.#takeTrailers(id, headers, isEnd);
     this.#last = id;
-    if (this.heldBytes > mostHeldBytes || this.#isBacklogged() || this.#isLeaving) {
-      // The code tells the client that nothing has happened, so that it repeats the call.
-      return this.write(frame(frameTypes.reset, 0, id, numbers(errorCodes.refusedStream)));
-    }
+    const declaredBytes = checkRequest(headers);
+    if (declaredBytes === "malformed") return this.reset(id, errorCodes.protocol);
+    const isCrowded = this.#streams.size + this.cancelledCalls >= maxStreams || this.heldBytes > mostHeldBytes;
+    // The code tells the client that nothing has happened, so that it repeats the call.
+    if (isCrowded || this.#isBacklogged() || this.#isLeaving) return this.reset(id, errorCodes.refusedStream);
     const windows = { receive: streamWindowBytes, send: this.#streamWindow };
     const stream = new Http2Stream(this, id, headers, windows, streamBytes + headerFactor * block.length);
+    stream.missingBytes = declaredBytes;
     this.#streams.set(id, stream);
     this.#open(stream);
-    if ((flag & flags.endStream) !== 0) stream.requested();
+    if (isEnd) stream.requested();
+  }
+
+  /** Headers after the request, which gRPC does not use. */
+  #takeTrailers(id: number, headers: readonly Header[], isEnd: boolean): void {
+    const stream = this.#streams.get(id);
+    if (stream === undefined) {
+      if (id <= this.#lastReset) return;
+      // An earlier stream may also have been skipped (section 5.1.1).
+      const code = id === this.#last ? errorCodes.streamClosed : errorCodes.protocol;
+      throw new ConnectionError(code, `stream ${id} is closed`);
+    }
+    if (stream.hasRequest) this.reset(id, errorCodes.streamClosed);
+    else if (isEnd && areValidTrailers(headers)) stream.requested();
+    else this.reset(id, errorCodes.protocol);
   }
 
   #isBacklogged(): boolean {
@@ -299,7 +336,7 @@ export class Http2Connection implements StreamConnection {
   #continueHeaders(flag: number, content: Buffer): void {
     const partial = this.#partial;
     if (partial === undefined) throw protocolError("a continuation frame without headers");
-    partial.parts.push(content);
+    partial.parts.push(new Uint8Array(content));
     // Parts without content count, too, because otherwise a client could send any number of them.
     partial.sizeBytes += content.length + frameHeadBytes;
     if (partial.sizeBytes > mostHeaderBytes) throw new ConnectionError(errorCodes.enhanceYourCalm, "too many headers");
@@ -309,7 +346,8 @@ export class Http2Connection implements StreamConnection {
   }
 
   #takeData(flag: number, id: number, content: Buffer): void {
-    if (id === 0 || id > this.#last) throw protocolError("data comes before its headers");
+    const stream = this.#stream(id);
+    const part = withoutPadding(flag, content);
     const { length } = content;
     this.#untoldBytes += length;
     if (this.#untoldBytes > windowBytes)
@@ -319,14 +357,16 @@ export class Http2Connection implements StreamConnection {
       this.write(frame(frameTypes.window, 0, 0, numbers(this.#untoldBytes)));
       this.#untoldBytes = 0;
     }
-    const stream = this.#streams.get(id);
-    if (stream === undefined) return;
+    if (stream === undefined && id <= this.#lastReset) return;
+    if (stream === undefined || stream.hasRequest) return this.reset(id, errorCodes.streamClosed);
     if (length > stream.receiveWindow)
       throw new ConnectionError(errorCodes.flowControl, "the client sent more than its window allows");
-    stream.data(withoutPadding(flag, content), length);
+    // Most requests have only one part.
+    const isCopied = part.length > 0 && part.length < copiedBytes && stream.receiveWindow < streamWindowBytes;
+    stream.data(isCopied ? Buffer.from(new Uint8Array(part).buffer) : part, length);
+    if (stream.isClosed) return;
     if (this.heldBytes > mostHeldBytes && stream.heldBytes > mostHeldBytes / this.#streams.size) {
-      this.write(frame(frameTypes.reset, 0, id, numbers(errorCodes.enhanceYourCalm)));
-      return stream.close();
+      return this.reset(id, errorCodes.enhanceYourCalm);
     }
     if ((flag & flags.endStream) !== 0) stream.requested();
     else this.#windows.received(stream, this.#streams);
@@ -334,40 +374,36 @@ export class Http2Connection implements StreamConnection {
 
   #takeSettings(flag: number, content: Buffer): void {
     if ((flag & flags.acknowledged) !== 0) return;
-    if (content.length % 6 !== 0) throw new ConnectionError(errorCodes.frameSize, "settings are cut off");
+    this.#hasSettings = true;
+    const before = this.#streamWindow;
     for (let at = 0; at < content.length; at += 6) {
       const [setting, value] = [content.readUInt16BE(at), content.readUInt32BE(at + 2)];
+      checkSetting(setting, value);
       if (setting === settings.tableBytes) this.headers.resize(value);
-      if (setting !== settings.windowBytes) continue;
-      if (value > mostWindowBytes) throw new ConnectionError(errorCodes.flowControl, "a window is too large");
-      for (const stream of this.#streams.values()) stream.sendWindow += value - this.#streamWindow;
-      this.#streamWindow = value;
+      if (setting === settings.windowBytes) this.#streamWindow = value;
     }
     this.write(frame(frameTypes.settings, flags.acknowledged, 0, Buffer.alloc(0)));
-    this.#proceed();
-  }
-
-  #takeWindow(id: number, content: Buffer): void {
-    if (content.length !== 4) throw new ConnectionError(errorCodes.frameSize, "a window has 4 bytes");
-    const added = uint32At(content, 0) & mostWindowBytes;
-    const target = id === 0 ? this : this.#streams.get(id);
-    if (target === undefined) return;
-    target.sendWindow += added;
-    if (target.sendWindow > mostWindowBytes) {
-      throw new ConnectionError(errorCodes.flowControl, "a window is too large");
+    if (this.#streamWindow === before) return;
+    for (const stream of this.#streams.values()) {
+      stream.sendWindow += this.#streamWindow - before;
+      checkWindow(stream.sendWindow);
     }
-    if (target === this) this.#proceed();
-    else (target as Http2Stream).proceed();
+    this.#hasMoreRoom = true;
   }
-}
 
-function protocolError(why: string): ConnectionError {
-  return new ConnectionError(errorCodes.protocol, why);
-}
-
-function withoutPadding(flag: number, content: Buffer): Buffer {
-  if ((flag & flags.padded) === 0) return content;
-  const padding = content[0] ?? 0;
-  if (padding >= content.length) throw protocolError("a frame has more padding than content");
-  return content.subarray(1, content.length - padding);
+  #takeWindow(id: number, added: number): void {
+    if (id === 0) {
+      if (added === 0) throw protocolError("a window grows by 0 bytes");
+      this.sendWindow += added;
+      checkWindow(this.sendWindow);
+      this.#hasMoreRoom = true;
+      return;
+    }
+    const stream = this.#stream(id);
+    if (stream === undefined) return;
+    stream.sendWindow += added;
+    if (added === 0) this.reset(id, errorCodes.protocol);
+    else if (stream.sendWindow > mostWindowBytes) this.reset(id, errorCodes.flowControl);
+    else stream.proceed();
+  }
 }

@@ -3,6 +3,7 @@ export const errorCodes = {
   none: 0,
   protocol: 1,
   flowControl: 3,
+  streamClosed: 5,
   frameSize: 6,
   refusedStream: 7,
   cancel: 8,
@@ -19,4 +20,8 @@ export class ConnectionError extends Error {
     super(message);
     this.code = code;
   }
+}
+
+export function protocolError(why: string): ConnectionError {
+  return new ConnectionError(errorCodes.protocol, why);
 }

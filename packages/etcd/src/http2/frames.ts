@@ -19,7 +19,7 @@ export const frameTypes = {
 
 export const flags = { endStream: 1, acknowledged: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 
-export const settings = { tableBytes: 1, windowBytes: 4, headerBytes: 6 } as const;
+export const settings = { tableBytes: 1, push: 2, streams: 3, windowBytes: 4, frameBytes: 5, headerBytes: 6 } as const;
 
 export const frameHeadBytes = 9;
 /** The largest frame of either end. This is the default, and it is never changed. */

@@ -7,7 +7,12 @@ import { readHuffman } from "./huffman.ts";
 export interface Header {
   readonly name: string;
   readonly value: string;
+  /** Whether a client has sent characters that HTTP does not allow (RFC 9113, section 8.2.1). */
+  readonly isMalformed?: true;
 }
+
+const validName = /^:?[!-9;-@[-~]+$/;
+const invalidInValue = /[\0\n\r]/;
 
 /** Headers that both ends know from the beginning, numbered from 1 (appendix A). */
 const known: readonly Header[] = [
@@ -77,6 +82,7 @@ export class HeaderReader {
       if (first >= 128) headers.push(this.#numbered(this.#integer(127)));
       else if (first >= 64) headers.push(this.#remember(this.#literal(63)));
       else if (first >= 32) {
+        if (headers.length > 0) throw malformed("the size of the table changes after a header");
         this.#resize(this.#integer(31));
         continue;
       } else headers.push(this.#literal(15));
@@ -96,7 +102,9 @@ export class HeaderReader {
   #literal(mask: number): Header {
     const number = this.#integer(mask);
     const name = number === 0 ? this.#text() : this.#numbered(number).name;
-    return { name, value: this.#text() };
+    const value = this.#text();
+    // The check is here so that it is not repeated for a remembered header.
+    return validName.test(name) && !invalidInValue.test(value) ? { name, value } : { name, value, isMalformed: true };
   }
 
   #remember(header: Header): Header {

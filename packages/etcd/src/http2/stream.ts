@@ -16,6 +16,8 @@ export interface StreamConnection {
   heldBytes: number;
   /** How many bytes of answers wait for the client. */
   unsentBytes: number;
+  /** How many calls still run although their streams are closed. */
+  cancelledCalls: number;
   /** Whether the client reads more slowly than this end writes. Streams must wait then. */
   readonly isFull: boolean;
   /** How many bytes streams may write now. */
@@ -25,6 +27,8 @@ export interface StreamConnection {
   /** Records that a stream waits for space in the client's window. */
   block(stream: Http2Stream): void;
   forget(stream: Http2Stream): void;
+  /** Closes a stream, and tells the client why. */
+  reset(id: number, code: number): void;
 }
 
 /** Receives a request. */
@@ -43,7 +47,7 @@ export interface RequestReader {
 }
 
 /** The memory for the objects of each part of a request that waits, in addition to its bytes. */
-const partBytes = 150;
+const partBytes = 300;
 
 const noReader: RequestReader = { data: () => undefined, end: () => undefined, closed: () => undefined };
 
@@ -64,6 +68,10 @@ export class Http2Stream {
   #untoldBytes = 0;
   /** Whether the request is complete. */
   hasRequest = false;
+  /** How many more bytes the request must have, if it has declared its length. */
+  missingBytes: number | undefined;
+  #keptBytes = 0;
+  #isCalling = false;
   /** Headers and parts of the answer that wait for space in the client's window. */
   readonly #waiting: (readonly Header[] | Uint8Array)[] = [];
   /** Whether the answer is complete after the waiting parts. */
@@ -111,6 +119,26 @@ export class Http2Stream {
     if (this.isClosed) return;
     this.#hold(-partBytes);
     this.#free(sizeBytes);
+  }
+
+  /** Sets how many bytes the reader stores of the parts that it has taken. They count for the connection's limit. */
+  keep(sizeBytes: number): void {
+    if (this.isClosed) return;
+    this.#hold(sizeBytes - this.#keptBytes);
+    this.#keptBytes = sizeBytes;
+  }
+
+  /** Until `endCall`, the stream counts for the limits of its connection, even if it is closed. */
+  beginCall(): void {
+    this.#isCalling = !this.isClosed;
+  }
+
+  endCall(): void {
+    if (this.#isCalling && this.isClosed) {
+      this.connection.cancelledCalls -= 1;
+      this.#hold(-this.heldBytes);
+    }
+    this.#isCalling = false;
   }
 
   /** The client may send as many bytes again. */
@@ -206,6 +234,10 @@ export class Http2Stream {
 
   /** A part of the request has arrived. `paddedBytes` includes its padding. */
   data(part: Buffer, paddedBytes: number): void {
+    if (this.missingBytes !== undefined) {
+      this.missingBytes -= part.length;
+      if (this.missingBytes < 0) return this.connection.reset(this.id, errorCodes.protocol);
+    }
     this.receiveWindow -= paddedBytes;
     this.#hold(paddedBytes);
     if (part.length > 0) {
@@ -217,7 +249,8 @@ export class Http2Stream {
 
   /** The request is complete. */
   requested(): void {
-    if (this.hasRequest) return;
+    if (this.isClosed) return;
+    if ((this.missingBytes ?? 0) > 0) return this.connection.reset(this.id, errorCodes.protocol);
     this.hasRequest = true;
     this.reader.end();
   }
@@ -227,7 +260,8 @@ export class Http2Stream {
     if (this.isClosed) return;
     this.isClosed = true;
     this.connection.forget(this);
-    this.#hold(-this.heldBytes);
+    if (this.#isCalling) this.connection.cancelledCalls += 1;
+    else this.#hold(-this.heldBytes);
     this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();
@@ -237,8 +271,8 @@ export class Http2Stream {
 
   /** If the client still sends its request after it has received the answer, it is asked to stop (section 8.1). */
   #finish(): void {
-    if (!this.hasRequest) this.connection.write(frame(frameTypes.reset, 0, this.id, numbers(errorCodes.none)));
-    this.close();
+    if (this.hasRequest) this.close();
+    else this.connection.reset(this.id, errorCodes.none);
   }
 
   #hold(sizeBytes: number): void {

@@ -4,6 +4,7 @@
  */
 import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Call, Method, StreamMethod } from "./method.ts";
+import { Received } from "./received.ts";
 
 /** A request over HTTP/1.1 or HTTP/2. */
 export interface HttpRequest {
@@ -11,6 +12,8 @@ export interface HttpRequest {
   readonly path: string;
   readonly body: AsyncIterable<Buffer>;
   readonly call: Call;
+  /** Is told how many bytes of the body are stored. */
+  readonly keep?: (sizeBytes: number) => void;
 }
 
 export interface HttpAnswer {
@@ -58,7 +61,8 @@ export class Gateway {
   }
 
   /** Answers a request. Never rejects. */
-  async serve({ method: verb, path, body, call }: HttpRequest, answer: HttpAnswer): Promise<void> {
+  async serve(request: HttpRequest, answer: HttpAnswer): Promise<void> {
+    const { method: verb, path, call } = request;
     const plain = (status: number, why: string): void => {
       answer.begin(status, text);
       void answer.write(why);
@@ -79,11 +83,11 @@ export class Gateway {
     const method = this.#routes.get(name);
     if (page !== undefined) return plain(405, "Method Not Allowed\n");
     if (method === undefined && !name.startsWith("/v3/")) return plain(404, "Not Found\n");
-    if (method?.kind === "stream" && verb === "POST") return serveStream(method, body, call, answer);
+    if (method?.kind === "stream" && verb === "POST") return serveStream(method, request, answer);
     try {
       if (method === undefined) throw new GrpcError(codes.notFound, "Not Found");
       if (method.kind === "stream" || verb !== "POST") throw new GrpcError(codes.unimplemented, "Method Not Allowed");
-      const given = await whole(body);
+      const given = await whole(request);
       const done = JSON.stringify(await method.callJson(given.trim() === "" ? {} : parsed(given), call));
       answer.begin(200, json);
       void answer.write(done);
@@ -97,12 +101,7 @@ export class Gateway {
 }
 
 /** Each answer is a JSON document on its own line, in the field `result`, as in etcd. */
-async function serveStream(
-  method: StreamMethod,
-  body: AsyncIterable<Buffer>,
-  call: Call,
-  answer: HttpAnswer,
-): Promise<void> {
+async function serveStream(method: StreamMethod, request: HttpRequest, answer: HttpAnswer): Promise<void> {
   let hasBegun = false;
   const write = (document: unknown, status = 200): Promise<void> | undefined => {
     if (!hasBegun) answer.begin(status, json);
@@ -110,7 +109,7 @@ async function serveStream(
     return answer.write(`${JSON.stringify(document)}\n`);
   };
   try {
-    await method.callJson(documents(body), (result) => write({ result }), call);
+    await method.callJson(documents(request), (result) => write({ result }), request.call);
     if (!hasBegun) answer.begin(200, json);
   } catch (failure) {
     const error = errorOf(failure);
@@ -127,15 +126,14 @@ function errorOf(failure: unknown) {
   return { error: message, code, message, details: [] };
 }
 
-async function whole(body: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
+async function whole({ body, keep }: HttpRequest): Promise<string> {
+  const received = new Received();
   for await (const chunk of body) {
-    length += chunk.length;
-    if (length > mostBodyBytes) throw tooLarge();
-    chunks.push(chunk);
+    if (received.bytes.length + chunk.length > mostBodyBytes) throw tooLarge();
+    received.add(chunk);
+    keep?.(received.bytes.length);
   }
-  return Buffer.concat(chunks).toString("utf8");
+  return received.bytes.toString("utf8");
 }
 
 function tooLarge(): GrpcError {
@@ -151,30 +149,33 @@ function parsed(document: string): unknown {
   }
 }
 
+const [backslash, quote, openingBrace, closingBrace] = Buffer.from('\\"{}');
+
 /** Returns each JSON object of a body as soon as it is complete. */
-async function* documents(body: AsyncIterable<Buffer>): AsyncGenerator<unknown, void> {
+async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, void> {
   const decoder = new TextDecoder();
-  let rest = "";
-  /** The examined part of `rest`, the number of open braces there, and whether it ends within a string. */
+  const received = new Received();
+  /** The examined part of `received`, the number of open braces there, and whether it ends within a string. */
   let at = 0;
   let depth = 0;
   let isInString = false;
   for await (const chunk of body) {
-    rest += decoder.decode(chunk, { stream: true });
-    if (rest.length > mostBodyBytes) throw tooLarge();
-    for (; at < rest.length; at++) {
-      const character = rest[at];
+    received.add(chunk);
+    if (received.bytes.length > mostBodyBytes) throw tooLarge();
+    for (; at < received.bytes.length; at++) {
+      const byte = received.bytes[at];
       if (isInString) {
-        if (character === "\\") at += 1;
-        else if (character === '"') isInString = false;
-      } else if (character === '"') isInString = true;
-      else if (character === "{") depth += 1;
-      else if (character === "}" && --depth === 0) {
-        yield parsed(rest.slice(0, at + 1));
-        rest = rest.slice(at + 1);
+        if (byte === backslash) at += 1;
+        else if (byte === quote) isInString = false;
+      } else if (byte === quote) isInString = true;
+      else if (byte === openingBrace) depth += 1;
+      else if (byte === closingBrace && --depth === 0) {
+        yield parsed(decoder.decode(received.take(at + 1)));
         at = -1;
       }
     }
+    keep?.(received.bytes.length);
   }
+  const rest = decoder.decode(received.bytes);
   if (rest.trim() !== "") yield parsed(rest);
 }

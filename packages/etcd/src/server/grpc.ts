@@ -9,12 +9,15 @@ import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
+import { Received } from "./received.ts";
 import type { Call, Method, StreamMethod, UnaryMethod } from "./method.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
 export const mostMessageBytes = 2 * 1024 * 1024;
 
 const headLength = 5;
+/** The text of an error may quote the request. It is cut off here, so that it fits into one frame when it is encoded. */
+const maxErrorBytes = 4096;
 const responseHeaders: readonly Header[] = [
   { name: ":status", value: "200" },
   { name: "content-type", value: "application/grpc" },
@@ -78,6 +81,7 @@ class UnaryRequest implements RequestReader {
   readonly #stream: Http2Stream;
   readonly #parts: Buffer[] = [];
   #length = 0;
+  #isRefused = false;
 
   constructor(method: UnaryMethod, stream: Http2Stream) {
     this.#method = method;
@@ -85,14 +89,17 @@ class UnaryRequest implements RequestReader {
   }
 
   data(part: Buffer): void {
+    if (this.#isRefused) return;
     this.#length += part.length;
     this.#parts.push(part);
     if (this.#length > mostMessageBytes + headLength) {
+      this.#isRefused = true;
       refuse(this.#stream, tooLarge(lengthIn(Buffer.concat(this.#parts.slice(0, headLength)))));
     }
   }
 
   end(): void {
+    if (this.#isRefused) return;
     const stream = this.#stream;
     const [first = Buffer.alloc(0)] = this.#parts;
     const message = this.#parts.length === 1 ? first : Buffer.concat(this.#parts, this.#length);
@@ -105,9 +112,18 @@ class UnaryRequest implements RequestReader {
     } catch (failure) {
       return refuse(stream, failure);
     }
+    // An inflated request takes more memory than what has arrived.
+    if (request.length > message.length) stream.keep(request.length);
+    stream.beginCall();
     this.#method.callBinary(request, new StreamCall(stream)).then(
-      (answer) => stream.answer(responseHeaders, answer, succeeded),
-      (failure: unknown) => refuse(stream, failure),
+      (answer) => {
+        stream.endCall();
+        stream.answer(responseHeaders, answer, succeeded);
+      },
+      (failure: unknown) => {
+        stream.endCall();
+        refuse(stream, failure);
+      },
     );
   }
 
@@ -120,6 +136,7 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
     stream.begin(responseHeaders);
     return stream.write(answer) ? undefined : stream.room();
   };
+  stream.beginCall();
   try {
     await method.callBinary(messagesOf(body, stream), send, new StreamCall(stream));
     stream.begin(responseHeaders);
@@ -127,19 +144,21 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
   } catch (failure) {
     refuse(stream, failure);
   }
+  stream.endCall();
 }
 
 /** The messages of a request, as they arrive. */
 async function* messagesOf(body: AsyncIterable<Buffer>, stream: Http2Stream): AsyncGenerator<Buffer, void> {
-  let rest: Buffer = Buffer.alloc(0);
+  const received = new Received();
   for await (const chunk of body) {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    while (rest.length >= headLength) {
-      const end = headLength + lengthIn(rest);
-      if (end > headLength + mostMessageBytes) throw tooLarge(end - headLength);
-      if (rest.length < end) break;
-      yield contentOf(rest.subarray(0, end), stream);
-      rest = rest.subarray(end);
+    received.add(chunk);
+    stream.keep(received.bytes.length);
+    while (received.bytes.length >= headLength) {
+      const length = lengthIn(received.bytes);
+      if (length > mostMessageBytes) throw tooLarge(length);
+      if (received.bytes.length < headLength + length) break;
+      yield contentOf(received.take(headLength + length), stream);
+      stream.keep(received.bytes.length);
     }
   }
 }
@@ -183,7 +202,7 @@ function refuse(stream: Http2Stream, failure: unknown): void {
 
 /** Replaces the percent sign and all bytes that are not printable ASCII by `%` and two digits. */
 function percentEncoded(text: string): string {
-  return [...Buffer.from(text)]
+  return [...Buffer.from(text).subarray(0, maxErrorBytes)]
     .map((byte) =>
       byte >= 32 && byte < 127 && byte !== 37
         ? String.fromCharCode(byte)

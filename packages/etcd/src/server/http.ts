@@ -33,7 +33,15 @@ export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
     write: (text) => (method === "HEAD" || stream.write(Buffer.from(text)) ? undefined : stream.room()),
     end: () => stream.end(),
   };
-  void gateway.serve({ method, path, body: new RequestBody(stream), call: new StreamCall(stream) }, answer);
+  const serve = (body: AsyncIterable<Buffer>): void => {
+    const request = { method, path, body, call: new StreamCall(stream), keep: (bytes: number) => stream.keep(bytes) };
+    stream.beginCall();
+    void gateway.serve(request, answer).then(() => stream.endCall());
+  };
+  const body = new RequestBody(stream);
+  if (method === "POST") return serve(body);
+  // Other methods have no use for a body. They are answered at its end, when the request is known to be well-formed.
+  stream.reader = { data: (part) => stream.taken(part.length), end: () => serve(body), closed: () => undefined };
 }
 
 /** Resolves when everything that was written was sent, or the connection was closed. */

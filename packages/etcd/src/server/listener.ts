@@ -15,6 +15,8 @@ export interface ListenerOptions {
   readonly port: number;
   /** Without it, the port does not use TLS. */
   readonly tls?: TlsOptions | undefined;
+  /** How many connections may come from one IP address. Further ones are closed at once. */
+  readonly maxConnections?: number;
   readonly onStream: (stream: Http2Stream) => void;
   readonly onRequest: (request: IncomingMessage, response: ServerResponse) => void;
 }
@@ -34,19 +36,30 @@ const silentMs = 60_000;
 /** How long a server that closes waits for the answers to calls, in milliseconds. */
 const graceMs = 2000;
 
+/** It is high because many clients may be behind one proxy. */
+const defaultMaxConnections = 10_000;
+
+/** How many requests of an HTTP/1.1 connection may be unanswered (pipelining). One more closes the connection. */
+const maxPipelined = 128;
+
 export class Listener {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   readonly #connections = new Set<Http2Connection>();
-  /** The latest answer of each HTTP/1.1 connection, until it is sent. */
-  readonly #responses = new Map<Socket, ServerResponse>();
+  /** The answers of each HTTP/1.1 connection that are not yet sent, in the order of the requests. */
+  readonly #responses = new Map<Socket, Set<ServerResponse>>();
+  /** The number of connections from each address. */
+  readonly #counts = new Map<string | undefined, number>();
   readonly #pinging: ReturnType<typeof setInterval>;
 
   private constructor(options: ListenerOptions) {
     const http = createHttpServer((request, response) => {
       const { socket } = request;
-      this.#responses.set(socket, response);
-      response.once("close", () => this.#responses.get(socket) === response && this.#responses.delete(socket));
+      const responses = this.#responses.get(socket) ?? new Set();
+      if (responses.size >= maxPipelined) socket.destroy();
+      if (socket.destroyed) return;
+      this.#responses.set(socket, responses.add(response));
+      response.once("close", () => responses.delete(response));
       options.onRequest(request, response);
     });
     // As in etcd, an idle connection stays open. Otherwise, a request that is sent just when the connection closes would
@@ -57,6 +70,10 @@ export class Listener {
       this.#sockets.add(socket);
       socket.on("close", () => {
         this.#sockets.delete(socket);
+        // Node does not close an answer that waits for an earlier one, so its call would never end.
+        for (const response of this.#responses.get(socket) ?? []) {
+          if (response.socket === null) response.destroy().emit("close");
+        }
         this.#responses.delete(socket);
       });
       socket.on("error", () => undefined);
@@ -74,6 +91,8 @@ export class Listener {
       tls === undefined
         ? createNetServer(onSocket)
         : createTlsServer({ ...tls, ALPNProtocols: ["h2", "http/1.1"] }, onSocket);
+    const { maxConnections = defaultMaxConnections } = options;
+    this.#server.on("connection", (socket) => this.#count(socket, maxConnections));
     this.#server.on("tlsClientError", () => undefined);
     this.#pinging = setInterval(() => this.#ping(), pingMs);
     this.#pinging.unref();
@@ -116,7 +135,9 @@ export class Listener {
       leaving.add(connection.socket);
       void connection.leave();
     }
-    for (const [socket, response] of this.#responses) {
+    for (const [socket, responses] of this.#responses) {
+      const response = [...responses].at(-1);
+      if (response === undefined) continue;
       // A stream of changes has no end to wait for.
       if (response.headersSent && !response.writableEnded) continue;
       leaving.add(socket);
@@ -127,6 +148,18 @@ export class Listener {
     await Promise.race([closed, wait(graceMs, undefined, { ref: false })]);
     for (const socket of this.#sockets) socket.destroy();
     await closed;
+  }
+
+  #count(socket: Socket, max: number): void {
+    const { remoteAddress: address } = socket;
+    const count = this.#counts.get(address) ?? 0;
+    if (count >= max) return void socket.destroy();
+    this.#counts.set(address, count + 1);
+    socket.once("close", () => {
+      const left = (this.#counts.get(address) ?? 0) - 1;
+      if (left > 0) this.#counts.set(address, left);
+      else this.#counts.delete(address);
+    });
   }
 
   #serve(connection: Http2Connection): void {
