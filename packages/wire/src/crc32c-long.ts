@@ -6,6 +6,7 @@
  * only the remainder is left for the tables.
  */
 import { copyBytes } from "./copying.ts";
+import { assemble } from "./webassembly-text.ts";
 
 /** The exponents of the multiple, divided by 128. */
 const exponents = [0, 1, 12, 18, 58, 71, 75, 79] as const;
@@ -80,38 +81,37 @@ function newDivision(): Division | undefined {
   return { bytes: new Uint8Array(memory.buffer), numbers: new DataView(memory.buffer), subtract };
 }
 
-/** The module in the binary format of WebAssembly: one memory, and one function. */
 function moduleBytes(): Uint8Array {
-  const [at, end, to] = [localGet(0), localGet(1), localGet(2)];
-  const taken = exponents
+  const multiples = exponents
     .filter((exponent) => exponent < highest)
-    .flatMap((exponent) => [...at, ...load(quotientAt - (highest - exponent) * wordBytes), ...vectorXor]);
-  const next = [...at, ...constant(wordBytes), add, localTee, 0];
-  const step = [...at, ...to, add, ...at, ...load(0), ...taken, ...store, ...next, ...end, isBelow, branchIf, 0];
-  const body = [0, loop, nothing, ...step, endOfBlock, endOfBlock];
-  return Uint8Array.from([
-    ...[0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
-    ...section(1, [1, 0x60, 3, i32, i32, i32, 0]),
-    ...section(3, [1, 0]),
-    ...section(5, [1, 0, Math.ceil((quotientAt + partBytes) / pageBytes)]),
-    ...section(7, [2, ...name("memory"), 2, 0, ...name("subtract"), 0, 0]),
-    ...section(10, [1, ...sized(body)]),
-  ]);
-}
+    .map(
+      (exponent) => `
+      local.get $at
+      v128.load offset=${quotientAt - (highest - exponent) * wordBytes}
+      v128.xor`,
+    );
+  const body = `
+    loop
+      ;; The address of the result.
+      local.get $at
+      local.get $to
+      i32.add
 
-const i32 = 0x7f;
-const [loop, nothing, endOfBlock, branchIf, localTee, isBelow, add] = [0x03, 0x40, 0x0b, 0x0d, 0x22, 0x49, 0x6a];
-const vectorXor = [0xfd, 0x51];
-const store = [0xfd, 0x0b, 4, 0];
-const load = (offset: number): number[] => [0xfd, 0x00, 4, ...unsigned(offset)];
-const localGet = (index: number): number[] => [0x20, index];
-/** Below 64: signed numbers have another format from there on. */
-const constant = (value: number): number[] => [0x41, value];
-const name = (text: string): number[] => [text.length, ...Array.from(text, (letter) => letter.charCodeAt(0))];
-const section = (id: number, content: readonly number[]): number[] => [id, ...sized(content)];
-const sized = (content: readonly number[]): number[] => [...unsigned(content.length), ...content];
+      ;; The word, less an earlier word of the quotient for each term.
+      local.get $at
+      v128.load
+      ${multiples.join("")}
+      v128.store
 
-/** A number in groups of seven bits, the lowest first. */
-function unsigned(value: number): number[] {
-  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
+      ;; Continue with the next word, if it is before the end.
+      local.get $at
+      i32.const ${wordBytes}
+      i32.add
+      local.tee $at
+      local.get $end
+      i32.lt_u
+      br_if 0
+    end`;
+  const pages = Math.ceil((quotientAt + partBytes) / pageBytes);
+  return assemble({ pages, name: "subtract", parameters: ["$at", "$end", "$to"], body });
 }
