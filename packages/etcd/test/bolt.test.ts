@@ -124,12 +124,17 @@ test("revisions above 32 bits keep their value and order", () => {
   ]);
 });
 
-test("a branch that refers to one page twice is refused", () => {
-  const path = write("twice", new Map([["two", entriesOf([1, 2].map((key) => [Buffer.of(key), Buffer.alloc(3000)]))]]));
+// Pages 3 and 4 are the leaves, with two elements each, and page 5 is their branch.
+test.each([
+  ["a branch that refers to one page twice", 5 * 4096 + 40, 3],
+  ["a page that continues on another one", 3 * 4096 + 12, 1],
+  ["an element that overlaps the one before it", 3 * 4096 + 36, 16],
+])("%s is refused", (_, at, number) => {
+  const four = entriesOf([1, 2, 3, 4].map((key) => [Buffer.of(key), Buffer.alloc(1500)]));
+  const path = write("overlapping", new Map([["four", four]]));
   const bytes = readFileSync(path);
-  // Pages 3 and 4 are the leaves, and page 5 is their branch.
-  bytes.writeBigUInt64LE(3n, 5 * 4096 + 40);
+  bytes.writeUInt32LE(number, at);
   writeFileSync(path, bytes);
   using file = new BoltFile(path);
-  expect(() => [...file.entries("two")]).toThrow("damaged");
+  expect(() => [...file.entries("four")]).toThrow("damaged");
 });

@@ -79,10 +79,8 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
     case "exactInt64":
     case "uint32":
     case "id": {
-      const text = String(value);
-      if (!/^-?\d{1,20}$/.test(text) || (typeof value !== "string" && typeof value !== "number")) {
-        throw wrong("a whole number");
-      }
+      const text = typeof value === "string" || typeof value === "number" ? String(value) : "";
+      if (!/^-?\d{1,20}$/.test(text)) throw wrong("a whole number");
       const number = BigInt(text);
       const fitted = field.isUnsigned ? BigInt.asUintN(64, number) : BigInt.asIntN(64, number);
       // JSON.parse rounds MaxInt64 up by one, unless it is in quotes.
@@ -95,6 +93,8 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
 }
 
 function shown(value: unknown): string {
+  // Their content may be nested too deeply for JSON.stringify.
+  if (typeof value === "object" && value !== null) return Array.isArray(value) ? "a list" : "an object";
   const text = JSON.stringify(value) ?? String(value);
   return text.length > 60 ? `${text.slice(0, 60)}...` : text;
 }

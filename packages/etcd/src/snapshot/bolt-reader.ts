@@ -27,6 +27,8 @@ export interface BoltEntry {
 const pageSizes = [1024, 2048, 4096, 8192, 16384, 32768, 65536];
 /** Only a damaged tree is deeper than this. */
 const maxLevels = 64;
+/** A page is read at once, with those that continue it. It contains only a few values if they are large. */
+const maxPageBytes = 2 ** 30;
 
 export class BoltFile implements Disposable {
   readonly #file: number;
@@ -88,15 +90,20 @@ export class BoltFile implements Disposable {
   }
 
   *#tree(number: number, level = 0, visited = new Set<number>()): Generator<BoltEntry, void> {
-    if (visited.has(number)) throw damaged();
-    visited.add(number);
-    yield* this.#elements(this.#page(number), level, visited);
+    const page = this.#page(number);
+    // Pages or elements that overlap would let a small file contain any amount of data.
+    for (let each = number; each < number + page.length / this.#pageBytes; each++) {
+      if (visited.has(each)) throw damaged();
+      visited.add(each);
+    }
+    yield* this.#elements(page, level, visited);
   }
 
   *#elements(page: Buffer, level: number, visited: Set<number>): Generator<BoltEntry, void> {
     if (page.length < pageHeadBytes || level > maxLevels) throw damaged();
     const [kind, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
     if (kind !== pageKind.leaf && kind !== pageKind.branch) throw damaged();
+    let lastEnd = 0;
     for (let index = 0; index < count; index++) {
       const at = pageHeadBytes + index * elementBytes;
       if (at + elementBytes > page.length) throw damaged();
@@ -107,7 +114,8 @@ export class BoltFile implements Disposable {
       const [flags, from] = [page.readUInt32LE(at), at + page.readUInt32LE(at + 4)];
       const valueAt = from + page.readUInt32LE(at + 8);
       const end = valueAt + page.readUInt32LE(at + 12);
-      if (end > page.length) throw damaged();
+      if (from < lastEnd || end > page.length) throw damaged();
+      lastEnd = end;
       yield { key: page.subarray(from, valueAt), value: page.subarray(valueAt, end), isBucket: flags === isBucket };
     }
   }
@@ -119,7 +127,7 @@ export class BoltFile implements Disposable {
     const head = this.#read(at, pageHeadBytes);
     if (numberAt(head, 0) !== number) throw damaged();
     const sizeBytes = (1 + head.readUInt32LE(12)) * this.#pageBytes;
-    if (at + sizeBytes > this.#sizeBytes) throw damaged();
+    if (sizeBytes > maxPageBytes || at + sizeBytes > this.#sizeBytes) throw damaged();
     return this.#read(at, sizeBytes);
   }
 
