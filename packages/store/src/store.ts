@@ -329,7 +329,7 @@ export class Store implements KeyWrites {
     const imported = importChanges(this.#revisions, this.contents.imported, readImport(command));
     this.contents.imported = imported;
     reply.u8(replyKind.imported);
-    for (const number of [imported.revision, imported.offset, imported.through]) reply.integer(number);
+    for (const number of [this.#revisions.current, imported.offset, imported.through]) reply.integer(number);
   }
 }
 

@@ -213,3 +213,12 @@ test("a restored store grants no lease id that the original may have granted", (
   store.machine.passOverRevisions(1e15);
   expect(store.grant().id).toBeGreaterThan(10n ** 15n);
 });
+
+test("an import adds nothing to a revision that is complete, also after another client has written", () => {
+  const store = new Store();
+  store.import("etcd", 2, change("a", 2, 2, 1));
+  store.put("own", 1);
+  store.import("etcd", 3, change("b", 3, 3, 1));
+  store.import("etcd", 4, change("c", 4, 4, 1));
+  expect(store.all()).toEqual(["a 2 2 1", "b 3 4 1", "c 4 5 1", "own 3 3 1"]);
+});

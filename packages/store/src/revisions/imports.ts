@@ -12,7 +12,7 @@ import type { Revisions } from "./revisions.ts";
 import { recordBytes } from "./transactions.ts";
 
 export interface Imported extends ImportProgress {
-  /** The revision of the store after the last batch. The next batch may add to it if nobody has written since. */
+  /** The revision in which the last batch ended early, or 0. The next batch adds to it if nobody has written since. */
   readonly revision: number;
 }
 
@@ -46,7 +46,8 @@ export function importChanges(revisions: Revisions, before: Imported | undefined
   }
   revisions.commit();
   if (batch.through + offset > revisions.current) revisions.continueAt(batch.through + offset + 1);
-  return { source, offset, through: Math.max(through, batch.through), revision: revisions.current };
+  const unfinished = open > batch.through ? revisions.current : open === 0 && batch.through <= through ? revision : 0;
+  return { source, offset, through: Math.max(through, batch.through), revision: unfinished };
 }
 
 function requireValid(changes: readonly KeyChange[], through: number, offset: number): void {
