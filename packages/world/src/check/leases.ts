@@ -11,6 +11,8 @@ const fastest = 0.9;
 const slowest = 1.1;
 /** Leaders look for due commands four times per second, and propose a command again after a second. */
 const latestMicroseconds = 2_000_000;
+/** A replica notices a renewal within this time. An election before that need not be the one that extends the lease. */
+const noticeMicroseconds = 500_000;
 /** A node does not count a time of a second in which it hears no leader. */
 const silentMicroseconds = 1_000_000 * fastest;
 
@@ -20,6 +22,8 @@ interface Lease {
   renewed: { readonly slot: number; readonly at: number; readonly leaderChanges: number };
   /** For each running replica that has applied the last renewal, the time when it did. */
   readonly seen: Map<number, number>;
+  /** The nodes at which an election has extended it since the last renewal. */
+  readonly extended: Set<number>;
 }
 
 export class LeaseChecker {
@@ -27,8 +31,8 @@ export class LeaseChecker {
   readonly #report: Report;
   readonly #reached: Tally;
   readonly #leases = new Map<bigint, Lease>();
-  /** For each node, the last heartbeat of the newest leader, and when it first heard that leader. */
-  readonly #heard = new Map<number, { readonly at: number; readonly ballot: number; readonly since: number }>();
+  /** For each node, the last heartbeat of the newest leader. */
+  readonly #heard = new Map<number, { readonly at: number; readonly ballot: number }>();
 
   /** @param now the simulated time in microseconds */
   constructor(now: () => number, report: Report, reached: Tally) {
@@ -43,7 +47,7 @@ export class LeaseChecker {
 
   granted(id: bigint, ttlSeconds: number, slot: number): void {
     const renewed = this.#renewal(slot);
-    this.#leases.set(id, { lifeMicroseconds: ttlSeconds * 1_000_000, renewed, seen: new Map() });
+    this.#leases.set(id, { lifeMicroseconds: ttlSeconds * 1_000_000, renewed, seen: new Map(), extended: new Set() });
   }
 
   renewed(id: bigint, slot: number): void {
@@ -51,6 +55,7 @@ export class LeaseChecker {
     if (lease === undefined) return;
     lease.renewed = this.#renewal(slot);
     lease.seen.clear();
+    lease.extended.clear();
   }
 
   /**
@@ -80,18 +85,30 @@ export class LeaseChecker {
 
   /** A replica starts, and measures all times again. */
   starts(node: number): void {
-    for (const { seen } of this.#leases.values()) seen.delete(node);
+    for (const { seen, extended } of this.#leases.values()) {
+      seen.delete(node);
+      extended.delete(node);
+    }
+  }
+
+  /** Whether any node has just heard a leader. */
+  get hasLeader(): boolean {
+    return [...this.#heard.values()].some(({ at }) => this.#now() - at < silentMicroseconds / 4);
   }
 
   hearsLeader(node: number, ballot: number): void {
     const now = this.#now();
-    const last = this.#heard.get(node) ?? { at: 0, ballot: 0, since: 0 };
+    const last = this.#heard.get(node) ?? { at: 0, ballot: 0 };
     if (ballot < last.ballot) return;
-    this.#heard.set(node, { at: now, ballot, since: ballot > last.ballot ? now : last.since });
-    if (now - last.at < silentMicroseconds) return;
-    for (const { seen } of this.#leases.values()) {
+    this.#heard.set(node, { at: now, ballot });
+    const silence = now - last.at < silentMicroseconds ? 0 : now - last.at;
+    if (silence === 0 && ballot === last.ballot) return;
+    for (const { seen, extended } of this.#leases.values()) {
       const at = seen.get(node);
-      if (at !== undefined) seen.set(node, Math.min(now, at + now - last.at));
+      if (at === undefined) continue;
+      const isExtended = ballot > last.ballot && !extended.has(node);
+      if (isExtended && last.ballot > 0 && now - at - silence > noticeMicroseconds) extended.add(node);
+      seen.set(node, isExtended ? now : Math.min(now, at + silence));
     }
   }
 
@@ -104,13 +121,8 @@ export class LeaseChecker {
 
   /** Checks that no lease exists much longer than its time. Only for a time in which a leader has always worked. */
   noneIsOverdue(): void {
-    const electedAt = Math.max(0, ...Array.from(this.#heard.values(), ({ since }) => since));
-    for (const [id, { lifeMicroseconds, seen, renewed }] of this.#leases) {
-      const life = lifeMicroseconds * slowest;
-      const end = Math.max(...seen.values()) + life;
-      // An election that comes while the expiry is being proposed extends the lease, too.
-      const extended = electedAt < renewed.at ? end : Math.min(electedAt + life, end + latestMicroseconds + life);
-      const late = this.#now() - Math.max(end, extended);
+    for (const [id, { lifeMicroseconds, seen }] of this.#leases) {
+      const late = this.#now() - Math.max(...seen.values()) - lifeMicroseconds * slowest;
       if (seen.size === 0 || late < latestMicroseconds) continue;
       this.#report("leases", `lease ${id} of ${seconds(lifeMicroseconds)} still exists ${seconds(late)} after its end`);
     }

@@ -41,7 +41,7 @@ export class WatchChecker {
   begins(from: number | undefined): void {
     this.#told.clear();
     this.#revision = from ?? 0;
-    if (from !== undefined) return;
+    if (from !== undefined) return this.#store.hasRevisions ? this.#returnTo(from) : undefined;
     this.#known = new Map();
     this.#checked = 0;
   }
@@ -69,6 +69,15 @@ export class WatchChecker {
   get unknown(): string | undefined {
     for (const [name, key] of this.#store.keys) if (name.startsWith(this.#prefix) && !this.#isKnown(key)) return name;
     return undefined;
+  }
+
+  /** A watch reports the writes from `from` on with the values of that time, even if the client has seen later ones. */
+  #returnTo(from: number): void {
+    for (const [name, place] of this.#known) {
+      const before = this.#store.keys.get(name)?.contents.findLastIndex(({ slot }) => slot < from) ?? -1;
+      if (before < 0) this.#known.delete(name);
+      else this.#known.set(name, Math.min(place, before));
+    }
   }
 
   /**

@@ -13,8 +13,8 @@ const ttlSeconds: readonly number[] = [1, 1, 2, 5];
 const sharedKeys: readonly string[] = ["s/a", "s/b"];
 const encoder = new TextEncoder();
 
-/** How much longer than its time the last lease may exist, in milliseconds, while the leader may change once more. */
-const latestMs = 6000;
+/** How much longer than its time the last lease may exist, in milliseconds with a leader, which may change once more. */
+const latestMs = 5000;
 
 export class LeasePerson extends StorePerson {
   #written = 0;
@@ -48,7 +48,7 @@ export class LeasePerson extends StorePerson {
     yield* this.calls.begin();
     const lease = yield* this.calls.grant(1);
     yield* this.#write(lease);
-    for (let waited = 0; store.leases.has(lease); waited += 50) {
+    for (let waited = 0; store.leases.has(lease); waited += store.leases.hasLeader ? 50 : 0) {
       if (waited > 1100 + latestMs) return report("leases", `lease ${lease} of 1 s still exists after ${waited} ms`);
       yield* this.pause(50);
     }
