@@ -3,3 +3,4 @@ export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
+export { continued } from "./key-value/changes.ts";

@@ -2,8 +2,14 @@
 import { newKeyValueMachine } from "@synod/machines";
 import { expect, test } from "vitest";
 import { realTime } from "../src/base/time.ts";
-import { KeyValueClient, type KeyRecord, type Operation, type OperationReply } from "../src/index.ts";
-import { internalsOf } from "../src/internal.ts";
+import {
+  KeyValueClient,
+  type ChangesOptions,
+  type KeyRecord,
+  type Operation,
+  type OperationReply,
+} from "../src/index.ts";
+import { continued, internalsOf } from "../src/internal.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -116,4 +122,41 @@ test("the store of an earlier release becomes current at the first call that nee
   expect(await internals?.status()).toMatchObject({ isCurrent: true });
   expect(await internals?.accounts()).toMatchObject({ version: 1, bytes: bytes('{"isEnabled":true}') });
   expect(await client.get("")).toMatch(/no longer kept/);
+});
+
+test("a watch of one very long key reports only that key", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const key = "k".repeat(900_000);
+  await client.put(`${key.slice(1)}z`, "beside");
+  await client.put(key, "own");
+  const watch = client.watch(key);
+  expect((await watch.next()).value?.value).toBe("own");
+  await client.put(`${key.slice(1)}z`, "beside");
+  await client.put(key, "again");
+  expect((await watch.next()).value?.value).toBe("again");
+  await watch.return();
+});
+
+test("a lease names all its keys, also above the size of an answer", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const { id } = await client.grantLease({ ttlSeconds: 60 });
+  for (const fill of [3, 1, 6, 2, 5, 4])
+    await client.transact(only({ kind: "put", key: large(fill), value: bytes(""), lease: id }));
+  expect((await client.lease(id, { keys: true })).keys.map((key) => key[0])).toEqual([1, 2, 3, 4, 5, 6]);
+});
+
+test("a watch that takes over from a running one reads the changes that are still held", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await client.retain({ changes: 1, sizeBytes: 1 });
+  await client.put("a/0", "");
+  const running = client.changes({ ...range, from: 2 })[Symbol.asyncIterator]();
+  await running.next();
+  for (const key of ["a/1", "a/2", "a/3"]) await client.put(key, "");
+  const firstOf = async (options: ChangesOptions): Promise<number | undefined> => {
+    for await (const { revision } of client.changes(options)) return revision;
+    return undefined;
+  };
+  await expect(firstOf({ ...range, from: 3 })).rejects.toMatchObject({ reason: "compacted" });
+  expect(await firstOf(continued({ ...range, from: 3 }))).toBe(3);
+  await running.return(undefined);
 });

@@ -7,3 +7,4 @@ export { behindAll } from "./memory/key-value-state.ts";
 export { maxQuotaBytes, minQuotaBytes, quotaWishOf, type QuotaWish } from "./revisions/quota.ts";
 export { storeFormat } from "./store.ts";
 export { storeMachine } from "./machine.ts";
+export { encodeLeaseKeys } from "./format/lease-keys.ts";

@@ -59,7 +59,7 @@ export class Store implements KeyWrites {
     this.#revisions = revisions;
     this.#ranges = new Ranges(revisions);
     this.#transactions = new Transactions(revisions, this.#ranges);
-    this.#leases = new LeaseCalls(revisions);
+    this.#leases = new LeaseCalls(revisions, contents.isCurrent);
     this.#byKey = new ChangesByKey(revisions);
   }
 
@@ -212,6 +212,8 @@ export class Store implements KeyWrites {
       case queryKind.lease:
         this.#leases.describe(query, reply, recent);
         return this.endLeaseReply(reply);
+      case queryKind.leaseKeys:
+        return this.#leases.pageKeys(query, reply);
       case queryKind.leases:
         return this.#leases.list(query, reply);
       case queryKind.status:

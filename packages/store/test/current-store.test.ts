@@ -222,3 +222,11 @@ test("an import adds nothing to a revision that is complete, also after another 
   store.import("etcd", 4, change("c", 4, 4, 1));
   expect(store.all()).toEqual(["a 2 2 1", "b 3 4 1", "c 4 5 1", "own 3 3 1"]);
 });
+
+test("an id that the store has chosen is never chosen again, also after it has skipped a client's id", () => {
+  const store = new Store();
+  store.grant(2n);
+  const { id } = store.grant();
+  store.apply((c) => calls.encodeRevoke(c, id), calls.readStoreRevision);
+  expect(store.grant().id).toBeGreaterThan(id);
+});

@@ -36,6 +36,13 @@ export interface ChangesOptions extends KeyRange {
   readonly progressMs?: number | undefined;
 }
 
+const continuesKey = Symbol.for("synod.changes.continues");
+
+/** Marks a watch that takes over from one that was just running. It may read the changes that the other one still holds. */
+export function continued(options: ChangesOptions): ChangesOptions {
+  return Object.assign({ [continuesKey]: true }, options);
+}
+
 export interface ChangesParts {
   readonly session: Pick<Session, "submitQuery">;
   readonly now: () => number;
@@ -88,7 +95,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       /** The last revision, with the changes of it that have arrived so far. */
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;
       let toldAt = now();
-      let isContinued = false;
+      let isContinued = continuesKey in this.#options;
       for (;;) {
         const [page, isUrgent] = yield* this.#ask(place, isContinued, signal);
         isContinued = true;

@@ -16,6 +16,7 @@ import {
   readLease,
   readLeases,
   readHistory,
+  readKeys,
   readRangePage,
   readStoreRevision,
   requireSingleWrites,
@@ -27,7 +28,7 @@ import {
   type Transaction,
   type TransactionReply,
 } from "@synod/machines";
-import { encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
+import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { Attempt } from "./attempt.ts";
@@ -220,11 +221,24 @@ export class StoreClient {
   }
 
   /** Describes a lease, with its keys if requested. Rejects with a StoreError if the lease does not exist. */
-  lease(
+  async lease(
     id: bigint,
     { keys = false, ...options }: QueryOptions & { readonly keys?: boolean } = {},
   ): Promise<LeaseRecord> {
-    return this.#query((query) => encodeLease(query, id, keys), readLease, options);
+    try {
+      return await this.#query((query) => encodeLease(query, id, keys), readLease, options);
+    } catch (failure) {
+      const hasTooManyKeys = keys && failure instanceof CommandRefused && failure.outcome === "unanswered";
+      if (!hasTooManyKeys) throw failure;
+    }
+    const lease = await this.lease(id, options);
+    let page = await this.#query((query) => encodeLeaseKeys(query, id, undefined), readKeys, options);
+    let all = page.keys;
+    while (page.more) {
+      page = await this.#query((query) => encodeLeaseKeys(query, id, all.at(-1)), readKeys, options);
+      all = all.concat(page.keys);
+    }
+    return { ...lease, keys: all };
   }
 
   /** The numbers of all leases. */

@@ -10,6 +10,7 @@ import {
   type PageRequest,
   type RangePage,
 } from "@synod/machines";
+import { limits } from "@synod/protocol";
 import { behindAll } from "@synod/store/internal";
 import { byteString } from "@synod/wire";
 import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
@@ -46,6 +47,8 @@ export function* watch(session: Asked, prefix: string | Uint8Array, options: Wat
 
 class Watching {
   readonly #session: Asked;
+  readonly #prefix: string;
+  /** For a long prefix it has more keys, because two long bounds would not fit into a query. */
   readonly #range: KeyRange;
   readonly #signal: AbortSignal;
   /** The first revision that was not reported completely. */
@@ -55,7 +58,8 @@ class Watching {
 
   constructor(session: Asked, prefix: Uint8Array, signal: AbortSignal) {
     this.#session = session;
-    this.#range = { key: prefix, end: behindAll(prefix) ?? Uint8Array.of(0) };
+    this.#prefix = byteString(prefix);
+    this.#range = { key: prefix, end: behindAll(prefix.subarray(0, limits.keyBytes)) ?? Uint8Array.of(0) };
     this.#signal = signal;
   }
 
@@ -93,6 +97,7 @@ class Watching {
     for (let page = yield* nextOf(pages); page !== undefined; page = yield* nextOf(pages)) {
       next = page.revision + 1;
       for (const { key, value } of page.records) {
+        if (!this.#isWatched(key)) continue;
         gone.delete(byteString(key));
         if (last !== undefined) yield this.#told({ ...last, revision });
         last = { key, value };
@@ -112,10 +117,15 @@ class Watching {
     for (let each = yield* nextOf(all); each !== undefined; each = yield* nextOf(all)) {
       const { revision, changes } = each;
       for (const { kind, record } of changes) {
+        if (!this.#isWatched(record.key)) continue;
         yield this.#told({ key: record.key, value: kind === "put" ? record.value : undefined, revision });
       }
       this.#next = revision + 1;
     }
+  }
+
+  #isWatched(key: Uint8Array): boolean {
+    return this.#prefix.length <= limits.keyBytes || byteString(key).startsWith(this.#prefix);
   }
 
   #told(change: Told): Told {

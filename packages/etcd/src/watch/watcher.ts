@@ -2,6 +2,7 @@
  * One watch of a stream. It receives new changes from the feed. It reads earlier changes, and those that happened while
  * its client did not read, from the store. So nothing must be stored for a slow client.
  */
+import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
@@ -72,7 +73,7 @@ export class Watcher implements Follower {
 
   start(): void {
     if (this.#next > this.#feed.position) this.#follow();
-    else void this.#catchUp();
+    else void this.#catchUp(false);
   }
 
   close(): void {
@@ -91,7 +92,7 @@ export class Watcher implements Follower {
     this.#next = Math.max(this.#next, from);
     this.#feed.leave(this);
     this.#isFollowing = false;
-    void this.#catchUp();
+    void this.#catchUp(true);
   }
 
   #follow(): void {
@@ -99,19 +100,20 @@ export class Watcher implements Follower {
     this.#feed.join(this);
   }
 
-  /** Reads changes from the store until it has reached the feed. */
-  async #catchUp(): Promise<void> {
+  /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
+  async #catchUp(hasFollowed: boolean): Promise<void> {
     const { signal } = this.#closing;
     const { key, end } = this;
     try {
       await this.#ends.room();
-      const all = this.#backing.store.changes({
+      const wanted = {
         key,
         ...(end === undefined ? {} : { end }),
         from: this.#next,
         previous: this.request.prev_kv,
         signal,
-      });
+      };
+      const all = this.#backing.store.changes(hasFollowed ? continued(wanted) : wanted);
       all.requestProgress();
       // Like etcd, it sends earlier changes in as few answers as possible.
       let events: Draft<typeof Event>[] = [];

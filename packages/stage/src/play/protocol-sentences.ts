@@ -12,11 +12,6 @@ const inDoubt: Sentences = {
   ],
 };
 
-const answerThatMayLie: Sentence = [
-  "{from} <answers|answer> {to}[: {value}][: {reply}].",
-  "One node may lie. So a client believes an answer only when two nodes give the same.",
-];
-
 /** Messages with another meaning than in the other protocols. */
 export const byProtocol: Readonly<Partial<Record<string, Sentences>>> = {
   basic: {
@@ -30,7 +25,6 @@ export const byProtocol: Readonly<Partial<Record<string, Sentences>>> = {
     ],
   },
   byzantine: {
-    Response: answerThatMayLie,
     Accept: [
       "{from} <proposes|propose> {value} to {to} in slot {slot} of ballot {ballot}.",
       "An acceptor does not accept this yet. First it compares with the others.",
@@ -46,7 +40,6 @@ export const byProtocol: Readonly<Partial<Record<string, Sentences>>> = {
     Response: ["{from} <answers|answer> {to}[: {reply}].", "One node may lie. The client believes two equal answers."],
   },
   "fast-byzantine": {
-    Response: answerThatMayLie,
     Accepted: [
       "{from} <accepts|accept> the value of slot {slot} in ballot {ballot}.",
       "One acceptor may lie. So a learner waits for five equal votes of six.",

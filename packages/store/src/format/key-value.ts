@@ -66,6 +66,7 @@ export const queryKind = {
   pagedTransaction: commandKind.pagedTransaction,
   status: 23,
   accounts: 24,
+  leaseKeys: 29,
 } as const;
 export const replyKind = {
   ok: 0,

@@ -6,14 +6,18 @@ import { replyKind } from "../format/key-value.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readNumber, writeNumber } from "../format/transactions.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
+import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
 import type { Lease } from "./leases.ts";
 
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
 export class LeaseCalls {
   readonly #revisions: Revisions;
+  readonly #passesSkippedIds: boolean;
 
-  constructor(revisions: Revisions) {
+  /** @param passesSkippedIds false for the store of an earlier release */
+  constructor(revisions: Revisions, passesSkippedIds: boolean) {
+    this.#passesSkippedIds = passesSkippedIds;
     this.#revisions = revisions;
   }
 
@@ -36,6 +40,8 @@ export class LeaseCalls {
     if (leases.get(asked) !== undefined) throw new StoreError("leaseExists");
     this.#revisions.requireRoom(leaseBytes);
     const id = asked === 0n ? leases.freeId : asked;
+    // The count passes the ids that were skipped, or the next grant could return this id again.
+    if (asked === 0n && this.#passesSkippedIds) leases.renewals = Number(id) - 1;
     leases.add(id, ttlSeconds);
     this.#write(this.#lease(id), false, reply);
   }
@@ -70,6 +76,23 @@ export class LeaseCalls {
     this.#write(lease, withKeys, reply, recent.ageMs?.(lease.expiry));
   }
 
+  /** Answers with the next keys of a lease that has too many for one answer. */
+  pageKeys(query: ByteReader, reply: ByteWriter): void {
+    const [id, after] = [readNumber(query, "lease"), query.flag("behind a key") ? query.bytes("key") : undefined];
+    query.end("keys of a lease");
+    const { entries } = this.#revisions.state;
+    const later = [...this.#lease(id).entries].filter(
+      (entry) => !after || entries.compareKey(entry, after, 0, after.length) > 0,
+    );
+    reply.u8(replyKind.keys);
+    const moreAt = reply.length;
+    reply.u8(0);
+    for (const entry of this.#entriesOf({ entries: later })) {
+      if (reply.length - moreAt > 2 * pageBytes) return reply.setU8(moreAt, 1);
+      reply.bytes(entries.key(entry));
+    }
+  }
+
   list(query: ByteReader, reply: ByteWriter): void {
     query.end("leases");
     const all = this.#revisions.leases.all();
@@ -91,7 +114,7 @@ export class LeaseCalls {
   }
 
   /** The entries of a lease, in the order of their keys. The order of their numbers differs between replicas. */
-  #entriesOf({ entries }: Lease): readonly number[] {
+  #entriesOf({ entries }: { readonly entries: Iterable<number> }): readonly number[] {
     const { entries: stored } = this.#revisions.state;
     const keys = Array.from(entries, (entry) => ({ entry, key: stored.key(entry) }));
     return keys.sort((one, other) => compareBytes(one.key, other.key, 0, other.key.length)).map(({ entry }) => entry);

@@ -97,6 +97,7 @@ export class StoreModel {
         if (this.leases.has(command.id)) return { refusal: "leaseExists" };
         let id = command.id || BigInt(this.#renewals + 1);
         while (this.leases.has(id)) id += 1n;
+        if (command.id === 0n) this.#renewals = Number(id) - 1;
         return this.#renew(id, command.ttlSeconds);
       }
       case "renew": {
