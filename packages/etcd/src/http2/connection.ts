@@ -88,6 +88,8 @@ export class Http2Connection implements StreamConnection {
   #blocked = new Set<Http2Stream>();
   readonly #windows = new RequestWindows((bytes) => this.write(bytes));
   readonly #reader = new HeaderReader();
+  /** The last valid headers without a length. The reader returns the same list for a repeated request. */
+  #checked: readonly Header[] | undefined;
   #received: Buffer | undefined;
   #hasBegun = false;
   #hasSettings = false;
@@ -299,8 +301,9 @@ export class Http2Connection implements StreamConnection {
     const isEnd = (flag & flags.endStream) !== 0;
     if (id <= this.#last) return this.#takeTrailers(id, headers, isEnd);
     this.#last = id;
-    const declaredBytes = checkRequest(headers);
+    const declaredBytes = headers === this.#checked ? undefined : checkRequest(headers);
     if (declaredBytes === "malformed") return this.reset(id, errorCodes.protocol);
+    if (declaredBytes === undefined) this.#checked = headers;
     const isCrowded = this.#streams.size + this.cancelledCalls >= maxStreams || this.heldBytes > mostHeldBytes;
     // The code tells the client that nothing has happened, so that it repeats the call.
     if (isCrowded || this.#isBacklogged() || this.#isLeaving) return this.reset(id, errorCodes.refusedStream);
