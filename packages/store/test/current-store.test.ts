@@ -230,3 +230,18 @@ test("an id that the store has chosen is never chosen again, also after it has s
   store.apply((c) => calls.encodeRevoke(c, id), calls.readStoreRevision);
   expect(store.grant().id).toBeGreaterThan(id);
 });
+
+test("with etcd clients, a running watch continues at any replica, even if the quota leaves no history", () => {
+  const store = new Store();
+  store.setQuota(mebibyte);
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  store.put("fill", 930_000);
+  for (let count = 0; count < 4; count++) store.put("a", 100_000);
+  const from = (isContinued: boolean) =>
+    store.query(
+      (q) => calls.encodeHistory(q, { key: bytes("a"), from: { slot: 3, index: 0 }, isContinued }),
+      calls.readHistory,
+    );
+  expect(() => from(false)).toThrow("compacted");
+  expect(from(true).changes).toHaveLength(4);
+});

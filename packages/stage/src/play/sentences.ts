@@ -12,7 +12,10 @@ const service: Sentences = {
     "{from} [isPassedOn?<has|have> a client's request, and ]<asks|ask> {to}[ for {value}][ to run “{command}”].",
     "[!isPassedOn?A command runs once it is chosen in a slot of the log.][isPassedOn?Another role has to propose or accept it.]",
   ],
-  Response: ["{from} <answers|answer> {to}[: {value}][: {reply}].", "The value is chosen, so the answer stays true."],
+  Response: [
+    "{from} <answers|answer> {to}[: {value}][: {reply}].",
+    "If all nodes keep the rules, the value is chosen, and no client gets another one.",
+  ],
   Read: [
     "{from} <asks|ask> {to} for a read.",
     "A read takes no slot in the log, but the leader must be sure that it still leads.",
