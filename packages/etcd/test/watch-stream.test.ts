@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
+import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { encodeFrame } from "../src/protobuf/binary.ts";
 import type { Call } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
 import { Feed } from "../src/watch/feed.ts";
+import { messagesOf, RawClient } from "./raw-client.ts";
+import { startSynod } from "./synod-server.ts";
 
 test("a stream creates its watches together, and answers in the order of the requests", async () => {
   const closing = new AbortController();
@@ -37,10 +41,30 @@ test("a stream creates its watches together, and answers in the order of the req
   const send = (answer: unknown): undefined => {
     if (answers.push(answer) === 3) hasAll.resolve();
   };
-  const serving = method.callJson(requests(), send, { signal } as unknown as Call);
+  const serving = method.callJson(requests(), send, { signal, peer: {} } as unknown as Call);
   await hasAll.promise;
   expect(answers).toMatchObject([{ watch_id: "7" }, { watch_id: "3" }, { watch_id: "9" }]);
   closing.abort();
   feed.close();
   await serving;
+});
+
+test("the watches of a connection take at most 128 MiB, on all its streams together", async () => {
+  await using server = await startSynod();
+  const [client, other] = [new RawClient(server.port), new RawClient(server.port)];
+  const request = encodeFrame(WatchRequest, { create_request: { key: Buffer.alloc(2 ** 20, "k") } });
+  const create = async (by: RawClient) => {
+    const stream = by.open("/etcdserverpb.Watch/Watch");
+    stream.write(request);
+    const { value } = await messagesOf(stream, WatchResponse).next();
+    return { stream, refusal: value?.cancel_reason };
+  };
+  const first = await create(client);
+  for (let count = 1; count < 128; count++) expect((await create(client)).refusal).toBe("");
+  expect((await create(client)).refusal).toBe("synod: too many watches on this connection");
+  expect((await create(other)).refusal).toBe("");
+  first.stream.destroy();
+  await expect.poll(async () => (await create(client)).refusal).toBe("");
+  client.close();
+  other.close();
 });

@@ -3,13 +3,12 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
+/** Each connection has one object of its own. */
 export interface Peer {
   /** Undefined for a client without a valid certificate. */
   readonly certificate: X509Certificate | undefined;
   readonly commonName: string | undefined;
 }
-
-const nobody: Peer = { certificate: undefined, commonName: undefined };
 
 /** The result for each connection is remembered, because parsing a certificate takes longer than a call. */
 const known = new WeakMap<Socket, Peer>();
@@ -21,7 +20,7 @@ export function peerOf(socket: Socket): Peer {
 }
 
 function readPeer(socket: Partial<TLSSocket>): Peer {
-  if (socket.authorized !== true) return nobody;
+  if (socket.authorized !== true) return { certificate: undefined, commonName: undefined };
   const certificate = socket.getPeerX509Certificate?.();
   const [, commonName] = /^CN=(.*)$/m.exec(certificate?.subject ?? "") ?? [];
   return { certificate, commonName };

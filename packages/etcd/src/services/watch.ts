@@ -7,6 +7,7 @@ import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from
 import type { Draft, Message } from "../protobuf/message.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
 import { stream, type Call, type Method, type Send } from "../server/method.ts";
+import type { Peer } from "../server/peer.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { bytesOf, compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
@@ -26,10 +27,22 @@ const progressMs = 5000;
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
 const maxCreating = 256;
 
+/** How much memory the watches of one connection may take, and what a watch takes beside its keys. */
+const maxWatchBytes = 128 * 1024 * 1024;
+const watchBytes = 1024;
+
+/** The memory that the watches of a connection take, on all its streams. */
+interface Usage {
+  sizeBytes: number;
+}
+
 export function watchMethods(backing: Backing, feed: Feed): readonly Method[] {
+  const usages = new WeakMap<Peer, Usage>();
   return [
     stream("/etcdserverpb.Watch/Watch", ["/v3/watch"], WatchRequest, WatchResponse, async (requests, send, call) => {
-      const watches = new WatchStream(backing, feed, send, call);
+      const usage = usages.get(call.peer) ?? { sizeBytes: 0 };
+      usages.set(call.peer, usage);
+      const watches = new WatchStream(backing, feed, send, call, usage);
       try {
         // The client may have sent all its requests, but still wants to receive changes.
         const gone = goneOf(call.signal);
@@ -46,6 +59,7 @@ class WatchStream {
   readonly #feed: Feed;
   readonly #send: Send<Draft<typeof WatchResponse>>;
   readonly #call: Call;
+  readonly #usage: Usage;
   readonly #watchers = new Map<WatchId, Watcher>();
   readonly #failed = Promise.withResolvers<never>();
   readonly #ticking = setInterval(() => void this.#tellProgress(), progressMs);
@@ -58,11 +72,12 @@ class WatchStream {
   #isAnsweringProgress = false;
   #isClosed = false;
 
-  constructor(backing: Backing, feed: Feed, send: Send<Draft<typeof WatchResponse>>, call: Call) {
+  constructor(backing: Backing, feed: Feed, send: Send<Draft<typeof WatchResponse>>, call: Call, usage: Usage) {
     this.#backing = backing;
     this.#feed = feed;
     this.#send = send;
     this.#call = call;
+    this.#usage = usage;
     this.#failed.promise.catch(() => undefined);
   }
 
@@ -89,7 +104,7 @@ class WatchStream {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#ticking);
-    for (const watcher of this.#watchers.values()) watcher.close();
+    for (const watcher of this.#watchers.values()) this.#remove(watcher);
   }
 
   /** Clients expect the answers in the order of their requests. */
@@ -118,7 +133,8 @@ class WatchStream {
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
     const watcher = new Watcher(
       id,
-      request,
+      // Otherwise, the keys would keep everything in memory that was received with them.
+      { ...request, key: new Uint8Array(request.key), range_end: new Uint8Array(request.range_end) },
       start === 0 ? position + 1 : start,
       { backing: this.#backing, feed: this.#feed },
       {
@@ -129,6 +145,7 @@ class WatchStream {
       },
     );
     this.#watchers.set(id, watcher);
+    this.#usage.sizeBytes += sizeOf(request);
     const room = this.#write(position, { watch_id: id, created: true });
     watcher.start();
     await room;
@@ -137,6 +154,7 @@ class WatchStream {
   #refusal({ watch_id: id, key, range_end: end }: Message<typeof WatchCreateRequest>): string | undefined {
     if (end.length > 0 && !isOpen(end) && Buffer.compare(key, end) >= 0) return "mvcc: watcher range is empty";
     if (id !== 0 && this.#watchers.has(id)) return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (this.#usage.sizeBytes >= maxWatchBytes) return "synod: too many watches on this connection";
     return undefined;
   }
 
@@ -166,7 +184,7 @@ class WatchStream {
 
   #remove(watcher: Watcher): void {
     watcher.close();
-    this.#watchers.delete(watcher.id);
+    if (this.#watchers.delete(watcher.id)) this.#usage.sizeBytes -= sizeOf(watcher.request);
   }
 
   #fail(watcher: Watcher, failure: unknown): void {
@@ -231,6 +249,10 @@ class WatchStream {
     }
     return this.#room;
   }
+}
+
+function sizeOf({ key, range_end: end }: Message<typeof WatchCreateRequest>): number {
+  return watchBytes + key.length + end.length;
 }
 
 /** Resolves when the client has disconnected. */
