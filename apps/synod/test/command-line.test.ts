@@ -41,7 +41,7 @@ describe("an invalid command line gives one line:", () => {
       "bench --payload 1048569 --seconds 0",
       '(error) --payload: expected a whole number from 0 to 1048568, got "1048569"; see synod bench --help',
     ],
-    ["bench --payload 1572865", "(error) --payload 1572865: a stored value has at most 1572864 bytes"],
+    ["bench --payload 524289", "(error) --payload 524289: the benchmark stores values of at most 524288 bytes"],
     [
       "up --quorums 2",
       '(error) --quorums: expected sizes by name, such as quorum=3,faults=1, or those of phase 1 and phase 2, such as 3,1, got "2"; see synod up --help',

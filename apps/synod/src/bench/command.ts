@@ -148,9 +148,9 @@ export const benchCommand = Command.make(
           print(report, showStream),
         );
       }
-      if (operation !== "send" && cluster.payloadBytes > limits.largeStoredBytes) {
+      if (operation !== "send" && cluster.payloadBytes > limits.storedBytes) {
         return yield* refuse(
-          `--payload ${cluster.payloadBytes}: a stored value has at most ${limits.largeStoredBytes} bytes`,
+          `--payload ${cluster.payloadBytes}: the benchmark stores values of at most ${limits.storedBytes} bytes`,
         );
       }
       const settings = { ...cluster, operation, senders: sending };
