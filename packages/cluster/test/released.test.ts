@@ -15,7 +15,7 @@ const released = join(import.meta.dirname, "released");
  * It was written with small log files and snapshots: sixty keys, ten appends, node 4 in place of
  * node 1, a deletion, two more keys, and kill -9 after the last acknowledgement.
  */
-test("format 3 opens whole, with what was acknowledged and who is a member", async () => {
+test("a folder of format 3 opens with all acknowledged writes and its members", async () => {
   const data = newFolder();
   cpSync(join(released, "format-3"), data, { recursive: true });
   await using cluster = await Cluster.start({ data, placement: "node" });

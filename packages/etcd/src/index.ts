@@ -25,11 +25,8 @@ import { maintenanceMethods } from "./services/maintenance.ts";
 import { watchMethods } from "./services/watch.ts";
 import type { EtcdStore } from "./store.ts";
 
-export { resetAccounts, type ResetOptions } from "./auth/reset-accounts.ts";
 export { exportToEtcd, storedAccounts, type Exported } from "./copy/export-to-etcd.ts";
-export { followEtcd, type Followed, type FollowOptions, type FollowProgress } from "./copy/follow-etcd.ts";
 export { downloadSnapshot, importFromEtcd } from "./copy/import-from-etcd.ts";
-export { ImportRefused } from "./copy/import-refused.ts";
 export type { Imported, ImportOptions } from "./copy/importer.ts";
 export { GrpcError } from "./errors.ts";
 export { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "./remote/connection.ts";

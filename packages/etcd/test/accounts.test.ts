@@ -3,7 +3,8 @@ import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { encodeAccounts } from "../src/auth/accounts-format.ts";
 import { noAccounts } from "../src/auth/accounts.ts";
-import { clusterSource, EtcdServer, resetAccounts } from "../src/index.ts";
+import { clusterSource, EtcdServer } from "../src/index.ts";
+import { resetAccounts } from "../src/internal.ts";
 import { enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 

@@ -5,17 +5,14 @@ import {
   downloadSnapshot,
   EtcdConnection,
   exportToEtcd,
-  followEtcd,
   importFromEtcd,
-  ImportRefused,
   NoBoltFile,
   storedAccounts,
   takeSnapshot,
   type EtcdAddress,
   type EtcdStore,
-  type Followed,
-  type FollowProgress,
 } from "@synod/etcd";
+import { followEtcd, ImportRefused, type Followed, type FollowProgress } from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node";
 import { errorCode, errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";

@@ -1,5 +1,5 @@
 /** `synod reset-accounts`: replaces the users and roles of etcd's clients. */
-import { resetAccounts } from "@synod/etcd";
+import { resetAccounts } from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
