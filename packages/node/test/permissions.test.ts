@@ -1,6 +1,8 @@
 import { connect, NotPermitted, type ConnectOptions } from "@synod/client";
+import { internalsOf } from "@synod/client/internal";
 import { loadClientConfigPromise, loadNodeConfigPromise, type Node } from "@synod/node";
 import { addClient, initCluster } from "@synod/node/init";
+import { encodeAccounts, encodeWriteAccounts } from "@synod/store/internal";
 import { freePorts, parsePlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
@@ -71,6 +73,25 @@ test("a client may do what its certificate allows, and is refused everything els
   await all.multicast(2).send("hello", patient);
   expect(await message).toMatchObject({ value: "hello" });
   expect(await client.get("city", patient)).toBe("Vienna");
+});
+
+test("a client that may write cannot reach the accounts, even with a codec of its own", async () => {
+  const writer = await Effect.runPromise(addClient(folder, "account-writer", "write"));
+  await using cluster = await connect(await settingsOf(writer));
+  const raw = cluster.machineClient<null, null, null, null>({
+    encodeCommand: (command) => encodeWriteAccounts(command, { version: 0, bytes: Uint8Array.of(1) }),
+    encodeQuery: (query) => encodeAccounts(query, undefined),
+    readReply: () => null,
+    readAnswer: () => null,
+  });
+  await cluster.client().put("allowed", "yes", patient);
+  const calls = await Promise.allSettled([
+    raw.command(null, { deadlineMs: 1000 }),
+    raw.query(null, { deadlineMs: 1000 }),
+  ]);
+  expect(calls.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  await using administrator = await connect(await settingsOf("client"));
+  expect(await internalsOf(administrator.client())?.accounts(patient)).toMatchObject({ version: 0 });
 });
 
 test("a client without a certificate or without TLS is refused", async () => {
