@@ -3,7 +3,9 @@ import { RequestWriter, QueryWriter } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import * as calls from "../src/internal.ts";
-import { bytes, text } from "./store-model.ts";
+
+const bytes = (text: string): Uint8Array<ArrayBuffer> => new Uint8Array(Buffer.from(text, "latin1"));
+const text = (given: Uint8Array): string => Buffer.from(given).toString("latin1");
 
 const mebibyte = 1024 * 1024;
 type Write = (writer: ByteWriter) => void;

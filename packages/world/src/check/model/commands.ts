@@ -15,10 +15,34 @@ export interface Comparison extends Keys {
   readonly operand: string | bigint;
 }
 
+/** A number that is 0 or missing restricts nothing. */
+export interface Range extends Keys {
+  readonly revision: number;
+  readonly limit?: number | undefined;
+  readonly order?: { readonly by: OrderBy; readonly descending?: boolean | undefined } | undefined;
+  readonly keysOnly?: boolean | undefined;
+  readonly countOnly?: boolean | undefined;
+  readonly minModRevision?: number | undefined;
+  readonly maxModRevision?: number | undefined;
+  readonly minCreateRevision?: number | undefined;
+  readonly maxCreateRevision?: number | undefined;
+}
+
+type OrderBy = "key" | "version" | "createRevision" | "modRevision" | "value";
+
+/** With `previous`, the reply contains what the operation has replaced or deleted. */
 export type Operation =
-  | { kind: "put"; key: string; value: string; lease: bigint; keepValue: boolean; keepLease: boolean }
-  | ({ kind: "delete" } & Keys)
-  | { kind: "range"; revision: number }
+  | {
+      kind: "put";
+      key: string;
+      value: string;
+      lease: bigint;
+      keepValue: boolean;
+      keepLease: boolean;
+      previous?: boolean;
+    }
+  | ({ kind: "delete"; previous?: boolean } & Keys)
+  | ({ kind: "range" } & Range)
   | Transaction;
 
 export interface Transaction {
@@ -144,14 +168,24 @@ function readOperation(bytes: Bytes): Operation {
   if (kind === "transaction") return readTransaction(bytes);
   if (kind === "put") {
     const [key, value, flags] = [bytes.text(), bytes.text(), bytes.small(1)];
-    return { kind, key, value, keepValue: (flags & 2) !== 0, keepLease: (flags & 4) !== 0, lease: bytes.number(8) };
+    const [previous, keepValue, keepLease] = [(flags & 1) !== 0, (flags & 2) !== 0, (flags & 4) !== 0];
+    return { kind, key, value, previous, keepValue, keepLease, lease: bytes.number(8) };
   }
-  const keys = readKeys(bytes);
-  bytes.small(1);
-  if (kind === "delete") return { kind, ...keys };
-  // A range changes nothing. Only its revision matters, because it can make the store refuse the transaction.
-  bytes.small(1);
-  const revision = bytes.small(8);
-  bytes.text(6 * 8);
-  return { kind, revision };
+  const [keys, flags] = [readKeys(bytes), bytes.small(1)];
+  if (kind === "delete") return { kind, ...keys, previous: flags === 1 };
+  const by = bytes.oneOf<OrderBy>("key", "version", "createRevision", "modRevision", "value");
+  const [revision, limit, _skipped] = [bytes.small(8), bytes.small(8), bytes.small(8)];
+  return {
+    kind,
+    ...keys,
+    revision,
+    limit,
+    order: { by, descending: (flags & 4) !== 0 },
+    keysOnly: (flags & 1) !== 0,
+    countOnly: (flags & 2) !== 0,
+    minModRevision: bytes.small(8),
+    maxModRevision: bytes.small(8),
+    minCreateRevision: bytes.small(8),
+    maxCreateRevision: bytes.small(8),
+  };
 }

@@ -2,7 +2,7 @@
  * What the store must do, written to be obviously right and not to be fast: revisions, transactions, leases, compaction and
  * the changes that watches report. It imports nothing from the store. The rules are those of etcd's API.
  */
-import type { Command, Comparison, Keys, Operation, Transaction } from "./commands.ts";
+import type { Command, Comparison, Keys, Operation, Range, Transaction } from "./commands.ts";
 
 export interface Version {
   readonly key: string;
@@ -27,19 +27,34 @@ export interface Outcome {
     "noRevisions" | "duplicateKey" | "noKey" | "noLease" | "leaseExists" | "compacted" | "futureRevision";
   /** For a transaction. */
   readonly succeeded?: boolean;
+  /** For a transaction: one for each operation that has run. */
+  readonly replies?: readonly Reply[];
   /** For a grant or a renewal. */
   readonly lease?: bigint;
 }
 
+export type Reply =
+  | { kind: "put"; previous: Version | undefined }
+  | { kind: "delete"; deleted: number; previous: readonly Version[] }
+  | { kind: "range"; revision: number; count: number; more: boolean; records: readonly Version[] }
+  | { kind: "transaction"; succeeded: boolean; replies: readonly Reply[] };
+
 type Step = Exclude<Operation, Transaction>;
+
+/** A transaction after its comparisons. */
+interface Chosen {
+  readonly kind: "chosen";
+  readonly succeeded: boolean;
+  readonly operations: readonly (Step | Chosen)[];
+}
 
 export class StoreModel {
   /** 0 while the store has no revisions. */
   revision: number;
   /** All changes since the store has revisions. A compaction removes none, so that late answers can be judged. */
-  readonly changes: Change[] = [];
+  changes: Change[] = [];
   readonly leases = new Map<bigint, { readonly ttlSeconds: number; readonly renewal: number }>();
-  readonly #keys = new Map<string, Version>();
+  #keys = new Map<string, Version>();
   #compacted: number;
   /** Grants and renewals are numbered together. */
   #renewals = 0;
@@ -54,12 +69,23 @@ export class StoreModel {
 
   /** The keys of a range in order, by default as they are now. */
   range(keys: Keys, revision = this.revision): readonly Version[] {
-    const then = new Map(this.#keys);
-    for (const { key, before } of this.changes.filter((change) => change.revision > revision).reverse()) {
-      if (before === undefined) then.delete(key);
-      else then.set(key, before);
-    }
-    return [...then.values()].filter(({ key }) => contains(keys, key)).sort(byKey);
+    return [...this.#keysAt(revision).values()].filter(({ key }) => contains(keys, key)).sort(byKey);
+  }
+
+  changesAfter(revision: number): readonly Change[] {
+    return this.changes.slice(this.changes.findLastIndex((change) => change.revision <= revision) + 1);
+  }
+
+  /** A copy with the keys and changes of a revision, to try commands on. It has the present leases and compaction. */
+  at(revision: number): StoreModel {
+    const copy = new StoreModel(true);
+    copy.revision = revision;
+    copy.#keys = this.#keysAt(revision);
+    copy.changes = this.changes.slice(0, this.changes.length - this.changesAfter(revision).length);
+    for (const [id, lease] of this.leases) copy.leases.set(id, lease);
+    copy.#compacted = this.#compacted;
+    copy.#renewals = this.#renewals;
+    return copy;
   }
 
   /** A command that changes keys adds one revision, and all its changes get it. */
@@ -68,6 +94,15 @@ export class StoreModel {
     const outcome = this.#run(command, slot);
     if (this.changes.length > count) this.revision += 1;
     return outcome;
+  }
+
+  #keysAt(revision: number): Map<string, Version> {
+    const then = new Map(this.#keys);
+    for (const { key, before } of this.changesAfter(revision).toReversed()) {
+      if (before === undefined) then.delete(key);
+      else then.set(key, before);
+    }
+    return then;
   }
 
   #run(command: Command, slot: number): Outcome {
@@ -124,26 +159,57 @@ export class StoreModel {
   #transact(transaction: Transaction): Outcome {
     if (writesTwice(transaction)) return { refusal: "duplicateKey" };
     // All comparisons and checks see the store as it was before the transaction.
-    const succeeded = transaction.compare.every((each) => this.#holds(each));
-    const steps = this.#stepsOf(transaction);
-    const refusal = steps.map((step) => this.#refusalOf(step)).find((each) => each !== undefined);
+    const chosen = this.#choose(transaction);
+    const refusals = allSteps(chosen).map((step) => this.#refusalOf(step));
+    const refusal = refusals.find((each) => each !== undefined);
     if (refusal !== undefined) return { refusal };
-    for (const step of steps) {
-      if (step.kind === "delete") this.#delete(({ key }) => contains(step, key));
-      if (step.kind !== "put") continue;
-      const held = this.get(step.key);
-      this.#put(
-        step.key,
-        step.keepValue && held ? held.value : step.value,
-        step.keepLease && held ? held.lease : step.lease,
-      );
-    }
-    return { succeeded };
+    return { succeeded: chosen.succeeded, replies: chosen.operations.map((each) => this.#perform(each)) };
   }
 
-  #stepsOf({ compare, success, failure }: Transaction): readonly Step[] {
-    const chosen = compare.every((each) => this.#holds(each)) ? success : failure;
-    return chosen.flatMap((each) => (each.kind === "transaction" ? this.#stepsOf(each) : each));
+  #choose({ compare, success, failure }: Transaction): Chosen {
+    const succeeded = compare.every((each) => this.#holds(each));
+    const operations = (succeeded ? success : failure).map((each) =>
+      each.kind === "transaction" ? this.#choose(each) : each,
+    );
+    return { kind: "chosen", succeeded, operations };
+  }
+
+  /** An operation sees what the earlier ones of its transaction have written. */
+  #perform(step: Step | Chosen): Reply {
+    switch (step.kind) {
+      case "chosen": {
+        const replies = step.operations.map((each) => this.#perform(each));
+        return { kind: "transaction", succeeded: step.succeeded, replies };
+      }
+      case "range":
+        return this.#read(step);
+      case "delete": {
+        const found = this.range(step, Infinity);
+        this.#delete(({ key }) => contains(step, key));
+        return { kind: "delete", deleted: found.length, previous: step.previous ? found : [] };
+      }
+      case "put": {
+        const held = this.get(step.key);
+        const value = step.keepValue && held ? held.value : step.value;
+        this.#put(step.key, value, step.keepLease && held ? held.lease : step.lease);
+        return { kind: "put", previous: step.previous ? held : undefined };
+      }
+    }
+  }
+
+  /** The count is that of the whole range. Records that are equal in the requested order stay in the order of their keys. */
+  #read(range: Range): Reply {
+    const found = this.range(range, range.revision || Infinity);
+    const revision = this.changesAfter(this.revision).length > 0 ? this.revision + 1 : this.revision;
+    const { by, descending } = range.order ?? { by: "key" };
+    const wanted = (range.countOnly ? [] : found)
+      .filter(({ modRevision }) => isBetween(modRevision, range.minModRevision, range.maxModRevision))
+      .filter(({ createRevision }) => isBetween(createRevision, range.minCreateRevision, range.maxCreateRevision))
+      .sort((one, other) => (one[by] === other[by] ? 0 : one[by] < other[by] ? -1 : 1) * (descending ? -1 : 1));
+    const records = wanted
+      .slice(0, range.limit || Infinity)
+      .map((each) => (range.keysOnly ? { ...each, value: "" } : each));
+    return { kind: "range", revision, count: found.length, more: records.length < wanted.length, records };
   }
 
   #refusalOf(step: Step): Outcome["refusal"] {
@@ -198,8 +264,12 @@ export class StoreModel {
   }
 }
 
-function contains({ key: first, end }: Keys, key: string): boolean {
+export function contains({ key: first, end }: Keys, key: string): boolean {
   return end === undefined ? key === first : key >= first && (end === "\0" || key < end);
+}
+
+function isBetween(number: number, min = 0, max = 0): boolean {
+  return number >= min && number <= (max || Infinity);
 }
 
 function byKey(one: Version, other: Version): number {
@@ -219,7 +289,9 @@ function writesTwice({ success, failure }: Transaction): boolean {
   );
 }
 
-function allSteps(operation: Operation): readonly Step[] {
+/** The puts, deletes and ranges that may run. */
+export function allSteps(operation: Operation | Chosen): readonly Step[] {
+  if (operation.kind === "chosen") return operation.operations.flatMap(allSteps);
   return operation.kind === "transaction"
     ? [...operation.success, ...operation.failure].flatMap(allSteps)
     : [operation];
