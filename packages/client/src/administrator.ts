@@ -11,6 +11,7 @@ import type {
   Redirect,
 } from "@synod/protocol";
 import type { CallOptions } from "./base/admission.ts";
+import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { ChangeRefused, NoQuorum, Timeout } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
@@ -90,6 +91,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
    * still happen.
    */
   async change(change: Change, options: CallOptions = {}): Promise<ChangeMade> {
+    requireKnown("change", options, queryOptions);
     const made = await this.#request(change, options);
     if (made === undefined) throw new TypeError("expected the answer to a change of members");
     return made;
@@ -102,6 +104,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
    * Rejects as `change` does.
    */
   async transfer(node: number, options: CallOptions = {}): Promise<void> {
+    requireKnown("transfer", options, queryOptions);
     await this.#request({ leader: node }, options);
   }
 

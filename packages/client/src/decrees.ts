@@ -4,6 +4,7 @@
  */
 import { addressOf, type DecreeMessage } from "@synod/protocol";
 import type { CallOptions } from "./base/admission.ts";
+import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { Overloaded } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
@@ -49,6 +50,7 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
    * UnreadableReply when the chosen value is not text; `proposeBytes` accepts any.
    */
   async propose(name: string | Uint8Array, value: string | Uint8Array, options?: CallOptions): Promise<string> {
+    requireKnown("propose", options, queryOptions);
     return decodeText(await this.proposeBytes(name, value, options), "proposeBytes");
   }
 
@@ -58,6 +60,7 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
     value: string | Uint8Array,
     options?: CallOptions,
   ): Promise<Uint8Array<ArrayBuffer>> {
+    requireKnown("proposeBytes", options, queryOptions);
     const proposal = { name: encodeShortKey(name), value: encodeShortValue(value), node: this.#node };
     return this.#calls.call(nameOf(proposal.name), proposal, options);
   }

@@ -173,6 +173,27 @@ export class LockLost extends Data.TaggedError("LockLost")<{
   }
 }
 
+/** A value does not fit the schema of its collection. Nothing was written. */
+export class InvalidValue extends Data.TaggedError("InvalidValue")<{
+  /** The key in the store, with the prefix of the collection. */
+  readonly key: string;
+  /** True for a value that was read from the store, false for one that was to be written. */
+  readonly isStored: boolean;
+  /** What is wrong, and the names of the fields that lead there. */
+  readonly issues: readonly { readonly path: readonly string[]; readonly message: string }[];
+}> {
+  override get message(): string {
+    const shown = this.issues
+      .slice(0, 5)
+      .map(({ path, message }) => [path.join("."), message].filter(Boolean).join(": "));
+    if (shown.length < this.issues.length) shown.push(`and ${this.issues.length - shown.length} more`);
+    const [key, faults] = [JSON.stringify(this.key), shown.join("; ")];
+    return this.isStored
+      ? `the stored value of ${key} does not fit the schema (${faults}): put another value, delete the key, or let the schema accept it`
+      : `the value for ${key} does not fit the schema, and was not stored (${faults})`;
+  }
+}
+
 /** The client was asked for a service that the cluster's protocol does not have. */
 export class WrongService extends Data.TaggedError("WrongService")<{
   readonly message: string;

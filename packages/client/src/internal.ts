@@ -4,3 +4,4 @@ export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
 export { continued } from "./key-value/changes.ts";
+export { nearest } from "./base/nearest.ts";

@@ -8,6 +8,7 @@ import { addressOf, type Address } from "@synod/protocol";
 import * as commit from "@synod/protocol/commit";
 import { performance } from "node:perf_hooks";
 import type { CallOptions } from "./base/admission.ts";
+import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
 import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
@@ -41,24 +42,28 @@ export class PrimaryClient extends ClientBase<Message> {
 
   /** Stores a value. Rejects with Timeout, Overloaded, Cancelled, Closed, or LimitError when key or value is too large. */
   async put(key: string | Uint8Array, value: string | Uint8Array, options?: CallOptions): Promise<void> {
+    requireKnown("put", options, queryOptions);
     const write = { key: encodeShortKey(key), value: encodeShortValue(value), removed: false };
     await this.#call({ kind: "Put", sequence: this.#next(), ...write }, options);
   }
 
   /** Removes a value if there is one. Rejects as `put` does. */
   async delete(key: string | Uint8Array, options?: CallOptions): Promise<void> {
+    requireKnown("delete", options, queryOptions);
     const write = { key: encodeShortKey(key), value: new Uint8Array(0), removed: true };
     await this.#call({ kind: "Put", sequence: this.#next(), ...write }, options);
   }
 
   /** Like `getBytes`, but as a string. Rejects with UnreadableReply if the value is not text. */
   async get(key: string | Uint8Array, options?: CallOptions): Promise<string | undefined> {
+    requireKnown("get", options, queryOptions);
     const value = await this.getBytes(key, options);
     return value && decodeText(value, "getBytes");
   }
 
   /** The value on the server that considers itself the primary; undefined if there is none. Rejects like `put`. */
   async getBytes(key: string | Uint8Array, options?: CallOptions): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    requireKnown("getBytes", options, queryOptions);
     const reply = await this.#call({ kind: "Get", key: encodeShortKey(key), sequence: this.#next() }, options);
     return reply.kind === "GetReply" && reply.found ? new Uint8Array(reply.value) : undefined;
   }

@@ -5,6 +5,7 @@
 import { addressOf, ballotOwner, limits, nodeOf, roleOf, type Address, type NodeRole } from "@synod/protocol";
 import * as commit from "@synod/protocol/commit";
 import type { CallOptions } from "./base/admission.ts";
+import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls } from "./base/calls.ts";
 import { CommandRefused, Overloaded, TransactionExpired } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
@@ -60,6 +61,7 @@ export class TransactionClient extends ClientBase<Message> {
 
   /** Begins a transaction, and resolves with its number. Rejects with Timeout, Overloaded, Cancelled or Closed. */
   async begin(options?: CallOptions): Promise<number> {
+    requireKnown("begin", options, queryOptions);
     this.#sequence += 1;
     const sequence = this.#sequence;
     const send = (tries: number): void => {
@@ -84,6 +86,7 @@ export class TransactionClient extends ClientBase<Message> {
     value: string | Uint8Array,
     options?: CallOptions,
   ): Promise<void> {
+    requireKnown("put", options, queryOptions);
     const writes = this.#writesOf(transaction);
     const write = { key: encodeShortKey(key), value: encodeShortValue(value) };
     const node = commit.ownerOf(write.key, this.#options.nodes);
@@ -113,6 +116,7 @@ export class TransactionClient extends ClientBase<Message> {
    * outcome is forgotten.
    */
   async commit(transaction: number, options?: CallOptions): Promise<boolean> {
+    requireKnown("commit", options, queryOptions);
     const participants = sharesOf(this.#writesOf(transaction));
     if (participants.length > 0) {
       const send = (tries: number): void => this.#askToCommit({ transaction, participants }, tries);
@@ -150,6 +154,7 @@ export class TransactionClient extends ClientBase<Message> {
 
   /** Like `getBytes`, but as a string. Rejects with UnreadableReply if the value is not text. */
   async get(key: string | Uint8Array, options?: CallOptions): Promise<string | undefined> {
+    requireKnown("get", options, queryOptions);
     const value = await this.getBytes(key, options);
     return value && decodeText(value, "getBytes");
   }
@@ -159,6 +164,7 @@ export class TransactionClient extends ClientBase<Message> {
    * written it.
    */
   async getBytes(key: string | Uint8Array, options?: CallOptions): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    requireKnown("getBytes", options, queryOptions);
     const name = encodeShortKey(key);
     this.#sequence += 1;
     const sequence = this.#sequence;

@@ -1,5 +1,6 @@
 /** The methods of the key-value client that the services use. */
-import type { KeyValueClient } from "@synod/client";
+import type { Changes, ChangesOptions, KeyValueClient, QueryOptions, RangeQuery, RangeReply } from "@synod/client";
+import type { Transaction, TransactionReply, WriteOptions } from "@synod/client";
 
 export type {
   CallOptions,
@@ -20,7 +21,12 @@ export type {
 } from "@synod/client";
 export type { StoreInternals, StoreStatus } from "@synod/client/internal";
 
-export type EtcdStore = Pick<
+/** Its ranges and transactions have only their complete form, with bytes, for which the services check permissions. */
+export interface EtcdStore extends Pick<
   KeyValueClient,
-  "range" | "transact" | "compact" | "grantLease" | "revokeLease" | "renewLease" | "lease" | "leases" | "changes"
->;
+  "compact" | "grantLease" | "revokeLease" | "renewLease" | "lease" | "leases"
+> {
+  range(request: RangeQuery, options?: QueryOptions): Promise<RangeReply>;
+  transact(transaction: Transaction, options?: WriteOptions): Promise<TransactionReply>;
+  changes(options: ChangesOptions): Changes;
+}

@@ -51,6 +51,16 @@ export function decodeText(bytes: Uint8Array, asBytes: string): string {
   }
 }
 
+/** Decodes UTF-8; undefined when the bytes are invalid. */
+export function exactText(bytes: Uint8Array): string | undefined {
+  try {
+    return decoder.decode(bytes);
+  } catch (failure) {
+    if (failure instanceof TypeError) return undefined;
+    throw failure;
+  }
+}
+
 /** The value of a key in the machine's answer. @throws UnreadableReply when it is not UTF-8; DecodeError */
 export function readText(reply: ByteReader): string | undefined {
   try {

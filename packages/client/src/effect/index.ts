@@ -2,5 +2,6 @@
  * All clients for Effect programs.
  */
 export { KeyValue, type ElectionEffects } from "./key-value.ts";
+export type { CollectionEffects } from "./collection.ts";
 export * from "./machine.ts";
 export * from "./multicast.ts";

@@ -5,9 +5,11 @@ import * as Context from "effect/Context";
 import type * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
-import { ChangesMissed } from "../errors.ts";
+import type { StandardSchemaV1 } from "effect/StandardSchema";
+import { ChangesMissed, type LockLost } from "../errors.ts";
 import type { BarrierOptions } from "../key-value/barrier.ts";
-import type { EntryPage, KeyPage, KeyValueClient, PageOptions } from "../key-value/key-value.ts";
+import type { KeyValueClient } from "../key-value/key-value.ts";
+import type { EntryPage, KeyPage, PageOptions } from "../key-value/pages.ts";
 import type { Lock, LockOptions } from "../key-value/lock.ts";
 import type { LockHolder } from "../key-value/lock-holder.ts";
 import type { Registration, RegistrationOptions } from "../key-value/registration.ts";
@@ -15,9 +17,21 @@ import type { SemaphoreOptions } from "../key-value/semaphore.ts";
 import type { Held } from "../key-value/tenure.ts";
 import type { Change, WatchOptions } from "../key-value/watching.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
+import { collectionEffects, type CollectionEffects, type Putting } from "./collection.ts";
 import { heldInScope } from "./held.ts";
-import { storeCall, storeEffects, type StoreEffects, type StoreFailure } from "./store.ts";
+import {
+  plainWrite,
+  storeCall,
+  storeEffects,
+  write,
+  type StoreEffects,
+  type StoreFailure,
+  type Write,
+  type Writing,
+} from "./store.ts";
 import { streamOf } from "./stream.ts";
+
+type Data = string | Uint8Array;
 
 export interface ElectionEffects {
   /** Succeeds when this client leads. The client resigns when the scope closes. */
@@ -31,8 +45,8 @@ export interface ElectionEffects {
 export class KeyValue extends Context.Service<
   KeyValue,
   StoreEffects & {
-    /** Stores a value. */
-    put(key: string | Uint8Array, value: string | Uint8Array): Effect.Effect<void, Failure>;
+    /** Stores a value. With `ttlMs` or `lease`, the key expires. */
+    readonly put: Write<[key: Data, value: Data], void, Failure, Putting>;
     /**
      * The value as text; undefined when the key does not exist. Fails with `UnreadableReply` when the value is not
      * text.
@@ -41,20 +55,34 @@ export class KeyValue extends Context.Service<
     /** The value as bytes; undefined when the key does not exist. */
     getBytes(key: string | Uint8Array, options?: Reading): Effect.Effect<Uint8Array<ArrayBuffer> | undefined, Failure>;
     /** Adds to the end of a value. Succeeds with its new length in bytes. */
-    append(key: string | Uint8Array, value: string | Uint8Array): Effect.Effect<number, Failure>;
+    readonly append: Write<[key: Data, value: Data], number>;
     /** Removes a key. Succeeds with whether it existed. */
-    delete(key: string | Uint8Array): Effect.Effect<boolean, Failure>;
+    readonly delete: Write<[key: Data], boolean>;
     /** Removes all keys that begin with `prefix`, one after the other. Succeeds with their number. */
-    deletePrefix(prefix: string | Uint8Array): Effect.Effect<number, Failure>;
+    readonly deletePrefix: Write<[prefix: Data], number>;
     /**
      * Stores `value` if the present value is `expected` (undefined: if the key does not exist). Succeeds with whether
      * it was stored.
      */
-    cas(
-      key: string | Uint8Array,
-      expected: string | Uint8Array | undefined,
-      value: string | Uint8Array,
-    ): Effect.Effect<boolean, Failure>;
+    readonly cas: Write<[key: Data, expected: Data | undefined, value: Data], boolean>;
+    /**
+     * Stores what `change` makes of the present value, and succeeds with it. If `change` returns undefined, the key stays as
+     * it is. `change` runs again if another client writes the key meanwhile.
+     */
+    update<Next extends Data | undefined>(
+      key: Data,
+      change: (value: string | undefined) => Next,
+    ): Effect.Effect<Next, StoreFailure>;
+    update<Next extends Data | undefined>(
+      key: Data,
+      change: (value: string | undefined) => Next,
+      options: Writing | undefined,
+    ): Effect.Effect<Next, StoreFailure | LockLost>;
+    /** The keys that begin with `prefix`, with JSON values that fit a Standard Schema. */
+    collection<Value, Input = Value>(
+      prefix: string,
+      schema: StandardSchemaV1<Input, Value>,
+    ): CollectionEffects<Value, Input>;
     /** A page of the keys that begin with `prefix`, in the order of their bytes; `UnreadableReply` when one is no text. */
     keys(prefix?: string | Uint8Array, options?: Omit<PageOptions, "signal">): Effect.Effect<KeyPage, Failure>;
     /** The same with their values; `UnreadableReply` when a key or value is not text. */
@@ -86,13 +114,24 @@ export class KeyValue extends Context.Service<
 >()("@synod/client/KeyValue") {
   /** The service over a client; interrupting an effect cancels its call. */
   static readonly over = (client: KeyValueClient): KeyValue["Service"] => ({
-    put: (key, value) => call((signal) => client.put(key, value, { signal })),
+    put: (key: Data, value: Data, options?: Putting) =>
+      plainWrite(options, (signal) => client.put(key, value, { ...options, signal })),
     get: (key, options) => call((signal) => client.get(key, { ...options, signal })),
     getBytes: (key, options) => call((signal) => client.getBytes(key, { ...options, signal })),
-    append: (key, value) => call((signal) => client.append(key, value, { signal })),
-    delete: (key) => call((signal) => client.delete(key, { signal })),
-    deletePrefix: (prefix) => call((signal) => client.deletePrefix(prefix, { signal })),
-    cas: (key, expected, value) => call((signal) => client.cas(key, expected, value, { signal })),
+    append: (key: Data, value: Data, options?: Writing) =>
+      plainWrite(options, (signal) => client.append(key, value, { ...options, signal })),
+    delete: (key: Data, options?: Writing) =>
+      plainWrite(options, (signal) => client.delete(key, { ...options, signal })),
+    deletePrefix: (prefix: Data, options?: Writing) =>
+      plainWrite(options, (signal) => client.deletePrefix(prefix, { ...options, signal })),
+    cas: (key: Data, expected: Data | undefined, value: Data, options?: Writing) =>
+      plainWrite(options, (signal) => client.cas(key, expected, value, { ...options, signal })),
+    update: <Next extends Data | undefined>(
+      key: Data,
+      change: (value: string | undefined) => Next,
+      options?: Writing,
+    ) => write((signal) => client.update(key, change, { ...options, signal })),
+    collection: (prefix, schema) => collectionEffects(client.collection(prefix, schema)),
     keys: (prefix, options) => call((signal) => client.keys(prefix, { ...options, signal })),
     entries: (prefix, options) => call((signal) => client.entries(prefix, { ...options, signal })),
     watch: (prefix, options) => streamOf(() => client.watch(prefix, options), isExpected),

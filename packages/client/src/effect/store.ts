@@ -2,60 +2,53 @@
  * The calls that need revisions, for Effect programs.
  */
 import { StoreError, type LeaseRecord, type RangeReply } from "@synod/machines";
-import type { Retention, RevisionChanges, Transaction, TransactionReply } from "@synod/machines";
+import type { Retention, RevisionChanges, TransactionReply } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
 import type { ChangesOptions } from "../key-value/changes.ts";
+import type { TransactionRequest, WithKeys } from "../key-value/requests.ts";
 import type { LeaseTerms, RangeQuery, StoreClient } from "../key-value/store.ts";
 import type { WriteOptions } from "../key-value/write-options.ts";
-import { LockLost } from "../errors.ts";
-import { call, isFailure, type Failure } from "./call.ts";
+import { InvalidValue, LockLost } from "../errors.ts";
+import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 
 export type StoreFailure = Failure | StoreError;
 
-/** Names the lock that a write requires. */
-type Locked = Pick<WriteOptions, "lock">;
+/** The options of a write. */
+export type Writing = Omit<WriteOptions, "signal">;
+
+/** A write. With options it may also fail because of its lock or its lease. */
+export interface Write<Given extends readonly unknown[], Answer, Always = Failure, Options = Writing> {
+  (...given: [...Given, options: Options | undefined]): Effect.Effect<Answer, Always | StoreError | LockLost>;
+  (...given: Given): Effect.Effect<Answer, Always>;
+}
 
 export interface StoreEffects {
   /** The records of a key or of a range of keys, now or as of an earlier revision. */
-  range(request: RangeQuery): Effect.Effect<RangeReply, StoreFailure>;
+  range(request: WithKeys<RangeQuery>, options?: Reading): Effect.Effect<RangeReply, StoreFailure>;
   /** Runs one of two lists of operations, depending on the comparisons. All changes get the same revision. */
-  transact(transaction: Transaction): Effect.Effect<TransactionReply, StoreFailure>;
-  /** The same, only if the lock still has this holder. */
-  transact(transaction: Transaction, options: Locked): Effect.Effect<TransactionReply, StoreFailure | LockLost>;
+  readonly transact: Write<[transaction: TransactionRequest], TransactionReply, StoreFailure>;
   /** Every change of a key or of a range of keys, each once and in order. */
-  changes(options: Omit<ChangesOptions, "signal">): Stream.Stream<RevisionChanges, StoreFailure>;
+  changes(options: WithKeys<Omit<ChangesOptions, "signal">>): Stream.Stream<RevisionChanges, StoreFailure>;
   /** Forgets all revisions before this one. Succeeds with the current revision. */
-  compact(revision: number): Effect.Effect<number, StoreFailure>;
+  readonly compact: Write<[revision: number], number, StoreFailure>;
   /** Limits the number and the size of earlier changes that the store keeps. */
-  retain(retention: Retention): Effect.Effect<void, StoreFailure>;
+  retain(retention: Retention, options?: Pick<Writing, "deadlineMs">): Effect.Effect<void, StoreFailure>;
   /** A lease that is renewed until the scope closes. Then it ends, and its keys are deleted. */
   lease(terms: LeaseTerms): Effect.Effect<LeaseRecord, StoreFailure, Scope.Scope>;
 }
 
 export function storeEffects(client: StoreClient): StoreEffects {
-  function transact(transaction: Transaction): Effect.Effect<TransactionReply, StoreFailure>;
-  function transact(
-    transaction: Transaction,
-    options: Locked,
-  ): Effect.Effect<TransactionReply, StoreFailure | LockLost>;
-  function transact(
-    transaction: Transaction,
-    options?: Locked,
-  ): Effect.Effect<TransactionReply, StoreFailure | LockLost> {
-    return refusable<TransactionReply, StoreError | LockLost>(
-      (signal) => client.transact(transaction, { ...options, signal }),
-      [StoreError, LockLost],
-    );
-  }
   return {
-    range: (request) => storeCall((signal) => client.range(request, { signal })),
-    transact,
+    range: (request, options) => storeCall((signal) => client.range(request, { ...options, signal })),
+    transact: (transaction: TransactionRequest, options?: Writing) =>
+      write((signal) => client.transact(transaction, { ...options, signal })),
     changes: (options) => streamOf(() => client.changes(options), isStoreFailure),
-    compact: (revision) => storeCall((signal) => client.compact(revision, { signal })),
-    retain: (retention) => storeCall((signal) => client.retain(retention, { signal })),
+    compact: (revision: number, options?: Writing) =>
+      write((signal) => client.compact(revision, { ...options, signal })),
+    retain: (retention, options) => storeCall((signal) => client.retain(retention, { ...options, signal })),
     lease: Effect.fnUntraced(function* (terms) {
       const lease = yield* Effect.acquireRelease(
         storeCall((signal) => client.grantLease(terms, { signal })),
@@ -73,8 +66,25 @@ export function storeCall<Answer>(run: (signal: AbortSignal) => Promise<Answer>)
   return refusable(run, [StoreError]);
 }
 
+/** A `Write` that has only the errors of `call` unless it has options. */
+export function plainWrite<Answer>(
+  options: object | undefined,
+  run: (signal: AbortSignal) => Promise<Answer>,
+): Effect.Effect<Answer, Failure> {
+  return options === undefined ? call(run) : write(run);
+}
+
+/** The effect of a `Write`. Its overloads say which errors a caller must expect, so the type here names none. */
+export function write<Answer>(run: (signal: AbortSignal) => Promise<Answer>): Effect.Effect<Answer> {
+  return refusable<Answer, StoreError | LockLost | InvalidValue>(run, [
+    StoreError,
+    LockLost,
+    InvalidValue,
+  ]) as Effect.Effect<Answer>;
+}
+
 /** A call that may also fail with these errors. */
-function refusable<Answer, Refusal extends Error>(
+export function refusable<Answer, Refusal extends Error>(
   run: (signal: AbortSignal) => Promise<Answer>,
   refusals: readonly (new (...given: never) => Refusal)[],
 ): Effect.Effect<Answer, Failure | Refusal> {

@@ -6,6 +6,7 @@ import { largeValueData, type Comparison, type KeyRange, type KeyRecord, type Op
 import type { RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines";
 import { byteString } from "@synod/wire";
 import { encodeKey, sound } from "../base/texts.ts";
+import { requireKnown } from "../base/known-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
@@ -43,13 +44,14 @@ export class Attempt {
   }
 
   /** Stores a value, a text or bytes, when the function is done. */
-  put(key: Data, value: Data, { lease }: { readonly lease?: bigint } = {}): void {
+  put(key: Data, value: Data, options: { readonly lease?: bigint } = {}): void {
+    requireKnown("put", options, { lease: true });
     const bytes = encodeKey(key);
     this.#writes.set(byteString(bytes), {
       kind: "put",
       key: bytes,
       value: Uint8Array.from(largeValueData(sound("value", value))),
-      lease,
+      lease: options.lease,
     });
   }
 

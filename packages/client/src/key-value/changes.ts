@@ -16,9 +16,12 @@ import {
   type RevisionChanges,
 } from "@synod/machines";
 import { Cancelled, Closed } from "../errors.ts";
+import { withJson } from "../base/json.ts";
+import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { answerTo, eachOf, type Routine, type Telling } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
+import { keysOptions, type WithKeys } from "./requests.ts";
 
 export interface ChangesOptions extends KeyRange {
   /** The first revision to report, which must not be compacted; by default, the next change. */
@@ -35,6 +38,15 @@ export interface ChangesOptions extends KeyRange {
    */
   readonly progressMs?: number | undefined;
 }
+
+export const changesOptions: Known<WithKeys<ChangesOptions>> = {
+  ...keysOptions,
+  from: true,
+  previous: true,
+  only: true,
+  signal: true,
+  progressMs: true,
+};
 
 const continuesKey = Symbol.for("synod.changes.continues");
 
@@ -83,7 +95,17 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<RevisionChanges, undefined, void> {
-    return leavable((signal) => eachOf(this.tell(signal)), this.#options.signal);
+    return leavable((signal) => this.#each(signal), this.#options.signal);
+  }
+
+  async *#each(signal: AbortSignal): AsyncGenerator<RevisionChanges, void, void> {
+    for await (const revision of eachOf(this.tell(signal))) {
+      for (const { record, previous } of revision.changes) {
+        withJson(record);
+        if (previous !== undefined) withJson(previous);
+      }
+      yield revision;
+    }
   }
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {

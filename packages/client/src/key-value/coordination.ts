@@ -2,13 +2,14 @@
  * The part of the client with which programs coordinate: locks, elections, semaphores, barriers and registries.
  */
 import type { Connection } from "../session/connection.ts";
+import { requireKnown, signalOption } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { MembersKnow } from "../legacy/earlier-store.ts";
 import { passBarrier, type BarrierOptions } from "./barrier.ts";
 import { Election } from "./election.ts";
 import type { LeasedStore } from "./leased-key.ts";
 import { holderOf, type HolderOptions, type LockHolder } from "./lock-holder.ts";
-import type { Lock, LockOptions } from "./lock.ts";
+import { lockOptions, type Lock, type LockOptions } from "./lock.ts";
 import { requireTtl } from "./lock-record.ts";
 import { lockStoreOf, type LockStore } from "./lock-store.ts";
 import { Registration, type RegistrationOptions } from "./registration.ts";
@@ -37,6 +38,7 @@ export class CoordinationClient extends StoreClient {
    * while (lock.isHeld) await cleanSome({ signal: lock.signal, token: lock.token });
    */
   async lock(key: string, options?: LockOptions): Promise<Lock> {
+    requireKnown("lock", options, lockOptions);
     requireTtl(options?.ttlMs);
     return promiseOf(takeLock(this.#locks, this.#connection.time, key, options));
   }
@@ -46,8 +48,9 @@ export class CoordinationClient extends StoreClient {
    * because the holder must first show that it is alive; for a dead holder it takes its whole `ttlMs`. Rejects as
    * `lock` does.
    */
-  async holder(key: string, { signal }: HolderOptions = {}): Promise<LockHolder | undefined> {
-    return promiseOf(holderOf(this.#locks, this.#connection.time, key, signal));
+  async holder(key: string, options?: HolderOptions): Promise<LockHolder | undefined> {
+    requireKnown("holder", options, signalOption);
+    return promiseOf(holderOf(this.#locks, this.#connection.time, key, options?.signal));
   }
 
   /**
@@ -73,6 +76,7 @@ export class CoordinationClient extends StoreClient {
    * await upload({ signal: place.signal });
    */
   async semaphore(key: string, options: SemaphoreOptions): Promise<Held> {
+    requireKnown("semaphore", options, { size: true, ...lockOptions });
     return takePlace(this.#leased, key, options);
   }
 
@@ -86,6 +90,7 @@ export class CoordinationClient extends StoreClient {
    * await importPart(part);
    */
   async barrier(key: string, options: BarrierOptions): Promise<number> {
+    requireKnown("barrier", options, { size: true, ...lockOptions });
     return passBarrier(this.#leased, key, options);
   }
 
@@ -98,6 +103,7 @@ export class CoordinationClient extends StoreClient {
    * await using entry = await store.register("services/billing", "10.0.0.4:8080");
    */
   async register(name: string, value: string | Uint8Array, options?: RegistrationOptions): Promise<Registration> {
+    requireKnown("register", options, { ttlMs: true, signal: true });
     return Registration.open(this.#leased, name, value, options);
   }
 

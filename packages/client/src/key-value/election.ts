@@ -3,6 +3,7 @@
  * leader is the client that holds a lock.
  */
 import { leavable } from "../base/leavable.ts";
+import { requireKnown, signalOption } from "../base/known-options.ts";
 import { holderOf, tellHoldersUntil, type HolderOptions, type LockHolder } from "./lock-holder.ts";
 import type { Lock, LockOptions } from "./lock.ts";
 import type { LockStore } from "./lock-store.ts";
@@ -42,14 +43,16 @@ export class Election {
   }
 
   /** The client that is the leader; undefined when there is none. Answers like `holder`. */
-  leader({ signal }: HolderOptions = {}): Promise<LockHolder | undefined> {
+  async leader(options?: HolderOptions): Promise<LockHolder | undefined> {
+    requireKnown("leader", options, signalOption);
     const { key, store, time } = this.#options;
-    return promiseOf(holderOf(store, time, key, signal));
+    return promiseOf(holderOf(store, time, key, options?.signal));
   }
 
   /** Reports the present leader, and then each new one; undefined if no client leads. Ends when this client closes. */
-  leaders({ signal }: HolderOptions = {}): AsyncGenerator<LockHolder | undefined, undefined> {
-    return leavable((over) => this.#tell(over), signal);
+  leaders(options?: HolderOptions): AsyncGenerator<LockHolder | undefined, undefined> {
+    requireKnown("leaders", options, signalOption);
+    return leavable((over) => this.#tell(over), options?.signal);
   }
 
   async *#tell(signal: AbortSignal): AsyncGenerator<LockHolder | undefined, void, void> {

@@ -17,9 +17,11 @@ import {
   readKeys,
   readOk,
 } from "@synod/machines";
-import { limits } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import type { StandardSchemaV1 } from "effect/StandardSchema";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { withJson } from "../base/json.ts";
+import { rejectUnknown, requireKnown } from "../base/known-options.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
 import { mayBeTooLarge, type MembersKnow } from "../legacy/earlier-store.ts";
@@ -27,50 +29,47 @@ import { CoordinationClient } from "./coordination.ts";
 import { encodeWhere, readRevision } from "./lock-store.ts";
 import { eachOf } from "../base/routine.ts";
 import { appendLocked, casByRevision, casLocked, deleteLocked, putLocked } from "./locked-writes.ts";
-import { nothingToDo, type WriteOptions } from "./write-options.ts";
+import { Collection } from "./collection.ts";
+import { putExpiring, putOptions, type PutOptions } from "./expiring-put.ts";
+import { mostOf, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
+import { Updates } from "./updates.ts";
+import { watchOptions } from "./watch-types.ts";
+import { nothingToDo, storeOptions, type WriteOptions } from "./write-options.ts";
 import { decodeText, encodeShortKey, readText } from "../base/texts.ts";
-import { watch, type Change, type WatchOptions } from "./watching.ts";
-
-/** Selects a part of the keys. */
-export interface PageOptions extends QueryOptions {
-  /** Only keys after this one: the `next` of the previous page. */
-  readonly after?: string | Uint8Array | undefined;
-  /** The largest number of keys on the page, at most and by default 1000. A page of long keys has fewer. */
-  readonly limit?: number;
-}
-
-/** Keys in the order of their bytes, which for texts is that of their code points. */
-export interface KeyPage<Key extends string | Uint8Array = string> {
-  readonly keys: readonly Key[];
-  /** The value for `after` to get the next page; undefined when there are no more keys. */
-  readonly next: Key | undefined;
-}
-
-/** Keys with their values, in the order of the keys. */
-export interface EntryPage<Data extends string | Uint8Array = string> {
-  readonly entries: readonly { readonly key: Data; readonly value: Data }[];
-  /** The value for `after` to get the next page; undefined when there are no more keys. */
-  readonly next: Data | undefined;
-}
+import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
 export class KeyValueClient extends CoordinationClient {
   readonly #connection: Connection;
+  readonly #updates: Updates;
 
   /** @param membersKnow see `MembersKnow`; members in one process need none */
   constructor(connection: Connection, membersKnow?: MembersKnow) {
     super(connection, membersKnow);
     this.#connection = connection;
+    this.#updates = new Updates(this, connection);
   }
 
   /**
    * Stores a value: a text, or the bytes of a `Uint8Array`, such as a `Buffer`. Rejects with a ClientError, or a LimitError
-   * when key or value is too large.
+   * when key or value is too large. Without `ttlMs` or `lease` the key does not expire, even if it did before.
+   *
+   * @example await store.put("sessions/ada", token, { ttlMs: 60_000 });
    */
-  put(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<void> {
+  put(key: string | Uint8Array, value: string | Uint8Array, options?: PutOptions): Promise<void> {
+    if (options !== undefined) {
+      const rejection = rejectUnknown("put", options, putOptions);
+      if (rejection !== undefined) return rejection;
+    }
+    if (options?.ttlMs !== undefined || options?.lease !== undefined) return this.#putExpiring(key, value, options);
     if (options?.lock !== undefined) return putLocked(this, key, value, options);
     if (mayBeTooLarge(key, value))
       return this.#writeLarge(key, (command) => encodePut(command, key, value), readOk, options);
     return this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
+  }
+
+  async #putExpiring(key: string | Uint8Array, value: string | Uint8Array, options: PutOptions): Promise<void> {
+    this.#connection.requireLeases();
+    return putExpiring(this, key, value, options);
   }
 
   /** A write that the store of an earlier release may refuse for its size, until it is current. */
@@ -89,7 +88,10 @@ export class KeyValueClient extends CoordinationClient {
    * with UnreadableReply if the value is not text; `getBytes` reads any value.
    */
   get(key: string | Uint8Array, options?: QueryOptions): Promise<string | undefined> {
-    return this.#connection.session.query((query) => encodeGet(query, key), readText, options);
+    return (
+      rejectUnknown("get", options, storeOptions) ??
+      this.#connection.session.query((query) => encodeGet(query, key), readText, options)
+    );
   }
 
   /**
@@ -97,17 +99,22 @@ export class KeyValueClient extends CoordinationClient {
    * log.
    */
   getBytes(key: string | Uint8Array, options?: QueryOptions): Promise<Uint8Array<ArrayBuffer> | undefined> {
-    return this.#connection.session.query((query) => encodeGet(query, key), readBytes, options);
+    return (
+      rejectUnknown("getBytes", options, storeOptions) ??
+      this.#connection.session.query((query) => encodeGet(query, key), readBytesWithJson, options)
+    );
   }
 
   /** Appends to a value, or stores it if the key does not exist. Resolves with the new length in bytes. */
-  append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
+  async append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
+    requireKnown("append", options, storeOptions);
     if (options?.lock !== undefined) return appendLocked(this, key, value, options);
     return this.#writeLarge(key, (command) => encodeAppend(command, key, value), readInteger, options);
   }
 
   /** Removes a key. Resolves with whether it existed. */
   async delete(key: string | Uint8Array, options?: WriteOptions): Promise<boolean> {
+    requireKnown("delete", options, storeOptions);
     if (options?.lock !== undefined) return deleteLocked(this, key, options);
     const removed = await this.#connection.session.command(
       (command) => encodeDelete(command, key),
@@ -123,6 +130,7 @@ export class KeyValueClient extends CoordinationClient {
    * When one fails, others may already be removed.
    */
   async deletePrefix(prefix: string | Uint8Array, options?: WriteOptions): Promise<number> {
+    requireKnown("deletePrefix", options, storeOptions);
     let count = 0;
     let after: Uint8Array | undefined;
     do {
@@ -148,6 +156,7 @@ export class KeyValueClient extends CoordinationClient {
     value: string | Uint8Array,
     options?: WriteOptions,
   ): Promise<boolean> {
+    requireKnown("cas", options, storeOptions);
     if (options?.lock !== undefined) return casLocked(this, key, expected, value, options);
     try {
       return (
@@ -161,10 +170,47 @@ export class KeyValueClient extends CoordinationClient {
   }
 
   /**
+   * Stores what `change` makes of the present value, which is undefined if the key does not exist, and resolves with it. If
+   * `change` returns undefined or throws, the key stays as it is. The key keeps its lease.
+   *
+   * If another client writes the key meanwhile, `change` runs again, so it should have no other effects. `deadlineMs` applies
+   * to each read and write; use a `signal` to limit the whole call.
+   *
+   * @example await store.update("visits", (visits = "0") => String(Number(visits) + 1));
+   */
+  async update<Next extends string | Uint8Array | undefined>(
+    key: string | Uint8Array,
+    change: (value: string | undefined) => Next | Promise<Next>,
+    options?: WriteOptions,
+  ): Promise<Next> {
+    requireKnown("update", options, storeOptions);
+    return this.#updates.run(
+      key,
+      async (bytes) => {
+        const next = await change(bytes && decodeText(bytes, "getBytes"));
+        return { stored: next, value: next };
+      },
+      options,
+    );
+  }
+
+  /**
+   * The keys that begin with `prefix`, with JSON values that fit a Standard Schema, such as one of zod or valibot.
+   *
+   * @example
+   * const users = store.collection("users/", z.object({ name: z.string() }));
+   * await users.put("ada", { name: "Ada" });
+   */
+  collection<Value, Input = Value>(prefix: string, schema: StandardSchemaV1<Input, Value>): Collection<Value, Input> {
+    return new Collection(this, this.#updates, prefix, schema);
+  }
+
+  /**
    * A page of the keys that begin with `prefix`. The result is linearizable, without a write to the log. Rejects with
    * UnreadableReply when one of the keys is not text; `keysBytes` lists any.
    */
   async keys(prefix: string | Uint8Array = "", options?: PageOptions): Promise<KeyPage> {
+    requireKnown("keys", options, pageOptions);
     const page = await this.keysBytes(prefix, options);
     const keys = page.keys.map((key) => decodeText(key, "keysBytes"));
     return { keys, next: page.next && keys.at(-1) };
@@ -173,15 +219,17 @@ export class KeyValueClient extends CoordinationClient {
   /** Like `keys`, but with bytes. */
   async keysBytes(
     prefix: string | Uint8Array = "",
-    { after, limit, ...options }: PageOptions = {},
+    asked: PageOptions = {},
   ): Promise<KeyPage<Uint8Array<ArrayBuffer>>> {
+    requireKnown("keysBytes", asked, pageOptions);
+    const { after, limit, ...options } = asked;
     const most = mostOf(limit);
     const { keys, more } = await this.#connection.session.query(
       (query) => encodeKeys(query, prefix, after, most),
       readKeys,
       options,
     );
-    return { keys, next: more ? keys.at(-1) : undefined };
+    return withJson({ keys: withJson(keys), next: more ? keys.at(-1) : undefined });
   }
 
   /**
@@ -190,6 +238,7 @@ export class KeyValueClient extends CoordinationClient {
    * to each page.
    */
   allKeys(prefix: string | Uint8Array = "", options?: PageOptions): AsyncGenerator<string, undefined> {
+    requireKnown("allKeys", options, pageOptions);
     return leavable((signal) => this.#eachKey(prefix, { ...options, signal }), options?.signal);
   }
 
@@ -208,6 +257,7 @@ export class KeyValueClient extends CoordinationClient {
    * `entriesBytes` reads any.
    */
   async entries(prefix: string | Uint8Array = "", options?: PageOptions): Promise<EntryPage> {
+    requireKnown("entries", options, pageOptions);
     const page = await this.entriesBytes(prefix, options);
     const entries = page.entries.map(({ key, value }) => ({
       key: decodeText(key, "entriesBytes"),
@@ -219,15 +269,17 @@ export class KeyValueClient extends CoordinationClient {
   /** Like `entries`, but with bytes. */
   async entriesBytes(
     prefix: string | Uint8Array = "",
-    { after, limit, ...options }: PageOptions = {},
+    asked: PageOptions = {},
   ): Promise<EntryPage<Uint8Array<ArrayBuffer>>> {
+    requireKnown("entriesBytes", asked, pageOptions);
+    const { after, limit, ...options } = asked;
     const most = mostOf(limit);
     const { entries, more } = await this.#connection.session.query(
       (query) => encodeEntries(query, prefix, after, most),
       readEntries,
       options,
     );
-    return { entries, next: more ? entries.at(-1)?.key : undefined };
+    return withJson({ entries: entries.map(withJson), next: more ? entries.at(-1)?.key : undefined });
   }
 
   /**
@@ -245,6 +297,7 @@ export class KeyValueClient extends CoordinationClient {
    * }
    */
   watch(prefix: string | Uint8Array = "", options?: WatchOptions): AsyncGenerator<Change, void, void> {
+    requireKnown("watch", options, watchOptions);
     return leavable((signal) => this.#watchTexts(prefix, { ...options, signal }), options?.signal);
   }
 
@@ -264,9 +317,13 @@ export class KeyValueClient extends CoordinationClient {
     prefix: string | Uint8Array = "",
     options?: WatchOptions,
   ): AsyncGenerator<Change<Uint8Array<ArrayBuffer>>, void, void> {
+    requireKnown("watchBytes", options, watchOptions);
     this.#connection.requireRevisions();
-    const { session } = this.#connection;
-    return leavable((signal) => eachOf(watch(session, prefix, { ...options, signal })), options?.signal);
+    return leavable((signal) => this.#watchBytes(prefix, { ...options, signal }), options?.signal);
+  }
+
+  async *#watchBytes(prefix: string | Uint8Array, options: WatchOptions): AsyncGenerator<Told, void, void> {
+    for await (const change of eachOf(watch(this.#connection.session, prefix, options))) yield withJson(change);
   }
 
   /**
@@ -274,12 +331,14 @@ export class KeyValueClient extends CoordinationClient {
    * later writes. The read is linearizable, and is not written to the log.
    */
   async revision(options?: QueryOptions): Promise<number> {
+    requireKnown("revision", options, storeOptions);
     this.#connection.requireRevisions();
     return this.#connection.session.query(encodeWhere, readRevision, options);
   }
 
   /** Counts the keys that begin with `prefix`. The read is linearizable, and is not written to the log. */
-  count(prefix: string | Uint8Array = "", options?: QueryOptions): Promise<number> {
+  async count(prefix: string | Uint8Array = "", options?: QueryOptions): Promise<number> {
+    requireKnown("count", options, storeOptions);
     return this.#connection.session.query((query) => encodeCount(query, prefix), readInteger, options);
   }
 
@@ -297,8 +356,7 @@ export class KeyValueClient extends CoordinationClient {
   }
 }
 
-/** @throws RangeError */
-function mostOf(limit: number = limits.listedKeys): number {
-  if (Number.isInteger(limit) && limit > 0) return Math.min(limit, limits.listedKeys);
-  throw new RangeError(`limit: expected an integer from 1, got ${limit}`);
+function readBytesWithJson(reply: ByteReader): Uint8Array<ArrayBuffer> | undefined {
+  const bytes = readBytes(reply);
+  return bytes && withJson(bytes);
 }

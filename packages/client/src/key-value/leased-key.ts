@@ -101,6 +101,11 @@ export class LeasedKey implements Held {
     return this.release();
   }
 
+  /** The same fields as those of a lock. */
+  toJSON(): object {
+    return { key: this.key, token: this.token };
+  }
+
   /** Returns false if another client has deleted the key or taken its lease, because the lease lasts nevertheless. */
   async #renew(options: CallOptions): Promise<boolean> {
     const range = { key: this.entry.key, keysOnly: true };

@@ -4,6 +4,7 @@
  * clock; the clocks may show different times, but must run at about the same speed.
  */
 import type { CallOptions } from "../base/admission.ts";
+import type { Known } from "../base/known-options.ts";
 import { promiseOf, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import { readRecord, type LockRecord } from "./lock-record.ts";
@@ -21,6 +22,8 @@ export interface LockOptions {
   /** Stops waiting when it aborts. */
   readonly signal?: AbortSignal;
 }
+
+export const lockOptions: Known<LockOptions> = { ttlMs: true, holder: true, signal: true };
 
 export class Lock implements Held {
   readonly key: string;

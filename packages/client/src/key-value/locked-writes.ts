@@ -10,7 +10,7 @@ import { nothingToDo, type WriteOptions } from "./write-options.ts";
 type Data = string | Uint8Array;
 
 export async function putLocked(store: StoreClient, key: Data, value: Data, options: WriteOptions): Promise<void> {
-  await store.transact({ compare: [], success: [putOf(key, value)], failure: [] }, options);
+  await store.transact({ success: [putOf(key, value)] }, options);
 }
 
 /** Resolves with the new length in bytes. */
@@ -26,7 +26,7 @@ export function appendLocked(store: StoreClient, key: Data, value: Data, options
 /** Resolves with whether there was a value. */
 export async function deleteLocked(store: StoreClient, key: Data, options: WriteOptions): Promise<boolean> {
   const success = [{ kind: "delete", key: keyData(sound("key", key)) } as const];
-  const [reply] = (await store.transact({ compare: [], success, failure: [] }, options)).replies;
+  const [reply] = (await store.transact({ success }, options)).replies;
   return reply?.kind === "delete" && reply.deleted > 0;
 }
 
@@ -45,7 +45,7 @@ export async function casLocked(
     expected === undefined
       ? { key: put.key, target: "version", is: "equal", operand: 0 }
       : { key: put.key, target: "value", is: "equal", operand: largeValueData(sound("expected value", expected)) };
-  return (await store.transact({ compare: [isExpected], success: [put], failure: [] }, options)).succeeded;
+  return (await store.transact({ compare: [isExpected], success: [put] }, options)).succeeded;
 }
 
 /** A cas whose two values may not fit into one request. The client compares the value, and the store its revision. */
@@ -68,6 +68,6 @@ export function casByRevision(
   }, options);
 }
 
-function putOf(key: Data, value: Data) {
+export function putOf(key: Data, value: Data) {
   return { kind: "put", key: keyData(sound("key", key)), value: largeValueData(sound("value", value)) } as const;
 }

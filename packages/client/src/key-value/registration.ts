@@ -3,8 +3,11 @@
  * reach the cluster for so long that its entry was deleted, it makes a new one as soon as it can.
  */
 import type { CallOptions } from "../base/admission.ts";
+import { textOrBase64 } from "../base/json.ts";
+import { requireKnown } from "../base/known-options.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
+import { storeOptions } from "./write-options.ts";
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;
 
@@ -43,6 +46,7 @@ export class Registration implements AsyncDisposable {
 
   /** Replaces the data of the entry. Rejects with the reason of `signal` after that has fired. */
   async update(value: Data, options?: CallOptions): Promise<void> {
+    requireKnown("update", options, storeOptions);
     this.#value = value;
     do this.signal.throwIfAborted();
     while (!(await (await this.#entry).write(this.#value, options)));
@@ -58,6 +62,10 @@ export class Registration implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
+  }
+
+  toJSON(): object {
+    return { name: this.#name, value: typeof this.#value === "string" ? this.#value : textOrBase64(this.#value) };
   }
 
   async #enter(signal = this.#over.signal): Promise<LeasedKey> {

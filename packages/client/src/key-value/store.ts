@@ -31,17 +31,27 @@ import {
 import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { withJson } from "../base/json.ts";
+import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
-import { Changes, type ChangesOptions } from "./changes.ts";
+import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
 import { Cancelled, Closed, CommandRefused, LockLost } from "../errors.ts";
-import type { Time } from "../base/time.ts";
-import { comparisonsOf, nothingToDo, type WriteOptions } from "./write-options.ts";
+import { passed } from "../base/time.ts";
+import {
+  keyRangeOf,
+  rangeOf,
+  rangeOptions,
+  transactionOf,
+  type TransactionRequest,
+  type WithKeys,
+} from "./requests.ts";
+import { comparisonsOf, nothingToDo, storeOptions, type WriteOptions } from "./write-options.ts";
 
 /** A range can also be read from a replica that is slightly behind. */
 export interface RangeQuery extends RangeRequest {
@@ -64,6 +74,10 @@ export interface LeaseTerms {
   readonly ttlSeconds: number;
 }
 
+const rangeQueryOptions: Known<WithKeys<RangeQuery>> = { ...rangeOptions, staleMs: true, beginRevisions: true };
+const leaseTerms: Known<LeaseTerms> = { id: true, ttlSeconds: true };
+const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, seconds: true };
+
 export class StoreClient {
   readonly #connection: Connection;
   protected readonly earlier: EarlierStore;
@@ -81,10 +95,11 @@ export class StoreClient {
    * unless `staleMs` is set, and is not written to the log. Rejects with a StoreError for a revision that is compacted or
    * does not exist yet.
    */
-  async range(
-    { staleMs, beginRevisions = true, ...request }: RangeQuery,
-    options: QueryOptions = {},
-  ): Promise<RangeReply> {
+  async range(query: WithKeys<RangeQuery>, options: QueryOptions = {}): Promise<RangeReply> {
+    requireKnown("range", query, rangeQueryOptions);
+    requireKnown("range", options, storeOptions);
+    const { staleMs, beginRevisions = true } = query;
+    const request = rangeOf(query);
     const asked = staleMs === undefined ? options : { ...options, staleMs };
     const ask = (attempt: QueryOptions | undefined): Promise<RangeReply> => {
       if (request.end !== undefined) return promiseOf(readRange(request, this.#pagesFor(attempt)));
@@ -92,7 +107,9 @@ export class StoreClient {
       return this.#connection.session.query((query) => encodeRange(query, request), readWholeRange, attempt);
     };
     this.#connection.requireRevisions();
-    return beginRevisions ? this.earlier.run(ask, asked, "revisions") : ask(asked);
+    const reply = await (beginRevisions ? this.earlier.run(ask, asked, "revisions") : ask(asked));
+    reply.records.forEach(withJson);
+    return reply;
   }
 
   /**
@@ -101,10 +118,15 @@ export class StoreClient {
    * then. Results may have any size. If large ones can no longer be read after a write, the call rejects with a
    * CommandRefused whose `outcome` is `unanswered`.
    */
-  async transact(transaction: Transaction, { lock, ...options }: WriteOptions = {}): Promise<TransactionReply> {
+  async transact(transaction: TransactionRequest, options?: WriteOptions): Promise<TransactionReply> {
+    requireKnown("transact", options, storeOptions);
+    return recordsWithJson(await this.#transact(transactionOf(transaction), options));
+  }
+
+  async #transact(transaction: Transaction, { lock, ...options }: WriteOptions = {}): Promise<TransactionReply> {
     if (lock !== undefined) {
       const nested = { kind: "transaction", transaction } as const;
-      const { replies } = await this.transact(
+      const { replies } = await this.#transact(
         { compare: comparisonsOf(lock), success: [nested], failure: [] },
         options,
       );
@@ -140,6 +162,7 @@ export class StoreClient {
    *   attempt.put("counter", String(Number(held === undefined ? 0 : new TextDecoder().decode(held.value)) + 1)); });
    */
   async atomically<Result>(run: (attempt: Attempt) => Promise<Result>, options?: WriteOptions): Promise<Result> {
+    requireKnown("atomically", options, storeOptions);
     for (;;) {
       const attempt = new Attempt(this, options);
       try {
@@ -157,20 +180,22 @@ export class StoreClient {
    * Changes of the same revision come together. It continues when nodes fail, and ends when the client closes. Throws a
    * StoreError if the next changes are compacted; its `revision` is the oldest one available.
    *
-   * @example for await (const { revision, changes } of store.changes({ key, end, from: revision + 1 })) apply(revision,
+   * @example for await (const { revision, changes } of store.changes({ prefix, from: revision + 1 })) apply(revision,
    *   changes);
    */
-  changes(options: ChangesOptions): Changes {
+  changes(options: WithKeys<ChangesOptions>): Changes {
+    requireKnown("changes", options, changesOptions);
     const { session, time } = this.#connection;
     const revision = (signal: AbortSignal): Routine<number> => resultOf(this.#revision(signal));
-    return new Changes(options, { session, now: time.now, revision });
+    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision });
   }
 
   /**
    * Removes everything older than a revision, and resolves with the store's present revision. Rejects with a StoreError
    * if this revision is already removed or does not exist yet.
    */
-  compact(revision: number, options?: WriteOptions): Promise<number> {
+  async compact(revision: number, options?: WriteOptions): Promise<number> {
+    requireKnown("compact", options, storeOptions);
     return this.#command((command) => encodeCompact(command, revision), readStoreRevision, options);
   }
 
@@ -179,6 +204,8 @@ export class StoreClient {
    * and 32 MiB, or the history that the server for clients of etcd has set.
    */
   async retain(retention: Retention, options?: CallOptions): Promise<void> {
+    requireKnown("retain", retention, retentionOptions);
+    requireKnown("retain", options, storeOptions);
     await this.#command((command) => encodeRetain(command, retention), readStoreRevision, options);
   }
 
@@ -186,29 +213,36 @@ export class StoreClient {
    * Grants a lease. Its keys are deleted when it has not been renewed for `ttlSeconds`, or is revoked. `id` is the
    * number of the lease; by default, the store chooses a free one. Rejects with a StoreError if the number is in use.
    */
-  async grantLease({ id = 0n, ttlSeconds }: LeaseTerms, options?: WriteOptions): Promise<LeaseRecord> {
+  async grantLease(terms: LeaseTerms, options?: WriteOptions): Promise<LeaseRecord> {
+    requireKnown("grantLease", options, storeOptions);
+    requireKnown("grantLease", terms, leaseTerms);
+    const { id = 0n, ttlSeconds } = terms;
     this.#connection.requireLeases();
-    return this.#command((command) => encodeGrant(command, id, ttlSeconds), readLease, options);
+    return withJson(await this.#command((command) => encodeGrant(command, id, ttlSeconds), readLease, options));
   }
 
   /**
    * Ends a lease, deletes its keys in one revision, and resolves with the revision after that. Rejects with a StoreError if
    * the lease does not exist.
    */
-  revokeLease(id: bigint, options?: WriteOptions): Promise<number> {
+  async revokeLease(id: bigint, options?: WriteOptions): Promise<number> {
+    requireKnown("revokeLease", options, storeOptions);
     return this.#command((command) => encodeRevoke(command, id), readStoreRevision, options);
   }
 
   /** Renews a lease for its full time. Rejects with a StoreError if the lease does not exist. */
-  renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
-    return this.#command((command) => encodeRenew(command, id), readLease, options);
+  async renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
+    requireKnown("renewLease", options, storeOptions);
+    return withJson(await this.#command((command) => encodeRenew(command, id), readLease, options));
   }
 
   /**
    * Renews a lease regularly. Resolves when the signal fires or the client closes. Rejects with a StoreError when the lease
    * has ended.
    */
-  async keepLease(id: bigint, { signal }: Pick<CallOptions, "signal"> = {}): Promise<void> {
+  async keepLease(id: bigint, options: Pick<CallOptions, "signal"> = {}): Promise<void> {
+    requireKnown("keepLease", options, signalOption);
+    const { signal } = options;
     const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
     try {
       for (;;) {
@@ -221,12 +255,11 @@ export class StoreClient {
   }
 
   /** Describes a lease, with its keys if requested. Rejects with a StoreError if the lease does not exist. */
-  async lease(
-    id: bigint,
-    { keys = false, ...options }: QueryOptions & { readonly keys?: boolean } = {},
-  ): Promise<LeaseRecord> {
+  async lease(id: bigint, asked: QueryOptions & { readonly keys?: boolean } = {}): Promise<LeaseRecord> {
+    requireKnown("lease", asked, { keys: true, ...storeOptions });
+    const { keys = false, ...options } = asked;
     try {
-      return await this.#query((query) => encodeLease(query, id, keys), readLease, options);
+      return withJson(await this.#query((query) => encodeLease(query, id, keys), readLease, options));
     } catch (failure) {
       const hasTooManyKeys = keys && failure instanceof CommandRefused && failure.outcome === "unanswered";
       if (!hasTooManyKeys) throw failure;
@@ -238,12 +271,13 @@ export class StoreClient {
       page = await this.#query((query) => encodeLeaseKeys(query, id, all.at(-1)), readKeys, options);
       all = all.concat(page.keys);
     }
-    return { ...lease, keys: all };
+    return withJson({ ...lease, keys: all });
   }
 
   /** The numbers of all leases. */
-  leases(options?: QueryOptions): Promise<readonly bigint[]> {
-    return this.#query(encodeLeases, readLeases, options);
+  async leases(options?: QueryOptions): Promise<readonly bigint[]> {
+    requireKnown("leases", options, storeOptions);
+    return withJson(await this.#query(encodeLeases, readLeases, options));
   }
 
   /** Only a transaction can compare a lock and write in one step. For other commands, the client compares the lock just before. */
@@ -303,18 +337,14 @@ export class StoreClient {
   }
 }
 
-/** Resolves after this many milliseconds, or when the signal fires. */
-function passed(milliseconds: number, time: Time, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      stop();
-      signal?.removeEventListener("abort", end);
-      resolve();
-    };
-    const stop = time.every(milliseconds, end);
-    signal?.addEventListener("abort", end, { once: true });
-    if (signal?.aborted === true) end();
-  });
+function recordsWithJson(transaction: TransactionReply): TransactionReply {
+  for (const reply of transaction.replies) {
+    if (reply.kind === "transaction") recordsWithJson(reply);
+    else if (reply.kind === "range") reply.records.forEach(withJson);
+    else if (reply.kind === "delete") reply.previous.forEach(withJson);
+    else if (reply.previous !== undefined) withJson(reply.previous);
+  }
+  return transaction;
 }
 
 function readWholeRange(reply: ByteReader): RangeReply {

@@ -1,4 +1,6 @@
 /** The options and the reports of `watch`. */
+import type { Known } from "../base/known-options.ts";
+
 export interface WatchOptions {
   /**
    * The `revision` of a change, or of the store: the watch reports all writes from there on, including that change. By
@@ -8,6 +10,8 @@ export interface WatchOptions {
   /** Ends the watch when it fires. */
   readonly signal?: AbortSignal | undefined;
 }
+
+export const watchOptions: Known<WatchOptions> = { from: true, signal: true };
 
 /** A key was written, or existed when the watch began. */
 export interface Change<Data extends string | Uint8Array = string> {

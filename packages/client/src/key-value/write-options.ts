@@ -4,7 +4,8 @@
  * know it yet.
  */
 import type { Comparison, Transaction } from "@synod/machines";
-import type { CallOptions } from "../base/admission.ts";
+import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { queryOptions, type Known } from "../base/known-options.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
 
 /** The name of a lock, and the token of its holder. */
@@ -19,6 +20,12 @@ export interface WriteOptions extends CallOptions {
    */
   readonly lock?: LockToken | undefined;
 }
+
+/**
+ * What every call of the store accepts, so that a program can pass one object to its reads and its writes. A read needs
+ * no lock, and a write is never stale.
+ */
+export const storeOptions: Known<QueryOptions & WriteOptions> = { ...queryOptions, lock: true };
 
 /** Comparisons that are true as long as the lock has this holder. @throws RangeError */
 export function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {

@@ -7,6 +7,7 @@ import type { PlainMessage } from "@synod/protocol/derecho";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { CallOptions } from "../base/admission.ts";
+import { queryOptions, rejectUnknown, requireKnown, type Known } from "../base/known-options.ts";
 import { WrongService, type NotPermitted } from "../errors.ts";
 import { Following, type FollowOptions } from "./following.ts";
 import { ClientBase, type ClientPlace } from "../base/client-base.ts";
@@ -16,6 +17,8 @@ import type { MessageMemory } from "./message-memory.ts";
 import type { WriteMessage } from "./message-writer.ts";
 import { Publisher } from "./publisher.ts";
 import { decodeText } from "../base/texts.ts";
+
+const followOptions: Known<FollowOptions> = { from: true, through: true, signal: true };
 
 export interface MulticastClientOptions extends ClientPlace {
   /** The node whose member sends the messages and reports its deliveries. */
@@ -96,6 +99,7 @@ export class MulticastClient extends ClientBase<PlainMessage> {
    * deadline.
    */
   async send(messages: string | Uint8Array | readonly (string | Uint8Array)[], options?: CallOptions): Promise<void> {
+    requireKnown("send", options, queryOptions);
     // An array, because the messages are read twice, and an iterator can be read only once.
     const all = typeof messages === "string" || isBytes(messages) ? [messages] : [...messages];
     if (all.length === 0) return;
@@ -112,7 +116,7 @@ export class MulticastClient extends ClientBase<PlainMessage> {
    * before any later ones. But up to seven later groups were already on their way, and may be delivered first.
    */
   sendAll(messages: Iterable<string | Uint8Array>, options?: CallOptions): Promise<void> {
-    return this.#publisher.sendAll(messages, options);
+    return rejectUnknown("sendAll", options, queryOptions) ?? this.#publisher.sendAll(messages, options);
   }
 
   /**
@@ -124,7 +128,9 @@ export class MulticastClient extends ClientBase<PlainMessage> {
    * await member.sendEach(1000, 8, (view, at, index) => view.setFloat64(at, prices[index]));
    */
   sendEach(count: number, sizeBytes: number, write: WriteMessage, options?: CallOptions): Promise<void> {
-    return this.#publisher.sendEach(count, sizeBytes, write, options);
+    return (
+      rejectUnknown("sendEach", options, queryOptions) ?? this.#publisher.sendEach(count, sizeBytes, write, options)
+    );
   }
 
   /**
@@ -137,11 +143,13 @@ export class MulticastClient extends ClientBase<PlainMessage> {
    * not text; `messageBytes` returns any.
    */
   messages(options?: FollowOptions): AsyncGenerator<string, void, void> {
+    requireKnown("messages", options, followOptions);
     return leavable((signal) => this.#texts({ ...options, signal }), options?.signal);
   }
 
   /** Like `messages`, but with bytes. */
   messageBytes(options?: FollowOptions): AsyncGenerator<Uint8Array<ArrayBuffer>, void, void> {
+    requireKnown("messageBytes", options, followOptions);
     return leavable((signal) => this.#copies({ ...options, signal }), options?.signal);
   }
 
@@ -153,6 +161,7 @@ export class MulticastClient extends ClientBase<PlainMessage> {
    *   batch.next; }
    */
   batches(options?: FollowOptions): AsyncGenerator<MessageBatch, void, void> {
+    requireKnown("batches", options, followOptions);
     return leavable((signal) => this.#following.batches({ ...options, signal }), options?.signal);
   }
 

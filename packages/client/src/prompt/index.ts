@@ -1,6 +1,8 @@
 /**
  * The prompt of a cluster: commands as people type them and replies as they read them, in a terminal or a page.
  */
+export { textOrBase64 } from "../base/json.ts";
+export { exactText } from "../base/texts.ts";
 export * from "./cluster-commands.ts";
 export * from "./completion.ts";
 export * from "./message-commands.ts";

@@ -5,7 +5,7 @@ import { limits } from "@synod/protocol";
 import type { MulticastClient } from "../messages/multicast.ts";
 import type { ClusterStatus } from "../status.ts";
 import { parseNode } from "./cluster-commands.ts";
-import { textOrBase64 } from "./reply.ts";
+import { textOrBase64 } from "../base/json.ts";
 import { commandsOf, ShellError, withHelp, type ShellCommands, type Verb } from "./shell.ts";
 import type { Watched } from "./status-verbs.ts";
 import { visible, visibleBytes } from "./visible.ts";

@@ -1,8 +1,8 @@
 /**
  * The result of a command, and its form for people and for programs.
  */
-import { byteString } from "@synod/wire";
-import { exactText, showError } from "./visible.ts";
+import { textOrBase64 } from "../base/json.ts";
+import { showError } from "./visible.ts";
 
 /** `undefined` when the command has succeeded without a result, `null` when the requested object does not exist. */
 export type Answer = undefined | null | boolean | number | string | Uint8Array | Report;
@@ -34,9 +34,4 @@ export function showJson(reply: Reply): string {
 function valueOf(answer: Answer): unknown {
   if (answer instanceof Uint8Array) return textOrBase64(answer);
   return typeof answer === "object" && answer !== null ? answer.data : answer;
-}
-
-/** JSON cannot contain bytes, so bytes that are not text become base64. */
-export function textOrBase64(bytes: Uint8Array): string | { readonly base64: string } {
-  return exactText(bytes) ?? { base64: btoa(byteString(bytes)) };
 }

@@ -1,10 +1,10 @@
 /**
  * The commands of a store that need revisions.
  */
-import type { Comparison, KeyRecord, Operation, OperationReply, Transaction, TransactionReply } from "@synod/machines";
+import type { Comparison, KeyRecord, Operation, Transaction } from "@synod/machines";
 import type { KeyValueClient } from "../key-value/key-value.ts";
 import { encodeKey } from "../base/texts.ts";
-import { textOrBase64, type Report } from "./reply.ts";
+import type { Report } from "./reply.ts";
 import { ShellError, type Verb } from "./shell.ts";
 import { showKey } from "./store-commands.ts";
 import { visible, visibleBytes } from "./visible.ts";
@@ -36,7 +36,7 @@ export const revisionVerbs: Readonly<Record<string, Verb<RevisionClient>>> = {
     run: async (client, [json = ""], options) => {
       const reply = await client.transact(transactionOf(json), options);
       const { succeeded, revision } = reply;
-      return { text: `${succeeded ? "succeeded" : "failed"}, revision ${revision}`, data: dataOf(reply) };
+      return { text: `${succeeded ? "succeeded" : "failed"}, revision ${revision}`, data: reply };
     },
   },
   compact: {
@@ -88,16 +88,7 @@ function reportOf(record: KeyRecord): Report {
   const facts = `revision ${modRevision}, created in ${createRevision}, version ${version}`;
   const ofLease = lease === 0n ? "" : `, lease ${lease}`;
   const text = `${showKey(record.key)} ${visible(visibleBytes(record.value))} (${facts}${ofLease})`;
-  return { text, data: dataOf(record) };
-}
-
-/** The form for JSON, with bytes and lease numbers as strings. */
-function dataOf(value: KeyRecord | OperationReply | TransactionReply): object {
-  const text = JSON.stringify(value, (_, each: unknown) => {
-    if (typeof each === "bigint") return String(each);
-    return each instanceof Uint8Array ? textOrBase64(each) : each;
-  });
-  return JSON.parse(text) as object;
+  return { text, data: record };
 }
 
 /** The fields that contain bytes in the JSON of a transaction. */

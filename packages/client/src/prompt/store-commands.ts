@@ -2,9 +2,12 @@
  * The commands of a key-value store.
  */
 import { limits } from "@synod/protocol";
-import type { KeyPage, KeyValueClient } from "../key-value/key-value.ts";
-import { exactText, visible, visibleBytes } from "./visible.ts";
-import { textOrBase64, type Report } from "./reply.ts";
+import type { KeyValueClient } from "../key-value/key-value.ts";
+import { visible, visibleBytes } from "./visible.ts";
+import type { Report } from "./reply.ts";
+import type { KeyPage } from "../key-value/pages.ts";
+import { textOrBase64 } from "../base/json.ts";
+import { exactText } from "../base/texts.ts";
 import { ShellError, type Verb } from "./shell.ts";
 import { quoteWord } from "./words.ts";
 

@@ -3,6 +3,7 @@
  */
 
 import { byteString } from "@synod/wire";
+import { exactText } from "../base/texts.ts";
 
 /** One line, with each control character as `\x1b`. */
 export function visible(text: string): string {
@@ -22,18 +23,6 @@ export function visibleBytes(bytes: Uint8Array): string {
 /** The form of a text or of bytes for a terminal. */
 export function visibleData(data: string | Uint8Array): string {
   return typeof data === "string" ? visibleLines(data) : visibleBytes(data);
-}
-
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
-
-/** Decodes UTF-8; undefined when the bytes are invalid. */
-export function exactText(bytes: Uint8Array): string | undefined {
-  try {
-    return decoder.decode(bytes);
-  } catch (failure) {
-    if (failure instanceof TypeError) return undefined;
-    throw failure;
-  }
 }
 
 /** An error message as one line. */

@@ -6,6 +6,7 @@ import { StoreError } from "@synod/machines";
 import type { NodeRole } from "@synod/protocol";
 import type { TlsKeys } from "@synod/transports/network";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
+import { requireKnown, type Known } from "../base/known-options.ts";
 import { admit, type CallOptions } from "../base/admission.ts";
 import { Connection } from "../session/connection.ts";
 import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
@@ -34,6 +35,8 @@ export interface ConnectOptions {
   readonly deadlineMs?: number | undefined;
 }
 
+const connectOptions: Known<ConnectOptions> = { endpoints: true, tls: true, token: true, deadlineMs: true };
+
 /**
  * Connects to a cluster. Rejects with Unreachable, which lists the answer of each endpoint.
  *
@@ -42,6 +45,7 @@ export interface ConnectOptions {
  * await cluster.client().put("greeting", "hello");
  */
 export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
+  requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;
   requireNode();
   if (tls === undefined) throw new Unreachable({ message: 'tls: expected keys, or "plain" for a cluster without TLS' });
@@ -95,7 +99,9 @@ export class RemoteCluster implements AsyncDisposable {
    *
    * @param replica the node that is asked first for reads that accept older answers; any by default
    */
-  client({ replica }: { readonly replica?: number } = {}): KeyValueClient {
+  client(options: { readonly replica?: number } = {}): KeyValueClient {
+    requireKnown("client", options, { replica: true });
+    const { replica } = options;
     return new KeyValueClient(this.#connection({ replica }), (ability) => this.#requireOfAll(ability));
   }
 

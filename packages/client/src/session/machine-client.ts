@@ -4,6 +4,7 @@
 import { encodeJson, readJson } from "@synod/machines";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { queryOptions, rejectUnknown } from "../base/known-options.ts";
 import type { Connection } from "./connection.ts";
 
 /** Converts the commands, queries and replies of a state machine to bytes and back. */
@@ -45,13 +46,19 @@ export class MachineClient<Command, Reply, Query, Answer> {
   /** Runs a command once, and resolves with its reply. Rejects with a ClientError. */
   command(command: Command, options?: CallOptions): Promise<Reply> {
     const { encodeCommand, readReply } = this.#codec;
-    return this.#connection.session.command((writer) => encodeCommand(writer, command), readReply, options);
+    return (
+      rejectUnknown("command", options, queryOptions) ??
+      this.#connection.session.command((writer) => encodeCommand(writer, command), readReply, options)
+    );
   }
 
   /** Reads the state without writing to the log, linearizably unless `staleMs` is set. Rejects with a ClientError. */
   query(query: Query, options?: QueryOptions): Promise<Answer> {
     const { encodeQuery, readAnswer } = this.#codec;
-    return this.#connection.session.query((writer) => encodeQuery(writer, query), readAnswer, options);
+    return (
+      rejectUnknown("query", options, queryOptions) ??
+      this.#connection.session.query((writer) => encodeQuery(writer, query), readAnswer, options)
+    );
   }
 
   /** Fails unanswered calls with `Closed`, ends the session, and leaves the cluster. You need not wait for anything. */

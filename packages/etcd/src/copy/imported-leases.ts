@@ -68,7 +68,7 @@ export class ImportedLeases implements Disposable {
     await inGroups(leases, async (lease) => {
       if (this.has(lease.id)) return;
       try {
-        await this.#store.grantLease(lease, this.#options);
+        await this.#store.grantLease({ id: lease.id, ttlSeconds: lease.ttlSeconds }, this.#options);
         this.#schedule(lease);
       } catch (failure) {
         if (refusalOf(failure) !== "leaseExists") throw failure;

@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect";
 import * as Result from "effect/Result";
 import * as Schema from "effect/Schema";
 import * as SchemaIssue from "effect/SchemaIssue";
-import { nearest } from "./nearest.ts";
+import { nearest } from "@synod/client/internal";
 import type { Path, Setting, SettingMap, Settings } from "./settings.ts";
 
 /** A fault of one setting, as a sentence. */

@@ -2,7 +2,7 @@
 import { protocols, type Plan } from "@synod/actors";
 import { checkOptions, type ConfigurationError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
-import { nearest } from "./nearest.ts";
+import { nearest } from "@synod/client/internal";
 
 /** Explains why nodes cannot run a protocol, and names those that they can; undefined when they can run it. */
 export const refusalOfProtocol = Effect.fnUntraced(function* (name: string) {

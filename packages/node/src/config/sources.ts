@@ -4,7 +4,7 @@
 import { errorCode, errorMessage } from "@synod/storage";
 import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { nearest } from "./nearest.ts";
+import { nearest } from "@synod/client/internal";
 import { Settings, SettingsFile, variableName, type Variable } from "./settings.ts";
 import { clientVariables, nodeVariables } from "./variables.ts";
 
