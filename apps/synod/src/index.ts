@@ -4,4 +4,5 @@
  */
 export * from "@synod/client";
 export * from "@synod/cluster";
+export { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines";
 export { jsonMachine, RefusalError, type JsonMachineOptions, type StateMachine } from "@synod/machines";

@@ -24,7 +24,7 @@ import { join } from "node:path";
 import type { RoleFolder, RoleRecovery, RoleStorage, WorkerSettings } from "./control.ts";
 import type { MemberFacts } from "./member-facts.ts";
 import { NodeStarts } from "./node-starts.ts";
-import type { RunnableProtocol } from "./protocols/hosted.ts";
+import type { ActorContext as RoleContext, RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
 
 export interface Actor {
@@ -47,6 +47,8 @@ export interface ActorContext {
   readonly codec: Codec<AnyMessage>;
   readonly newMachine: () => StateMachine;
   readonly facts?: MemberFacts | undefined;
+  readonly timeSource: RoleContext["timeSource"];
+  readonly comparing: RoleContext["comparing"];
   readonly random: Random;
   readonly clock: Clock;
   /** The signatures of this node, if the protocol uses them. */
@@ -106,6 +108,8 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     clock,
     newMachine,
     facts: context.facts,
+    timeSource: context.timeSource,
+    comparing: context.comparing,
     openSnapshots: () => openSnapshots(storage, context),
     snapshotBytes,
     signatures,

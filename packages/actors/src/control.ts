@@ -35,6 +35,15 @@ export interface MachineModule {
   readonly factory: string;
 }
 
+/** A module with defined machines, which worker threads import. */
+export interface DefinitionsModule {
+  readonly url: string;
+  /** The machines that it defines; by default, all that it exports. */
+  readonly machines?: readonly { readonly name: string; readonly version: number }[] | undefined;
+  /** Whether the module is the program itself, as in a bundle. */
+  readonly isProgram?: boolean | undefined;
+}
+
 /** Roles of a node that a thread is to run. */
 export interface WorkerSettings {
   readonly node: number;
@@ -48,6 +57,8 @@ export interface WorkerSettings {
   /** The configuration for the roles, from the protocol's plan. */
   readonly configuration: unknown;
   readonly machine: MachineModule;
+  /** The machines that run beside the store. */
+  readonly machines?: readonly DefinitionsModule[] | undefined;
   /** How to reach the other nodes, if they are in other processes. Then all roles share this thread. */
   readonly network?: NodeNetwork | undefined;
   /** The keys or the pool for signatures, if the protocol uses them. */

@@ -1,14 +1,14 @@
 /**
- * What the members say about themselves: which store they can run, and which quota they wish. The leader's replica
+ * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import type { StateMachine } from "@synod/machines";
+import { StoreWithMachines, Versions, type MachineDefinition, type StateMachine } from "@synod/machines/internal";
 import { storeFormat, type QuotaWish } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
 
 export class MemberFacts {
-  readonly own: Facts;
+  readonly own: Record<string, unknown>;
   /** The facts of each node that has greeted this one, or undefined if all nodes are in this process. */
   readonly #greeted: Map<number, Facts> | undefined;
   #members: readonly number[] = [];
@@ -16,7 +16,7 @@ export class MemberFacts {
 
   /** @param node the number of this node, if the others are in other processes */
   constructor(wish: QuotaWish | undefined, node?: number) {
-    this.own = { store: storeFormat, ...wish };
+    this.own = { store: storeFormat, ...wish, node };
     this.#greeted = node === undefined ? undefined : new Map([[node, this.own]]);
   }
 
@@ -32,13 +32,20 @@ export class MemberFacts {
     if (first !== undefined) this.#members = first;
   }
 
+  /** This node has the code of these machines. */
+  has(definitions: readonly MachineDefinition[]): void {
+    Object.assign(this.own, new Versions(definitions).facts);
+  }
+
   setMembers(nodes: readonly number[]): void {
     this.#members = nodes;
   }
 
   /** Whether a node with these facts would apply commands in another way than this one. */
   isTooOld(facts: Facts): boolean {
-    return this.#machine?.format === storeFormat && facts["store"] !== storeFormat;
+    const machine = this.#machine;
+    if (machine instanceof StoreWithMachines && machine.hasMachines && facts["machines"] === undefined) return true;
+    return machine?.format === storeFormat && facts["store"] !== storeFormat;
   }
 
   greeted(node: number, facts: Facts): void {

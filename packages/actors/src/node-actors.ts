@@ -1,16 +1,22 @@
 /** The actors of one node in a worker thread: starts and stops them, and tells the supervisor about their events. */
 import { tickMilliseconds, type NodeRole } from "@synod/protocol";
-import type { StateMachine } from "@synod/machines";
+import { builtInMachines, StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
-import { importMachine } from "./machine-module.ts";
+import { importDefinitions } from "./definitions.ts";
+import { importMachine, keyValueModule } from "./machine-module.ts";
 import { remedyFor } from "./network/remedy.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 
 /** The parts of a thread that all its nodes use. */
 export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "codec" | "applied" | "members" | "facts">;
+
+const timeSource = { wallClock: Date.now, random: Math.random };
+/** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
+const [machineIntervalMs, storeIntervalMs] = [1000, 10_000];
+const trustedNode = Number(process.env["SYNOD_TRUST_NODE"]) || undefined;
 
 export class NodeActors {
   readonly #settings: WorkerSettings;
@@ -35,9 +41,9 @@ export class NodeActors {
 
   /** Starts the roles. If the storage of one fails, the others start anyway. @throws StorageError when all fail */
   async start(): Promise<readonly RoleRecovery[]> {
-    const { roles, machine, signing } = this.#settings;
+    const { roles, signing } = this.#settings;
     this.#signatures = signing && (await openSignatures(signing));
-    const context = this.#contextWith(await loadMachine(machine));
+    const context = this.#contextWith(await this.#loadMachine());
     if (this.#isStopped) throw new Error("it was stopped while it started");
     const recoveries: RoleRecovery[] = [];
     let failed: StorageError | undefined;
@@ -72,13 +78,28 @@ export class NodeActors {
     await Promise.all(this.#syncs);
   }
 
+  /** Returns the function that creates the state machine. */
+  async #loadMachine(): Promise<() => StateMachine> {
+    const { machine, machines = [] } = this.#settings;
+    const make = await factoryOf(machine);
+    if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
+    const definitions = [...builtInMachines, ...(await importDefinitions(machines))];
+    this.#thread.facts?.has(definitions);
+    const failed = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
+    return () => new StoreWithMachines(make() as KeyValueMachine, definitions, { ...timeSource, failed });
+  }
+
   #contextWith(newMachine: () => StateMachine): ActorContext {
+    const { machine, machines = [] } = this.#settings;
+    const isStore = machine.url === keyValueModule.url;
     const notify = this.#notify;
     return {
       ...this.#thread,
       settings: this.#settings,
       pulse: { later: this.#thread.pulse.later, expect: () => this.#expectSync() },
       newMachine,
+      timeSource: isStore ? timeSource : undefined,
+      comparing: { intervalMs: isStore && machines.length === 0 ? storeIntervalMs : machineIntervalMs, trustedNode },
       random: Math.random,
       clock: () => performance.now() / tickMilliseconds,
       signatures: this.#signatures,
@@ -123,7 +144,7 @@ async function openSignatures(signing: Signing): Promise<OpenSignatures> {
   });
 }
 
-async function loadMachine(machine: MachineModule): Promise<() => StateMachine> {
+async function factoryOf(machine: MachineModule): Promise<() => StateMachine> {
   const make = (await importMachine(machine))[machine.factory];
   if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
   return () => make();

@@ -9,7 +9,14 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { TlsKeys } from "@synod/transports/network";
-import type { MachineModule, RoleRecovery, RoleReport, ThreadReport, WorkerMessage } from "./control.ts";
+import type {
+  DefinitionsModule,
+  MachineModule,
+  RoleRecovery,
+  RoleReport,
+  ThreadReport,
+  WorkerMessage,
+} from "./control.ts";
 import { eventOf, type NoticeEvent, type WorkerNotice } from "./control.ts";
 import { UnknownActor, type ActorError } from "./errors.ts";
 import { answerBy, type Answering } from "./network/answering.ts";
@@ -30,6 +37,8 @@ export interface SupervisorSettings {
   readonly placement: Placement;
   readonly paths?: PathOptions;
   readonly machine: MachineModule;
+  /** The machines that run beside the store. */
+  readonly machines?: readonly DefinitionsModule[] | undefined;
   /** The keys, and where signatures are computed; for protocols with signatures. */
   readonly signing?: SigningSettings | undefined;
   /**
@@ -272,9 +281,9 @@ export class Supervisor {
 
   /** Starts a thread if it should run and does not. */
   #spawn(child: Child): Effect.Effect<void, ActorError> {
-    const { placement, paths, machine, snapshotBytes, segmentBytes, quota } = this.#settings;
+    const { placement, paths, machine, machines, snapshotBytes, segmentBytes, quota } = this.#settings;
     const { protocol, configuration } = this.#settings.plan;
-    const ofAll = { placement, protocol, configuration, machine, snapshotBytes, segmentBytes, quota };
+    const ofAll = { placement, protocol, configuration, machine, machines, snapshotBytes, segmentBytes, quota };
     return Effect.gen({ self: this }, function* () {
       if (!child.wanted || child.running !== undefined) return;
       const { plan, storage } = child;

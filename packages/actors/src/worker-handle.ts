@@ -54,6 +54,8 @@ export class WorkerHandle {
     const worker = new Worker(workerScript(), {
       workerData: { ...settings, bell: this.bell.memory } satisfies ThreadSettings,
       name,
+      // The module of a machine may read the arguments of the program.
+      argv: process.argv.slice(2),
       resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes },
       ...(isTyped ? { execArgv: [] } : {}),
     });

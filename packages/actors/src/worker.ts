@@ -131,7 +131,7 @@ const control: WorkerControl = {
   },
   async snapshot() {
     const learners = [...nodes.values()].flatMap(({ actors }) => actors.filter(({ role }) => role === "learner"));
-    if (learners.length === 0) throw new Error("the learner of this node does not run");
+    if (learners.length === 0 && link !== undefined) throw new Error("the learner of this node does not run");
     await Promise.all(learners.map(freshSnapshot));
   },
   answer(client, text) {

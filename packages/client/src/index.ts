@@ -65,3 +65,5 @@ export * from "./status.ts";
 export { StoreClient, type LeaseTerms, type RangeQuery } from "./key-value/store.ts";
 export * from "./transactions.ts";
 export type { Change, WatchOptions } from "./key-value/watching.ts";
+export type { ClientOf } from "./machines/types.ts";
+export { InvalidInput } from "@synod/machines";

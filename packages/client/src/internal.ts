@@ -5,3 +5,4 @@ export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
 export { continued } from "./key-value/changes.ts";
 export { nearest } from "./base/nearest.ts";
+export { MachineClients } from "./machines/machine-clients.ts";

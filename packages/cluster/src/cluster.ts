@@ -23,22 +23,28 @@ import {
   TransactionClient,
 } from "@synod/client";
 import type { CallOptions, ChangeMade, AttachedClient, ClusterStatus, ClientPlace, MachineCodec } from "@synod/client";
+import type { ClientOf } from "@synod/client";
+import { MachineClients } from "@synod/client/internal";
+import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import * as Context from "effect/Context";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Layer from "effect/Layer";
 import * as Scope from "effect/Scope";
+import { modulesOf } from "./defined-machines.ts";
 import { openFolder } from "./folder.ts";
 import { volatileIdentity } from "./identity.ts";
+import { writeLastSnapshot } from "./last-snapshot.ts";
+import { recordVersion, releaseVersion } from "./machine-version.ts";
 import { lossesOf } from "./losses.ts";
 import { Members } from "./members.ts";
 import { nobody, planOf, Roster } from "./roster.ts";
 import { rolesOf } from "./role-states.ts";
 import { storeModuleOf } from "./legacy/cluster-name.ts";
 import { quotaOf } from "./quota.ts";
-import { loadMachineName, keyValueModule } from "./machine-module.ts";
-import { emptyCodec, requireReplica } from "./replicas.ts";
+import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
+import { emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
 
@@ -60,6 +66,7 @@ export class Cluster implements AsyncDisposable {
   readonly #clients: LocalClients;
   readonly #roster: Roster;
   readonly #members: Members;
+  readonly #machines = new MachineClients(() => this.#connect());
   /**
    * Contains the plain messages if the members store nothing on disk, and otherwise only the positions of the readers.
    */
@@ -90,10 +97,16 @@ export class Cluster implements AsyncDisposable {
   static readonly scoped = Effect.fnUntraced(function* (
     options: ClusterOptions = {},
   ): Effect.fn.Return<Cluster, StartError, Scope.Scope> {
+    yield* Effect.promise(inProgramOnly);
     const checked = yield* checkOptions(options);
+    const { machines = [] } = checked;
     const { service } = checked.plan;
-    const machineName = service === "store" ? yield* loadMachineName(checked.machine ?? keyValueModule) : service;
+    const { name: machineName, version } =
+      service === "store"
+        ? yield* loadMachineIdentity(checked.machine ?? keyValueModule)
+        : { name: service, version: undefined };
     const kept = checked.data === undefined ? undefined : yield* openFolder(checked.data, checked.plan, machineName);
+    if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);
     const { plan, placement, paths, signatures: place, snapshotBytes, segmentBytes, onNotice } = checked;
     const identity = kept === undefined ? volatileIdentity(plan) : kept.identity;
     const first = plan.nodes.map(({ node }) => node);
@@ -103,6 +116,7 @@ export class Cluster implements AsyncDisposable {
       placement,
       paths: { by: paths },
       machine: checked.machine ?? storeModuleOf(plan, kept?.folder.cluster),
+      machines: modulesOf(machines),
       quota: quotaOf(checked, roster.nodes.length),
       signing: identity && { ...identity, place },
       folder: kept?.folder,
@@ -119,9 +133,18 @@ export class Cluster implements AsyncDisposable {
       for (const loss of yield* lossesOf(kept.folder.path, found)) onNotice(loss);
     }
     const cluster = new Cluster(checked, supervisor, roster);
+    const stopsAtSnapshot = Effect.fnUntraced(
+      function* (exit: Exit.Exit<unknown, unknown>) {
+        if (kept === undefined || Exit.isFailure(exit) || !(yield* writeLastSnapshot(supervisor))) return;
+        if (checked.machine !== undefined) yield* releaseVersion(kept.folder.path);
+      },
+      Effect.catch(({ message }) => Effect.sync(() => onNotice(message))),
+    );
+    if (checked.machine !== undefined || machines.length > 0) yield* Effect.addFinalizer(stopsAtSnapshot);
     yield* Effect.addFinalizer(() => Effect.sync(() => cluster.#clients.close()));
     const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
+    yield* requireVersions(cluster.#machines, machines);
     return cluster;
   });
 
@@ -154,6 +177,15 @@ export class Cluster implements AsyncDisposable {
   /** A client of the key-value store. @throws WrongService when the protocol replicates no state machine */
   client(): KeyValueClient {
     return new KeyValueClient(this.#connect());
+  }
+
+  /**
+   * The client of a machine in the option `machines`: a function for each command and query. It closes with the cluster.
+   *
+   * @throws WrongService when the protocol cannot run such machines
+   */
+  clientOf<Machine extends MachineDefinition>(machine: Machine): ClientOf<Machine> {
+    return this.#machines.of(machine);
   }
 
   /**

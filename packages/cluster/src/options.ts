@@ -4,9 +4,11 @@
 import { maxAcceptors } from "@synod/protocol";
 import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
+import type { MachineDefinition } from "@synod/machines";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
+import { faultOfNames, isDefinitions } from "./defined-machines.ts";
 import { ConfigurationError } from "./errors.ts";
 import { moduleUrl } from "./module-url.ts";
 
@@ -52,6 +54,8 @@ export interface ClusterOptions {
   readonly reads?: "confirmed" | "leased";
   /** For protocols with signatures: sign and verify in a pool of threads (the default), or in the threads of the roles. */
   readonly signatures?: SigningPlace;
+  /** Machines from `defineMachine` that run beside the store, with `multi` and `cheap`. */
+  readonly machines?: readonly MachineDefinition[];
   /** The module with a state machine of your own, in place of the key-value store. */
   readonly machine?: MachineSource;
   /**
@@ -100,6 +104,7 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   recovery: oneOf("coordinated", "uncoordinated"),
   reads: oneOf("confirmed", "leased"),
   signatures: oneOf("pool", "inline"),
+  machines: ["a list of results of defineMachine", isDefinitions],
   machine: ["an object { url, factory }", isMachine],
   snapshotBytes: size,
   segmentBytes: size,
@@ -131,6 +136,7 @@ export interface CheckedOptions {
   readonly paths: PathKind;
   readonly signatures: SigningPlace;
   readonly machine: MachineModule | undefined;
+  readonly machines?: readonly MachineDefinition[] | undefined;
   readonly snapshotBytes: number;
   readonly segmentBytes: number;
   readonly quotaBytes?: number | undefined;
@@ -157,10 +163,13 @@ export const checkOptions = Effect.fnUntraced(function* (
     catch: (cause) =>
       new ConfigurationError({ message: cause instanceof Error ? cause.message : String(cause), cause }),
   });
-  if (options.quotaBytes !== undefined && (plan.joiners === undefined || options.machine !== undefined)) {
-    const message = "cluster options: quotaBytes: only the store of multi and cheap has this setting; leave it out";
+  const ofStore = options.machines?.length ? "machines" : options.quotaBytes && "quotaBytes";
+  if (ofStore && (plan.joiners === undefined || options.machine !== undefined)) {
+    const message = `cluster options: ${ofStore}: only the store of multi and cheap has this setting; leave it out`;
     return yield* new ConfigurationError({ message });
   }
+  const clash = faultOfNames(options.machines ?? []);
+  if (clash !== undefined) return yield* new ConfigurationError({ message: `cluster options: machines: ${clash}` });
   return {
     nodes: plan.nodes.length,
     plan,
@@ -169,6 +178,7 @@ export const checkOptions = Effect.fnUntraced(function* (
     paths: options.paths ?? "memory",
     signatures: options.signatures ?? "pool",
     machine: options.machine && { ...options.machine, url: moduleUrl(options.machine.url) },
+    machines: options.machines,
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes,

@@ -2,7 +2,9 @@
  * Checks whether a cluster can continue from its folder. Replicas apply the log again, and may all halt at the same
  * command as before.
  */
-import { MachineHalted, type MachineClient } from "@synod/client";
+import { CommandRefused, MachineHalted, type MachineClient } from "@synod/client";
+import type { MachineClients } from "@synod/client/internal";
+import type { MachineDefinition } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import { ConfigurationError } from "./errors.ts";
 
@@ -30,3 +32,24 @@ export const requireReplica = Effect.fnUntraced(function* (
   if (!(failure instanceof MachineHalted)) return;
   yield* new ConfigurationError({ message: `machine: no replica can run: ${failure.reason}`, cause: failure });
 });
+
+/** A migration of a large state takes this long at most, in milliseconds. */
+const migrationMs = 120_000;
+
+/** Waits until the cluster runs these versions, so that the first call finds them. Fails if it cannot run one. */
+export function requireVersions(
+  clients: MachineClients,
+  machines: readonly MachineDefinition[],
+): Effect.Effect<void, ConfigurationError> {
+  return Effect.tryPromise({
+    try: (signal) =>
+      Promise.all(
+        machines.map((each) => clients.callsOf(each).requireVersion(each.version, { signal, deadlineMs: migrationMs })),
+      ),
+    catch: (cause) => {
+      const why =
+        cause instanceof MachineHalted ? cause.reason : cause instanceof CommandRefused ? cause.message : String(cause);
+      return new ConfigurationError({ message: `machines: ${why}`, cause });
+    },
+  });
+}

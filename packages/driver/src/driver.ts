@@ -65,7 +65,7 @@ export interface DriverOptions<Message, Entry extends Message, Delivery> {
   readonly deliver: (delivery: Delivery, out: Output<Message, Entry, Delivery>) => void;
   /** Called when one or more ticks have passed, even if the role has nothing to do. */
   readonly ticked?: () => void;
-  /** Called for each message that arrives for the role. */
+  /** Called for each message that arrives for the role. A message that it posts to the role comes first. */
   readonly heard?: ((message: Message) => void) | undefined;
   /** Called when the log failed. The role has stopped for good, and the messages that waited for a sync are dropped. */
   readonly failed: (failure: StorageError) => void;
@@ -142,8 +142,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
       this.counters.droppedMessages += 1;
       return;
     }
-    this.#inbox.push({ from, message });
     this.#options.heard?.(message);
+    this.#inbox.push({ from, message });
   }
 
   /** Messages that wait for a sync. */

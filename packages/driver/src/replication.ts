@@ -18,9 +18,10 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol";
-import { MachineError, SnapshotMismatch, type Replica } from "@synod/machines";
+import { encodeHalted, MachineError, SnapshotMismatch, type Replica } from "@synod/machines/internal";
 import type { SnapshotStore, SnapshotWriter, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
+import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
 import { splitMemberships, withMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Backing } from "./role-actor.ts";
@@ -65,6 +66,8 @@ export interface ReplicationOptions<Message, Entry> {
   readonly members?: (nodes: readonly number[]) => void;
   /** Called when the node is no longer a member from a slot on. It may stop. */
   readonly removed?: (from: number) => void;
+  /** Makes the replica compare its state with those of the others. It needs `memberships`. */
+  readonly comparing?: Comparing;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -75,6 +78,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly tick: (() => void) | undefined;
   readonly heard: ((message: Message) => void) | undefined;
   readonly #snapshots: OwnSnapshots;
+  readonly #comparisons: Comparisons | undefined;
+  /** The number of the machine's migrations for which a snapshot was requested. */
+  #migrations = 0;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
   #memberships: Memberships | undefined;
@@ -85,7 +91,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** The number of applied values, and the number at which the next test of `snapshot` is due. */
   #applied = 0;
   #nextTrial = 1;
+  /** Why the machine cannot save its state, and the last failure of any kind that was reported. */
   #machineFailure: MachineError | undefined;
+  #reportedFailure: string | undefined;
   /** Whether all replicas that have applied this many values are equal. If not, a snapshot must wait. */
   #settled = true;
   #writing: Outgoing | undefined;
@@ -99,7 +107,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
-    this.tick = options.ticked;
+    this.#comparisons = options.comparing && this.#newComparisons(options.comparing);
+    this.tick = this.#comparisons === undefined ? options.ticked : this.#tick;
     this.heard = options.heard;
     this.#memberships = options.memberships;
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
@@ -109,10 +118,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   /** Restores the newest snapshot, if there is one, and informs the learner. Returns its slot, or 0. */
   recover(): number {
-    const { learner, act } = this.#options;
+    const { learner, replica, act } = this.#options;
     const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
     if (newest === 0) return 0;
     this.#nextTrial = Infinity;
+    if (replica.halted !== undefined) this.#machineFailed(replica.halted);
     act((out) => {
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
@@ -128,6 +138,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** Abandons a snapshot that is being written, and closes the store. Nothing must be delivered afterwards. */
   close(): void {
     this.#giveUp();
+    this.#comparisons?.close();
     this.#snapshots.close();
   }
 
@@ -137,8 +148,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         const { replica, applied } = this.#options;
         const { slot, value, memberships } = delivery;
         // When a snapshot arrives, the learner may already have delivered slots in the same turn that the snapshot
-        // contains.
-        if (slot <= replica.appliedSlot) return;
+        // contains. After an older snapshot, it delivers the later slots again.
+        if (slot <= replica.appliedSlot || (slot > replica.appliedSlot + 1 && this.#comparisons !== undefined)) return;
         if (memberships !== undefined) this.#governedBy(memberships);
         replica.apply(slot, memberships === undefined ? value : noOp, this.#respond);
         applied?.(slot, value);
@@ -149,7 +160,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         this.#valuesSince += 1;
         this.#settled = delivery.settled !== false;
         // The learner has caught up with the help of a log before the snapshot was complete.
-        if (this.#incoming !== undefined && this.#incoming.slot <= slot) this.#incoming = undefined;
+        const incoming = this.#incoming?.slot;
+        if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))
+          this.#incoming = undefined;
+        if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
         if (this.#bytesSince >= this.#leastBytes) this.#snapshotWhenDue();
         return;
       }
@@ -181,6 +195,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   status(): RoleStatus {
     const newest = this.#snapshots.latest();
+    const halted = this.#options.replica.halted ?? this.#comparisons?.doubt;
+    const failure = halted ?? this.#machineFailure;
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
@@ -189,12 +205,36 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       snapshotsWithoutRoom: this.#snapshotsWithoutRoom,
       sessions: this.#options.replica.sessions.size,
       commands: this.#options.replica.counters.commands,
+      ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),
       ...(this.damage && { damagedSnapshot: this.damage.message }),
-      ...(this.#machineFailure && {
-        machineFailure: this.#machineFailure.message,
-        halted: this.#options.replica.halted !== undefined,
-      }),
+      ...(failure && { machineFailure: failure.message, halted: halted !== undefined }),
     };
+  }
+
+  #newComparisons(comparing: Comparing): Comparisons {
+    const { replica, learner, later, act } = this.#options;
+    return new Comparisons(replica, comparing, {
+      later,
+      voters: () => this.#memberships?.latest.membership.mains ?? [],
+      write: () => this.#snapshotSoon(),
+      fetch: (node, after) => act((out) => learner.fetchReplacement?.(node, after, out)),
+      failed: (failure) => this.#machineFailed(failure),
+    });
+  }
+
+  readonly #tick = (): void => {
+    const { ticked, replica } = this.#options;
+    ticked?.();
+    this.#comparisons?.tick();
+    const { migrations = 0 } = replica.machine;
+    if (migrations > this.#migrations) this.#snapshotSoon();
+    this.#migrations = migrations;
+  };
+
+  /** Begins a snapshot now, or after the one that is being written. */
+  #snapshotSoon(): void {
+    this.#bytesSince = Infinity;
+    this.#snapshotWhenDue();
   }
 
   /**
@@ -209,10 +249,12 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   /** Reports a failure of the state machine once. */
   #machineFailed(failure: MachineError): void {
-    const known = this.#machineFailure;
-    this.#machineFailure = failure;
+    const known = this.#reportedFailure;
+    // The other failures end by themselves, and `status` asks for them.
+    if (failure.method === "snapshot") this.#machineFailure = failure;
+    this.#reportedFailure = failure.message;
     if (this.#options.machineFailed === undefined) throw failure;
-    if (known?.message !== failure.message) this.#options.machineFailed(failure);
+    if (known !== failure.message) this.#options.machineFailed(failure);
   }
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
@@ -235,7 +277,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   readonly #respond = (client: Address, reply: Uint8Array, hasWaited?: boolean): void => {
     if (hasWaited === true) this.#options.learner.woke?.();
-    this.#options.send(client, { kind: "Response", reply });
+    const doubt = this.#comparisons?.doubt;
+    this.#options.send(client, { kind: "Response", reply: doubt === undefined ? reply : encodeHalted(doubt.message) });
   };
 
   #snapshotWhenDue(): void {
@@ -254,7 +297,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   #snapshotUnlessTaken(): void {
     const { replica } = this.#options;
     const slot = replica.appliedSlot;
-    if (replica.halted !== undefined) return;
+    if (replica.halted !== undefined || this.#comparisons?.doubt !== undefined) return;
     if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
     this.#bytesSince = 0;
     this.#valuesSince = 0;
@@ -302,7 +345,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.#nextDeclined = 1;
     this.#snapshotsTaken += 1;
     this.#nextTrial = Infinity;
-    this.#machineFailure = undefined;
+    this.#machineFailure = this.#reportedFailure = undefined;
     act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
     this.#snapshotWhenDue();
   }
@@ -336,6 +379,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   }
 
   #serve({ to, slot, offset }: ServeDelivery): void {
+    if (this.#comparisons?.doubt !== undefined) return;
     this.#guard(() => {
       const wanted = slot === 0 ? this.#snapshots.latest()?.slot : slot;
       const bytes = wanted === undefined ? undefined : this.#snapshots.read(wanted, offset, this.#partBytes);
@@ -366,7 +410,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** Installs another learner's snapshot, unless the present state is newer. */
   #install({ slot, parts }: Incoming): void {
     const { learner, replica, refused, act } = this.#options;
-    if (slot > replica.appliedSlot) {
+    const { appliedSlot } = replica;
+    if (slot > appliedSlot || this.#comparisons?.needs(slot) === true) {
       try {
         this.#restore(parts, slot);
       } catch (failure) {
@@ -376,6 +421,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         refused?.(failure);
         return;
       }
+      this.#comparisons?.installed(slot, appliedSlot);
+      if (slot <= appliedSlot) learner.rewind?.(slot);
       this.#settled = true;
       // This node needs its own snapshot soon, because its log may lack earlier slots.
       this.#bytesSince = Infinity;

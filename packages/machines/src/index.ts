@@ -4,3 +4,6 @@ export * from "@synod/store";
 export { jsonMachine, type JsonMachineOptions } from "./json.ts";
 export { encodeJson, readJson } from "./json-text.ts";
 export { decodeState, encodeState } from "./state.ts";
+export { withoutSessions } from "./backup.ts";
+export { defineMachine, type CommandContext, type MachineDefinition } from "./defined/definition.ts";
+export { InvalidInput, type StandardSchema } from "./standard-schema.ts";

@@ -3,6 +3,7 @@
  * data.
  */
 import { ByteWriter } from "@synod/wire";
+import { fingerprintOf } from "./defined/versions.ts";
 import { encodeAnswer, readSent } from "./json-text.ts";
 import {
   isExhaustion,
@@ -73,6 +74,7 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
   return {
     name,
     ...(version === undefined ? {} : { version }),
+    fingerprint: fingerprintOf([initial, parse, apply]),
     apply(command, reply) {
       const bytes = command.raw(command.remaining, "JSON");
       const answer = refusing(() => kept.apply(bytes));

@@ -15,7 +15,8 @@ import {
   rolesOf,
 } from "@synod/cluster/parts";
 import type { ClusterOptions, ConfigurationError, RoleState } from "@synod/cluster";
-import { quotaOf, storeModuleOf } from "@synod/cluster/internal";
+import { modulesOf, quotaOf, recordVersion, storeModuleOf } from "@synod/cluster/internal";
+import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
 import { nameSaid, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
@@ -36,6 +37,8 @@ import { Observer } from "./observe/observer.ts";
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
   readonly onNotice?: (notice: string, event: NoticeEvent) => void;
+  /** Machines from `defineMachine` that run beside the store. All nodes need them. */
+  readonly machines?: readonly MachineDefinition[];
   /** Receives the node's metrics for OpenTelemetry. */
   readonly meter?: Meter;
   /** Called when the node was removed from the cluster and has stopped for good. */
@@ -90,9 +93,10 @@ export class Node implements AsyncDisposable {
     config: NodeConfig,
     options: NodeOptions = {},
   ): Effect.fn.Return<Node, NodeError, Scope.Scope> {
-    const { onNotice = toStderr, onRemoved, onGivenUp, meter } = options;
+    const { onNotice = toStderr, onRemoved, onGivenUp, meter, machines = [] } = options;
+    yield* Effect.promise(inProgramOnly);
     const { cluster, node, data } = config;
-    const checked = yield* checkOptions(optionsOf(config));
+    const checked = yield* checkOptions({ ...optionsOf(config), machines });
     const { plan, snapshotBytes, segmentBytes, machine = storeModuleOf(plan, cluster) } = checked;
     const { name: machineName, version, behaviour } = yield* loadMachineIdentity(machine);
     const own = planOf(plan, [node]);
@@ -102,6 +106,7 @@ export class Node implements AsyncDisposable {
       isNew: false,
       mayJoinAnew: config.joining,
     });
+    if (config.machine !== undefined) yield* recordVersion(data, version);
     const keys = yield* readKeys(config);
     const network: NodeNetwork = {
       cluster,
@@ -133,6 +138,7 @@ export class Node implements AsyncDisposable {
       plan: own,
       placement: "node",
       machine,
+      machines: modulesOf(machines),
       network,
       folder: kept.folder,
       snapshotBytes,

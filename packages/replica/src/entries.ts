@@ -8,6 +8,7 @@
  *     read       ... | a query: where reads go through the log
  *     close      ... | session integer
  *     due        ... | count u32 | commands        of no session: a replica has them chosen, and nobody is answered
+ *     check      ... | step u8 | slot integer | digest u32 | fingerprint u32        replicas compare their states
  *
  *     query      sequence integer | count u32 | queries            where a leader confirms reads, it is no entry
  *
@@ -15,11 +16,11 @@
  *
  * Each command or query is a length of 4 bytes and the bytes, which only the state machine reads.
  */
-import { isAddress, limits, type Address, type Value } from "@synod/protocol";
+import { addressOf, isAddress, limits, nodeOf, type Address, type Value } from "@synod/protocol";
 import { ByteReader, DecodeError, integerAt, PieceWriter, setIntegerAt, u32, type ByteWriter } from "@synod/wire";
 import { LimitError } from "./limit-error.ts";
 
-const entryKind = { open: 0, request: 1, read: 2, close: 3, due: 4 } as const;
+const entryKind = { open: 0, request: 1, read: 2, close: 3, due: 4, check: 5 } as const;
 /** The size of a read before its first query. */
 export const queryStartBytes = 12;
 /** The size of the beginning that all kinds of entries have in common. */
@@ -78,6 +79,51 @@ export function encodeDue(replica: Address, writes: readonly ((command: ByteWrit
   writer.begin({ client: replica, replyTo: 0 });
   for (const write of writes) if (!writer.add(write)) break;
   return writer.take();
+}
+
+const checkSteps = ["compare", "digest", "snapshot"] as const;
+
+/**
+ * A step of a comparison. `compare` asks all replicas for a digest of their state after its slot, `digest` is the answer of
+ * one, and `snapshot` asks them to write a snapshot for a replica that differs.
+ */
+export interface Check {
+  readonly step: (typeof checkSteps)[number];
+  readonly node: number;
+  /** For `digest`: the slot of the `compare`, and checksums of the state and of the code. Otherwise 0. */
+  readonly slot: number;
+  readonly digest: number;
+  readonly fingerprint: number;
+}
+
+const checkBytes = entryStartBytes + 17;
+
+/** Releases that do not know this entry skip it. */
+export function encodeCheck({ step, node, slot, digest, fingerprint }: Check): Uint8Array {
+  const entry = new Uint8Array(checkBytes);
+  const numbers = beginEntry(entry, entryKind.check, { client: addressOf("learner", node), replyTo: 0 });
+  numbers.setUint8(entryStartBytes, checkSteps.indexOf(step));
+  setIntegerAt(numbers, entryStartBytes + 1, slot);
+  numbers.setUint32(entryStartBytes + 9, digest, true);
+  numbers.setUint32(entryStartBytes + 13, fingerprint, true);
+  return entry;
+}
+
+function readCheck(entry: ByteReader, sender: Address): Check {
+  const step = checkSteps[entry.u8("step")];
+  if (step === undefined) throw new DecodeError("step", entry.offset - 1, `a number below ${checkSteps.length}`);
+  const [slot, digest, fingerprint] = [entry.integer("slot"), entry.u32("digest"), entry.u32("fingerprint")];
+  return { step, node: nodeOf(sender), slot, digest, fingerprint };
+}
+
+/** Whether a client may send this entry. The others come from replicas. */
+export function isOfClient(entry: Uint8Array): boolean {
+  return entry[4] !== entryKind.due && entry[4] !== entryKind.check;
+}
+
+/** The first byte of the first command of a request; undefined for other entries. */
+export function firstCommandKind(entry: Uint8Array): number | undefined {
+  return entry[4] === entryKind.request ? entry[requestStartBytes + 4] : undefined;
 }
 
 /**
@@ -239,6 +285,7 @@ export class EntryHeader {
   count = 0;
   commandsStart = 0;
   commandsEnd = 0;
+  check: Check | undefined;
 
   /** Reads an entry from after its size to its end. @throws DecodeError */
   read(entry: ByteReader): void {
@@ -280,8 +327,12 @@ export class EntryHeader {
         this.kind = "due";
         this.count = entry.u32("command count");
         break;
+      case entryKind.check:
+        this.kind = "check";
+        this.check = readCheck(entry, this.client);
+        return entry.end("check");
       default:
-        throw new DecodeError("entry kind", at, `0 to ${entryKind.due}, got ${kind}`);
+        throw new DecodeError("entry kind", at, `0 to ${entryKind.check}, got ${kind}`);
     }
     this.commandsStart = entry.offset;
     skipAll(entry, this.count);

@@ -65,6 +65,12 @@ export interface StateMachine {
    * matters. Throws a DecodeError for invalid bytes.
    */
   readonly touches?: ((command: ByteReader, touch: Touch) => void) | undefined;
+  /** A checksum of the machine's code. If replicas differ, it tells whether their code is the likely cause. */
+  readonly fingerprint?: number;
+  /** Set if the machine cannot run the state that it has restored. The replica halts. */
+  readonly failure?: MachineError | undefined;
+  /** Grows when a command replaces the machine's code. A snapshot follows, so that a restart does not need the old code. */
+  readonly migrations?: number;
 }
 
 /** Recent commands, from which a query can find out what has changed. */
@@ -142,15 +148,25 @@ const remedies = {
     "this replica has halted; make apply use less, for example with a loop instead of recursion, and start the node again",
   snapshot:
     "the node continues without snapshots, so its log grows; use only plain data in the state, and start the node again: it restores the state from the log",
+  code: "this replica has halted; start the node with that version, as the machine itself or as its option previous",
+  comparison: "this replica does not answer meanwhile",
 };
 
-/** A state machine has failed: `apply` ran out of stack or memory, or the state cannot be saved. */
+/**
+ * A state machine has failed: `apply` ran out of stack or memory, the state cannot be saved, its code is missing, or it
+ * differs from the other replicas.
+ */
 export class MachineError extends Error {
   override readonly name = "MachineError";
   readonly method: keyof typeof remedies;
 
   constructor(machine: string, method: MachineError["method"], cause: unknown) {
-    super(`${method} of the state machine ${machine} failed: ${messageOf(cause)}; ${remedies[method]}`, { cause });
+    const subject = { code: `the machine ${machine} cannot run`, comparison: "replicas differ" };
+    const what =
+      method === "apply" || method === "snapshot"
+        ? `${method} of the state machine ${machine} failed`
+        : subject[method];
+    super(`${what}: ${messageOf(cause)}; ${remedies[method]}`, { cause });
     this.method = method;
   }
 }

@@ -5,7 +5,7 @@
 import { addressOf, everyReplica, limits, type Address, type Value } from "@synod/protocol";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { DueHost } from "./due-commands.ts";
-import { encodeDue, EntryHeader, entryEnd, queryStartBytes, readCount, skipAll } from "./entries.ts";
+import { encodeDue, EntryHeader, entryEnd, queryStartBytes, readCount, skipAll, type Check } from "./entries.ts";
 import { isExhaustion, MachineError, RefusalError, ReplyError, type StateMachine } from "./machine.ts";
 import { partsOf } from "./parts.ts";
 import { Reasons } from "./reasons.ts";
@@ -38,6 +38,7 @@ export interface ReplicaOptions {
 const replyBytes = limits.answerBytes;
 
 const nothing = new Uint8Array(0);
+const noChecks: readonly Check[] = [];
 
 export class Replica {
   readonly #machine: StateMachine;
@@ -59,6 +60,9 @@ export class Replica {
   /** The positions in this slot of commands that were not run. Watches must not report them as writes. */
   #notRun: number[] = [];
   #halted: MachineError | undefined;
+  /** The steps of comparisons in the last slot, and the last slot in which commands have run. */
+  checks: readonly Check[] = noChecks;
+  commandSlot = 0;
 
   constructor({ machine, node, unordered = false, mostSessions = limits.sessions }: ReplicaOptions) {
     this.#mostSessions = mostSessions;
@@ -66,6 +70,10 @@ export class Replica {
     this.#recent = new RecentValues(machine.touches);
     this.#node = node;
     this.#unordered = unordered;
+  }
+
+  get machine(): StateMachine {
+    return this.#machine;
   }
 
   /** The last slot applied; 0 for none. */
@@ -96,6 +104,7 @@ export class Replica {
     if (slot !== this.#appliedSlot + 1) throw new RangeError(`slot ${slot} after slot ${this.#appliedSlot}`);
     this.#appliedSlot = slot;
     this.#commandsBefore = 0;
+    this.checks = noChecks;
     if (this.#notRun.length > 0) this.#notRun = [];
     if (value.length === 0) this.#settle();
     for (let at = 0; at < value.length;) {
@@ -180,7 +189,8 @@ export class Replica {
     this.#machine.restore(restOf(reader));
     this.#sessions = sessions;
     this.#appliedSlot = slot;
-    this.#halted = undefined;
+    this.commandSlot = slot;
+    this.#halted = this.#machine.failure;
     this.#recent.restart(slot);
     // Nobody knows what was written before the snapshot. So waiting reads are dropped, and clients repeat them.
     this.#waiting = new WaitingReads();
@@ -205,7 +215,8 @@ export class Replica {
       this.#counters.malformed += 1;
       return;
     }
-    const { kind, client, replyTo, count } = this.#header;
+    const { kind, client, replyTo, count, check } = this.#header;
+    if (kind === "check" && check !== undefined) return void (this.checks = [...this.checks, check]);
     const answers = replyTo === this.#node || replyTo === everyReplica;
     // A read changes nothing, so only the replica that answers runs it.
     if (kind === "read" && !answers) return;
@@ -213,11 +224,14 @@ export class Replica {
     try {
       if (this.#halted === undefined) reply = this.#outcome(value);
     } catch (failure) {
-      if (!isExhaustion(failure)) throw failure;
-      this.#halted = new MachineError(this.#machine.name, "apply", failure);
+      if (!halts(failure)) throw failure;
+      this.#halted = failure instanceof MachineError ? failure : new MachineError(this.#machine.name, "apply", failure);
     }
     if (this.#halted !== undefined) reply = replies.encodeHalted(this.#halted.message);
-    if (kind === "request" || kind === "due") this.#commandsBefore += count;
+    if (kind === "request" || kind === "due") {
+      this.#commandsBefore += count;
+      this.commandSlot = this.#appliedSlot;
+    }
     if (reply !== undefined && answers) respond(client, reply);
   }
 
@@ -242,6 +256,8 @@ export class Replica {
         return replies.encodeClosed(session);
       case "due":
         return this.#runDue();
+      case "check":
+        return undefined;
     }
   }
 
@@ -381,7 +397,7 @@ export class Replica {
 
   /** Refuses a command or query for which the machine threw an error. All replicas refuse the same commands. */
   #thrown(failure: unknown, at: number, start: number, asQuery: boolean): void {
-    if (!asQuery && isExhaustion(failure)) throw failure;
+    if (!asQuery && halts(failure)) throw failure;
     this.#counters.refused += 1;
     const hasRun = failure instanceof ReplyError;
     const isMalformed = failure instanceof DecodeError && !(failure instanceof RefusalError);
@@ -390,4 +406,9 @@ export class Replica {
       : `${hasRun ? "it ran, but " : ""}${messageOf(failure)}`;
     this.#reasons.refuse(this.#replies, at, hasRun ? "unanswered" : "refused", words);
   }
+}
+
+/** Whether other replicas may run a command that has failed on this one. */
+function halts(failure: unknown): boolean {
+  return failure instanceof MachineError || isExhaustion(failure);
 }

@@ -6,26 +6,42 @@
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { commandKind } from "./format/key-value.ts";
 import { KeyValueMachine } from "./machine.ts";
-import { readSnapshotStart, replicaParts, restOf, Sessions, startParts } from "@synod/replica/internal";
+import {
+  readSnapshotStart,
+  replicaParts,
+  restOf,
+  Sessions,
+  startParts,
+  type StateMachine,
+} from "@synod/replica/internal";
 
-/**
- * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
- * they are increased by the same amount, and earlier ones count as compacted.
- *
- * @param slot the new slot; by default, the slot of the backup
- * @param isCurrent whether the store of an earlier release becomes current, as it does in a new cluster
- * @throws SnapshotMismatch when the backup belongs to another machine or format; DecodeError when it is damaged
- */
-export function* withoutSessions(
+/** For a state without defined machines. `withoutSessions` of `@synod/machines` also takes those, and explains the rest. */
+export function withoutSessions(
   parts: Iterable<Uint8Array>,
   machineName: string,
   slot?: number,
   isCurrent = false,
 ): Generator<Uint8Array, undefined> {
+  const store = new KeyValueMachine();
+  return restoredParts(parts, { machineName, slot, isCurrent, store, machine: store });
+}
+
+interface Restoring {
+  readonly machineName: string;
+  readonly slot: number | undefined;
+  readonly isCurrent: boolean;
+  readonly store: KeyValueMachine;
+  /** The store, or a machine that contains it. */
+  readonly machine: StateMachine;
+}
+
+export function* restoredParts(
+  parts: Iterable<Uint8Array>,
+  { machineName, slot, isCurrent, store, machine }: Restoring,
+): Generator<Uint8Array, undefined> {
   const { name, slot: slotOfBackup, reader } = readSnapshotStart(parts, machineName);
   const newSlot = slot ?? slotOfBackup;
   const noSessions = new Sessions(slot).capture();
-  const machine = new KeyValueMachine();
   if ((name === machineName && !isCurrent) || machineName !== machine.name) {
     // These parts may be large, so they are passed on without being collected.
     yield* startParts(new ByteWriter(), name, newSlot, noSessions);
@@ -34,8 +50,8 @@ export function* withoutSessions(
   }
   machine.restore(restOf(reader));
   if (isCurrent)
-    machine.apply(new ByteReader(Uint8Array.of(commandKind.upgrade)), new ByteWriter(), Math.max(1, slotOfBackup));
-  machine.passOverRevisions(newSlot - slotOfBackup);
-  yield* replicaParts(machine, newSlot, noSessions, machine.snapshot());
+    store.apply(new ByteReader(Uint8Array.of(commandKind.upgrade)), new ByteWriter(), Math.max(1, slotOfBackup));
+  store.passOverRevisions(newSlot - slotOfBackup);
+  yield* replicaParts(machine, newSlot, noSessions, machine.snapshot()[Symbol.iterator]());
   return undefined;
 }

@@ -3,7 +3,7 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import { isRead } from "@synod/machines";
+import { hasLeaderCommand, isOfClient, isRead } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand, nodeOf, roleOf, type Address } from "@synod/protocol";
 import type { AppliedValues } from "@synod/driver";
@@ -61,7 +61,7 @@ interface ClientMessage {
  */
 function permissionFor({ kind, command }: ClientMessage): Permission | undefined {
   if (kind !== "Request" || !(command instanceof Uint8Array)) return clientMessages[kind];
-  if (!isCommand(command)) return undefined;
+  if (!isCommand(command) || !isOfClient(command)) return undefined;
   return isRead(command) ? "read" : "write";
 }
 
@@ -207,8 +207,10 @@ export class NodeLink {
     const needed = permissionFor(message);
     const client = this.#gate.clientAt(networkEndpointOf(from));
     if (needed === undefined || client === undefined) return false;
+    const isStore = this.#options.machine === storeMachine;
+    if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
     if (client.may === "administer") return true;
-    const reachesAccounts = this.#options.machine === storeMachine && needsAdministration(message);
+    const reachesAccounts = isStore && needsAdministration(message);
     return !reachesAccounts && permissions.indexOf(client.may) >= permissions.indexOf(needed);
   }
 

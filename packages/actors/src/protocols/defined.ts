@@ -13,8 +13,9 @@ import type {
   RoleMachine,
   SnapshotPart,
 } from "@synod/protocol";
-import { leavingBacking } from "@synod/driver";
-import { newInterference } from "@synod/machines";
+import { addressOf } from "@synod/protocol";
+import { leavingBacking, type Front } from "@synod/driver";
+import { newInterference, timeEntryFor } from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
 
@@ -67,10 +68,25 @@ function backingOf<Message, Entry extends Message, Delivery, Settings>(
     return replication as unknown as BackingOf<Message, Entry, Delivery>;
   }
   if (role === "proposer" && replicaOf !== undefined && joiners !== undefined) {
-    const leaving = () => leavingBacking<Message, Entry>(context.removed, context.clockApart);
-    return leaving as unknown as BackingOf<Message, Entry, Delivery>;
+    const backing = (front: Front<AnyMessage, Entry, Delivery>) => ({
+      ...leavingBacking<Message, Entry>(context.removed, context.clockApart),
+      heard: timeProposer(front.send, context),
+    });
+    return backing as unknown as BackingOf<Message, Entry, Delivery>;
   }
   return () => nothingBehind;
+}
+
+/** Puts the time into the proposer's queue, before each request for defined machines. */
+function timeProposer(send: (to: number, request: Request) => void, { node, timeSource }: ActorContext) {
+  if (timeSource === undefined) return undefined;
+  const proposer = addressOf("proposer", node);
+  let sequence = 0;
+  return (message: AnyMessage | Request): void => {
+    if (message.kind !== "Request" || !("command" in message)) return;
+    const command = timeEntryFor(message.command, proposer, timeSource);
+    if (command !== undefined) send(proposer, { kind: "Request", sequence: ++sequence, command });
+  };
 }
 
 /** For roles that answer clients themselves and can learn everything again. */

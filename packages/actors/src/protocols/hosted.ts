@@ -20,7 +20,7 @@ import type {
 } from "@synod/protocol";
 import { entryCodec, RoleActor, type Backing, type Front, type Host } from "@synod/driver";
 import type { SnapshotRefusal } from "@synod/driver";
-import type { MachineError, StateMachine } from "@synod/machines";
+import type { MachineError, StateMachine, TimeSource } from "@synod/machines/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
@@ -33,6 +33,10 @@ export interface ActorContext {
   readonly clock: Clock;
   readonly newMachine: () => StateMachine;
   readonly facts?: MemberFacts | undefined;
+  /** The time and randomness that a leader writes to the log for defined machines. */
+  readonly timeSource?: TimeSource | undefined;
+  /** Makes replicas compare their states, in protocols with a leader. */
+  readonly comparing?: { readonly intervalMs: number; readonly trustedNode?: number | undefined } | undefined;
   /** Opens the store for the role's snapshots. Called at most once. */
   readonly openSnapshots: () => SnapshotStore;
   /** A snapshot is due after values with this many bytes were applied. */
@@ -147,6 +151,8 @@ export interface RunnableProtocol {
   readonly layout: readonly Layout[];
   readonly forgetful: readonly NodeRole[];
   /** @throws QuorumError; RangeError */
+  /** Whether defined machines can run beside its store. They need a leader, which proposes the time. */
+  readonly runsMachines?: boolean;
   plan(asked: ProtocolOptions): Plan;
   /** The first records of a log that replaces a lost one; undefined when the role must not take part again. */
   rejoining(
@@ -174,6 +180,7 @@ export function runnable<Message extends AnyMessage, Entry extends Message, Deli
     service,
     layout,
     forgetful,
+    runsMachines: protocol.joiners !== undefined,
     plan(asked) {
       if (asked.recovery !== undefined && protocol.recovers !== true) {
         throw new RangeError(`recovery: ${name} does not have this option`);

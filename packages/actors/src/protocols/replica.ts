@@ -1,5 +1,5 @@
 /** The replica that applies the chosen values, for every protocol that replicates a state machine. */
-import { addressOf } from "@synod/protocol";
+import { addressOf, tickMilliseconds } from "@synod/protocol";
 import type {
   ReplicaDelivery,
   ReplicatedLearner,
@@ -27,6 +27,7 @@ export function replicationOf<Message, Entry>(
     machineFailed,
     members,
     facts,
+    comparing,
     snapshotBytes,
   }: ActorContext,
   { snapshotSlots, memberships, sameSlots, proposes, unordered, needsOwnSnapshot }: ReplicaTraits,
@@ -39,6 +40,15 @@ export function replicationOf<Message, Entry>(
     const replica = new Replica({ machine, node, ...(unordered && { unordered }) });
     const propose = (request: Request): void => front.send(addressOf("proposer", node), request);
     const due = proposes && new DueProposals(replica, { propose, clock, hearsLeader: true, members: () => facts?.all });
+    let sequence = 0;
+    const comparisons = proposes &&
+      comparing && {
+        ...comparing,
+        node,
+        nowMs: () => clock() * tickMilliseconds,
+        propose: (to: number, command: Uint8Array) =>
+          front.send(addressOf("proposer", to), { kind: "Request", sequence: ++sequence, command }),
+      };
     return new Replication({
       ...front,
       learner,
@@ -51,6 +61,7 @@ export function replicationOf<Message, Entry>(
       ...(members && { members }),
       ...(sameSlots && applied && { applied }),
       snapshotBytes,
+      ...(comparisons && { comparing: comparisons }),
       ...(due && { ticked: due.tick, heard: due.heard }),
       ...(snapshotSlots === undefined ? {} : { snapshotSlots }),
       ...(memberships === undefined ? {} : { memberships }),

@@ -5,3 +5,4 @@ export { KeyValue, type ElectionEffects } from "./key-value.ts";
 export type { CollectionEffects } from "./collection.ts";
 export * from "./machine.ts";
 export * from "./multicast.ts";
+export { effectsOf, type EffectsOf } from "./defined-machine.ts";

@@ -2,7 +2,7 @@
  * Clients for a cluster whose nodes run in separate processes, on this host or on others. They have the same interface
  * as those of a cluster in the same process.
  */
-import { StoreError } from "@synod/machines";
+import { inProgramOnly, StoreError, type MachineDefinition } from "@synod/machines/internal";
 import type { NodeRole } from "@synod/protocol";
 import type { TlsKeys } from "@synod/transports/network";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
@@ -13,6 +13,8 @@ import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
 import { ChangeRefused, NotPermitted } from "../errors.ts";
 import { KeyValueClient } from "../key-value/key-value.ts";
 import { leavable } from "../base/leavable.ts";
+import { MachineClients } from "../machines/machine-clients.ts";
+import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
 import { MessageMemory } from "../messages/message-memory.ts";
 import { MulticastClient, requireMember } from "../messages/multicast.ts";
@@ -47,6 +49,7 @@ const connectOptions: Known<ConnectOptions> = { endpoints: true, tls: true, toke
 export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
   requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;
+  await inProgramOnly();
   requireNode();
   if (tls === undefined) throw new Unreachable({ message: 'tls: expected keys, or "plain" for a cluster without TLS' });
   if (endpoints.length === 0) throw new Unreachable({ message: "endpoints: expected at least one HOST:PORT" });
@@ -66,6 +69,7 @@ export class RemoteCluster implements AsyncDisposable {
   readonly #clients = new Set<AttachedClient>();
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
+  readonly #machines = new MachineClients(() => this.#connection());
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
 
@@ -103,6 +107,11 @@ export class RemoteCluster implements AsyncDisposable {
     requireKnown("client", options, { replica: true });
     const { replica } = options;
     return new KeyValueClient(this.#connection({ replica }), (ability) => this.#requireOfAll(ability));
+  }
+
+  /** The client of a machine from `defineMachine`, which the nodes must have. It closes with the cluster. */
+  clientOf<Machine extends MachineDefinition>(machine: Machine): ClientOf<Machine> {
+    return this.#machines.of(machine);
   }
 
   /** A client of the state machine that the cluster runs, with the codec of its commands. */

@@ -58,9 +58,14 @@ export class Connection extends ClientBase<ServiceMessage | StaleRead> {
 
   /** @throws WrongService if the protocol has no leader, which ends leases */
   requireLeases(): void {
+    this.requireLeader("leases", "end them");
+  }
+
+  /** @throws WrongService if the protocol has no leader */
+  requireLeader(feature: string, task: string): void {
     if (this.#access.requests === "leader") return;
     throw new WrongService({
-      message: "this protocol has no leases, because it has no leader that could end them; multi and cheap have them",
+      message: `this protocol has no ${feature}, because it has no leader that could ${task}; multi and cheap have them`,
     });
   }
 }

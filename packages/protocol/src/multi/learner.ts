@@ -152,6 +152,14 @@ export class Learner
     this.#advance(out);
   }
 
+  fetchReplacement(node: number, after: Slot, out: Output): void {
+    this.#catchingUp.fetchReplacement(node, after, out);
+  }
+
+  rewind(slot: Slot): void {
+    this.#delivered = Math.min(this.#delivered, slot - 1);
+  }
+
   /** The fetched bytes are not a valid snapshot. The learner fetches it again, from another learner. */
   refused(): void {
     this.#catchingUp.finished();

@@ -47,6 +47,8 @@ export class CatchingUp {
   /** After a start, the log of this node's acceptor may contain values that no message has mentioned yet. */
   #starting = true;
   #fetch: FetchedSnapshot | undefined;
+  /** Set if the fetched snapshot replaces a wrong state. Then it helps if it is of a later slot than this one. */
+  #replacesAfter: Slot | undefined;
 
   constructor(sources: Sources, node: number) {
     this.#sources = sources;
@@ -62,6 +64,15 @@ export class CatchingUp {
   /** The fetched snapshot was installed or refused. */
   finished(): void {
     this.#fetch = undefined;
+    this.#replacesAfter = undefined;
+  }
+
+  /** Fetches a snapshot although the logs have all values, unless one is being fetched. */
+  fetchReplacement(node: number, after: Slot, out: Output): void {
+    if (this.#fetch !== undefined) return;
+    this.#replacesAfter = after;
+    this.#fetch = new FetchedSnapshot(this.#sources.timing, addressOf("learner", node));
+    this.#fetch.begin(out);
   }
 
   /** Whether values are missing, so that ticks matter. */
@@ -105,7 +116,7 @@ export class CatchingUp {
   /** Delivers a part of the snapshot that is being fetched, and the later parts that have waited for it. */
   part(from: Address, part: SnapshotPart, delivered: Slot, out: Output): void {
     if (from !== this.#fetch?.learner) return;
-    if (!this.#fetch.take(part, delivered, out)) return this.finished();
+    if (!this.#fetch.take(part, this.#replacesAfter ?? delivered, out)) return this.finished();
     if (this.#fetch.offset >= part.sizeBytes) this.#patienceTicks = this.#sources.timing.electionTicks;
   }
 

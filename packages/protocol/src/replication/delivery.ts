@@ -94,6 +94,10 @@ export interface ReplicatedLearner<Message, Entry, Delivery> {
   refused(): void;
   /** The host has a durable snapshot of everything up to `slot`, so the log before it may be dropped. */
   snapshotted(slot: Slot, out: Output<Message, Entry, Delivery>, memberships: Uint8Array): void;
+  /** The host's state is wrong. The learner fetches the snapshot of a node, if that is of a slot after `after`. */
+  fetchReplacement?(node: number, after: Slot, out: Output<Message, Entry, Delivery>): void;
+  /** The host will install a snapshot that may be older than its state. The learner delivers the slots after it again. */
+  rewind?(slot: Slot): void;
   /** A write has answered a client that waits for changes. */
   woke?(): void;
 }

@@ -29,6 +29,7 @@ import { exactText, shortLength, tooLargeToStore } from "@synod/replica/internal
 import { keyData, largeValueData, writeLargeValue } from "./data.ts";
 import { StoreError } from "./store-error.ts";
 
+/** The kinds from 30 to 34 belong to the defined machines that run beside the store. */
 export const commandKind = {
   put: 0,
   append: 1,

@@ -1,0 +1,57 @@
+/** Imports the modules with defined machines into a worker thread. */
+import { setDefinitionLoader, type MachineDefinition } from "@synod/machines/internal";
+import type { DefinitionsModule } from "./control.ts";
+import { importMachine } from "./machine-module.ts";
+
+/** Every definition that this thread has seen. A module runs only once, even if several nodes share the thread. */
+const defined: MachineDefinition[] = [];
+const imports = new Map<string, Promise<readonly MachineDefinition[]>>();
+/** Thrown through a program after its last definition, so that the rest of it does not run in this thread. */
+const enough = new Error("this thread has imported the program only for its machines");
+let previous: Promise<unknown> = Promise.resolve();
+
+/** The newest version of each machine. Rejects if a module cannot be imported, or lacks its machines. */
+export async function importDefinitions(modules: readonly DefinitionsModule[]): Promise<readonly MachineDefinition[]> {
+  const found: MachineDefinition[] = [];
+  for (const module of modules) {
+    // The thread has one loader, so the imports take turns.
+    const imported = imports.get(module.url) ?? previous.then(() => importModule(module));
+    imports.set(module.url, imported);
+    previous = imported;
+    found.push(...(await imported));
+  }
+  const byAge = found.toSorted((one, other) => one.version - other.version);
+  return [...new Map(byAge.map((each) => [each.name, each])).values()];
+}
+
+async function importModule({ url, machines, isProgram }: DefinitionsModule): Promise<readonly MachineDefinition[]> {
+  const wanted = (): readonly MachineDefinition[] | undefined => {
+    const all = machines?.flatMap(
+      ({ name, version }) => defined.find((each) => each.name === name && each.version === version) ?? [],
+    );
+    return all?.length === machines?.length ? all : undefined;
+  };
+  const started = Promise.withResolvers<Record<string, unknown>>();
+  setDefinitionLoader<MachineDefinition>({
+    defined(definition) {
+      defined.push(definition);
+      if (isProgram === true && wanted() !== undefined) throw enough;
+    },
+    starts: () => started.resolve({}),
+  });
+  const exports = await Promise.race([importMachine({ url, factory: "" }), started.promise]).catch(
+    (failure: unknown) => {
+      // The main thread has imported the same module. So this is code after the definitions that runs only there, such as a test.
+      if (wanted() === undefined) throw failure;
+      return {};
+    },
+  );
+  const found = machines === undefined ? defined.filter((each) => Object.values(exports).includes(each)) : wanted();
+  if (found !== undefined && found.length > 0) return found;
+  const names = machines?.map(({ name }) => name).join(", ");
+  throw new TypeError(
+    names === undefined
+      ? `${url} exports no machine: export the result of defineMachine`
+      : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started`,
+  );
+}

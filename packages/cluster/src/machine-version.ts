@@ -1,0 +1,30 @@
+/**
+ * The `version` of a state machine that runs in place of the store is not in the log. So the data folder records it, and
+ * refuses another version that would run the logged commands again.
+ */
+import { readIfThere, writeWholeFile, type StorageError } from "@synod/storage";
+import * as Effect from "effect/Effect";
+import { join } from "node:path";
+import { ConfigurationError } from "./errors.ts";
+import { attempt } from "./folder.ts";
+
+const fileOf = (folder: string): string => join(folder, "machine-version");
+const textOf = (version: string | undefined): string => (version === undefined ? "no version" : `version ${version}`);
+
+/** A folder without the record accepts any version. */
+export const recordVersion = Effect.fnUntraced(function* (
+  folder: string,
+  version: string | undefined,
+): Effect.fn.Return<void, StorageError | ConfigurationError> {
+  const found = (yield* attempt(folder, () => readIfThere(fileOf(folder))))?.trim() ?? "";
+  if (found === textOf(version).trim()) return;
+  if (found === "") return yield* attempt(folder, () => writeWholeFile(fileOf(folder), `${textOf(version)}\n`));
+  const remedy = `start with ${found} again; then call close() on a cluster in one process, or restore a backup into new nodes`;
+  const message = `machine: the log in ${folder} has commands for a machine with ${found}, which would run again with ${textOf(version)}; ${remedy}`;
+  return yield* new ConfigurationError({ message });
+});
+
+/** The snapshots contain all commands, so any version may continue. */
+export function releaseVersion(folder: string): Effect.Effect<void, StorageError> {
+  return attempt(folder, () => writeWholeFile(fileOf(folder), ""));
+}

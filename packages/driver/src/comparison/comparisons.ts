@@ -1,0 +1,235 @@
+/**
+ * Replicas compare their states, and one that differs from the majority takes the majority's state. All steps are entries
+ * of the log, so a replica that applies the log again after a restart also compares itself with what was reported then.
+ *
+ *     leader's replica    compare              when commands have run, and the last comparison is old enough
+ *     each replica        digest               of its state after the slot of `compare`
+ *     one that differs    snapshot             the others write one, and it fetches that
+ */
+import { encodeCheck, MachineError, type Check, type Replica } from "@synod/machines/internal";
+import { Round } from "./round.ts";
+import { StateDigests } from "./state-digests.ts";
+
+export interface Comparing {
+  readonly node: number;
+  /** Sends an entry to the proposer of a node, which accepts it only if it leads. */
+  readonly propose: (node: number, entry: Uint8Array) => void;
+  readonly nowMs: () => number;
+  /** The time between two comparisons of a small state. */
+  readonly intervalMs: number;
+  /** An operator's decision that the present state of this node is right, whatever the others have or had. */
+  readonly trustedNode?: number | undefined;
+}
+
+/** What a comparison needs from the part that has the snapshots. */
+interface Snapshots {
+  readonly later: (job: () => void) => void;
+  /** The nodes with a replica. */
+  readonly voters: () => readonly number[];
+  readonly write: () => void;
+  /** Fetches the snapshot of a node, if that is of a slot after `after`. */
+  readonly fetch: (node: number, after: number) => void;
+  readonly failed: (failure: MachineError) => void;
+}
+
+/** Digests take at most this share of a replica's time, so a large state is compared less often. */
+const timeShare = 0.02;
+/** Memory can also fail while no command runs. */
+const idleIntervalMs = 600_000;
+/** An entry that has not appeared in the log is proposed again after this time. */
+const againMs = 1000;
+const askAgainMs = 10_000;
+const fetchAgainMs = 100;
+const keptRounds = 16;
+/** A replica that differs again and again has other code. It stays silent after this many repairs within an hour. */
+const maxRepairs = 3;
+const hourMs = 3_600_000;
+
+interface Repair {
+  readonly sources: readonly number[];
+  /** The slot in which the others were asked for a snapshot; undefined until it is known. */
+  slot?: number;
+  askedAt: number;
+  fetchedAt: number;
+  fetches: number;
+}
+
+export class Comparisons {
+  readonly #replica: Replica;
+  readonly #options: Comparing;
+  readonly #snapshots: Snapshots;
+  readonly #digests: StateDigests;
+  /** From the oldest to the newest. */
+  #rounds: Round[] = [];
+  #comparedAt: number;
+  #proposedAt = -Infinity;
+  /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
+  #judged = 0;
+  #agreed = 0;
+  #repair: Repair | undefined;
+  #repairedAt: readonly number[] = [];
+  /** When to raise the alarm for a comparison that is still undecided then. */
+  #alarmAt = Infinity;
+  /** Why this replica must not answer clients, write snapshots or send them. */
+  doubt: MachineError | undefined;
+
+  constructor(replica: Replica, options: Comparing, snapshots: Snapshots) {
+    this.#replica = replica;
+    this.#options = options;
+    this.#snapshots = snapshots;
+    this.#digests = new StateDigests(replica.machine, snapshots.later, options.nowMs);
+    this.#comparedAt = options.nowMs();
+  }
+
+  /** The slot of the last comparison in which this replica agreed with the majority, or 0. */
+  get agreedSlot(): number {
+    return this.#agreed;
+  }
+
+  /** The slot that was just applied contains these steps. */
+  applied(slot: number, checks: readonly Check[]): void {
+    for (const { step, node, slot: compared, ...report } of checks) {
+      if (step === "compare") this.#compare(slot);
+      else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
+      else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
+      const round = step === "digest" ? this.#rounds.find((each) => each.slot === compared) : undefined;
+      if (round === undefined || round.reports.has(node)) continue;
+      round.reports.set(node, report);
+      this.#judge(round);
+    }
+  }
+
+  tick(): void {
+    const now = this.#options.nowMs();
+    if (now >= this.#alarmAt && this.doubt !== undefined) {
+      this.#alarmAt = Infinity;
+      this.#snapshots.failed(this.doubt);
+    }
+    // The others may have a snapshot that needs only the code that this node has.
+    if (this.#replica.halted?.method === "code") this.#repair ??= newRepair(this.#others);
+    if (this.#repair !== undefined) return this.#continueRepair(this.#repair, now);
+    if (this.#replica.halted !== undefined) return;
+    this.#report(now);
+    this.#proposeWhenDue(now);
+  }
+
+  /** Whether the snapshot of this slot must replace the state, even if it is older. */
+  needs(slot: number): boolean {
+    return slot >= (this.#repair?.slot ?? Infinity);
+  }
+
+  /**
+   * A snapshot has replaced the state. A replica that differed stays silent until it agrees at a slot after `appliedSlot`,
+   * which it had reached before.
+   */
+  installed(slot: number, appliedSlot: number): void {
+    this.#digests.abandon();
+    this.#rounds = [];
+    if (!this.needs(slot)) return;
+    this.#repair = undefined;
+    this.#repairedAt = [...this.#repairedAt.slice(1 - maxRepairs), this.#options.nowMs()];
+    this.#judged = appliedSlot + 1;
+    this.doubt ??= this.#replica.halted ? undefined : this.#failure("this node has taken the state of another one");
+  }
+
+  close(): void {
+    this.#digests.abandon();
+  }
+
+  #compare(slot: number): void {
+    const { node, nowMs, trustedNode } = this.#options;
+    const { halted, machine } = this.#replica;
+    this.#comparedAt = nowMs();
+    const isUseless = halted !== undefined || this.#repair !== undefined || this.#rounds.at(-1)?.slot === slot;
+    if (isUseless || !this.#digests.canBegin) return;
+    const round = new Round(slot, node, trustedNode === undefined ? this.#snapshots.voters() : [trustedNode]);
+    this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
+    const { fingerprint = 0 } = machine;
+    this.#digests.begin(
+      (digest) => {
+        round.own = { digest, fingerprint };
+        this.#judge(round);
+      },
+      (failure) => this.#snapshots.failed(new MachineError(machine.name, "snapshot", failure)),
+    );
+  }
+
+  #judge(round: Round): void {
+    const { verdict, slot, sentAt } = round;
+    const { trustedNode, nowMs } = this.#options;
+    if (verdict === undefined || slot < this.#judged || this.#repair !== undefined) return;
+    if (trustedNode !== undefined && sentAt === undefined) return;
+    this.#judged = slot;
+    if (verdict.kind === "agrees") {
+      // After an operator's decision, a restart must not find the earlier comparisons.
+      const needsSnapshot = this.doubt !== undefined || (trustedNode !== undefined && this.#agreed === 0);
+      this.#agreed = slot;
+      this.doubt = undefined;
+      if (needsSnapshot) this.#snapshots.write();
+      return;
+    }
+    // The report that decides usually follows in a moment, and then this replica was never wrong.
+    if (this.doubt === undefined || verdict.kind === "differs")
+      this.#alarmAt = nowMs() + (verdict.kind === "differs" ? 0 : againMs);
+    this.doubt = this.#failure(verdict.why);
+    if (verdict.kind === "differs")
+      this.#repair = newRepair(verdict.sources.length > 0 ? verdict.sources : this.#others);
+  }
+
+  /** Reports the newest digest. This waits for a tick, because in a replay the log has the report already. */
+  #report(now: number): void {
+    const round = this.#rounds.findLast(({ own }) => own !== undefined);
+    if (round?.own === undefined || round.reports.has(this.#options.node)) return;
+    if (now < (round.sentAt ?? -Infinity) + againMs) return;
+    round.sentAt = now;
+    this.#propose({ step: "digest", slot: round.slot, ...round.own }, this.#snapshots.voters());
+    this.#judge(round);
+  }
+
+  #proposeWhenDue(now: number): void {
+    const { node, intervalMs } = this.#options;
+    const { commandSlot } = this.#replica;
+    // The leader does not know that this replica has just started, or waits for a verdict.
+    const isUnverified =
+      this.doubt !== undefined || (this.#agreed === 0 && this.#judged < commandSlot && this.#rounds.length === 0);
+    const hasChanged = commandSlot > (this.#rounds.at(-1)?.slot ?? 0);
+    const leastMs = this.doubt === undefined ? intervalMs : Math.min(intervalMs, againMs);
+    const waitMs = isUnverified || hasChanged ? leastMs : idleIntervalMs;
+    const isDue = now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
+    if (!isDue || commandSlot === 0 || now < this.#proposedAt + againMs) return;
+    this.#proposedAt = now;
+    this.#propose({ step: "compare" }, isUnverified ? this.#snapshots.voters() : [node]);
+  }
+
+  #continueRepair(repair: Repair, now: number): void {
+    const isRefused = this.#repairedAt.length === maxRepairs && now < (this.#repairedAt[0] ?? 0) + hourMs;
+    const source = repair.sources[repair.fetches % repair.sources.length];
+    if (isRefused || source === undefined) return;
+    if (now >= repair.askedAt + (repair.slot === undefined ? againMs : askAgainMs)) {
+      repair.askedAt = now;
+      this.#propose({ step: "snapshot" }, this.#snapshots.voters());
+    }
+    if (repair.slot === undefined || now < repair.fetchedAt + fetchAgainMs) return;
+    repair.fetchedAt = now;
+    repair.fetches += 1;
+    this.#snapshots.fetch(source, repair.slot - 1);
+  }
+
+  #propose(check: Partial<Check> & Pick<Check, "step">, nodes: readonly number[]): void {
+    const { node, propose } = this.#options;
+    const entry = encodeCheck({ node, slot: 0, digest: 0, fingerprint: 0, ...check });
+    for (const each of nodes) propose(each, entry);
+  }
+
+  get #others(): readonly number[] {
+    return this.#snapshots.voters().filter((node) => node !== this.#options.node);
+  }
+
+  #failure(why: string): MachineError {
+    return new MachineError(this.#replica.machine.name, "comparison", why);
+  }
+}
+
+function newRepair(sources: readonly number[]): Repair {
+  return { sources, askedAt: -Infinity, fetchedAt: -Infinity, fetches: 0 };
+}

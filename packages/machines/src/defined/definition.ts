@@ -1,0 +1,140 @@
+/** `defineMachine`: a state machine as plain functions, from which the types of its client are inferred. */
+import type { StandardSchema } from "../standard-schema.ts";
+import { registerDefinition } from "./registry.ts";
+
+/** What a command gets from the log. It is the same on all replicas. */
+export interface CommandContext<CommandName extends string = string> {
+  /** When the leader received the command, in milliseconds since 1970. It never goes back. */
+  readonly now: number;
+  /** Like `Math.random`. It is not suitable for secrets. */
+  readonly random: () => number;
+  /** `after(1000).close(input)` runs the command `close` once, at least a second later. It returns the timer's id. */
+  readonly after: (delayMs: number) => { readonly [Name in CommandName]: (input?: unknown) => number };
+  /** Cancels a timer, unless it has run. */
+  readonly cancel: (timer: number) => void;
+}
+
+type Schemas = Readonly<Record<string, StandardSchema>>;
+type OutputOf<Schema> = Schema extends StandardSchema<unknown, infer Output> ? Output : never;
+
+/** Functions by name. Those that have a schema get its output as their input. */
+type Functions<State, Inputs, Rest extends readonly unknown[]> = Readonly<
+  Record<string, (state: State, input: never, ...rest: Rest) => unknown>
+> & { readonly [Name in keyof Inputs]?: (state: State, input: OutputOf<Inputs[Name]>, ...rest: Rest) => unknown };
+
+export type ErrorClasses = Readonly<Record<string, new (...parameters: never) => Error>>;
+
+export interface MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> {
+  /** Identifies the machine in its cluster. */
+  readonly name: string;
+  /** A whole number from 1. Increase it whenever a command would lead to another state or answer than before. */
+  readonly version: number;
+  /** Creates the state before the first command: an object, array, map or set of plain data. */
+  readonly initial: () => State;
+  /**
+   * Functions `(state, input, context)` that change the state in place, and return an answer. They must be synchronous and
+   * deterministic. If one throws, nothing has changed, and the caller gets the error.
+   */
+  readonly commands: Commands;
+  /** Functions `(state, input)` that only read. */
+  readonly queries?: Queries;
+  /** A Standard Schema for the input of a command or query with the same name. Replicas check it before the call. */
+  readonly inputs?: Inputs;
+  /** The classes of errors that callers can recognise with `instanceof`. */
+  readonly errors?: Errors;
+  /** The version before this one. Nodes run it until all members have this one. */
+  readonly previous?: { readonly initial: () => OldState; readonly url: string | undefined };
+  /** Converts the state of `previous`. By default, the state stays as it is. */
+  readonly migrate?: (state: OldState) => NoInfer<State>;
+}
+
+/** A machine for `Cluster.start({ machines })` and `cluster.clientOf()`. */
+export interface MachineDefinition<
+  State = unknown,
+  Commands = Readonly<Record<string, (state: never, input: never, context: never) => unknown>>,
+  Queries = Readonly<Record<string, (state: never, input: never) => unknown>>,
+  Inputs = Schemas,
+  Errors = ErrorClasses,
+> {
+  /** The module that defines it; undefined in a CommonJS bundle. */
+  readonly url: string | undefined;
+  readonly name: string;
+  readonly version: number;
+  readonly initial: () => State;
+  readonly commands: Commands;
+  readonly queries: Queries;
+  readonly inputs: Inputs;
+  readonly errors: Errors;
+  readonly previous: MachineDefinition | undefined;
+  readonly migrate: ((state: never) => State) | undefined;
+}
+
+type Nothing = Record<never, never>;
+
+/**
+ * Defines a state machine that a cluster runs beside its store. Worker threads import the module again, so call this at
+ * the top level of a module.
+ *
+ * @example
+ * export const counter = defineMachine(import.meta, {
+ *   name: "counter",
+ *   version: 1,
+ *   initial: () => ({ count: 0 }),
+ *   commands: { add: (state, amount: number) => (state.count += amount) },
+ *   queries: { count: (state) => state.count },
+ * });
+ *
+ * @throws TypeError that names an invalid option
+ */
+export function defineMachine<
+  State extends object,
+  CommandName extends string,
+  Commands extends Functions<State, Inputs, [context: CommandContext<CommandName>]>,
+  Queries extends Functions<State, Inputs, []> = Nothing & Functions<State, Nothing, []>,
+  Inputs extends Schemas = Nothing,
+  Errors extends ErrorClasses = Nothing,
+  OldState = never,
+>(
+  module: { readonly url?: string },
+  options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> & {
+    readonly commands: Readonly<Record<CommandName, unknown>>;
+  },
+): MachineDefinition<State, Commands, Queries, Inputs, Errors> {
+  if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
+  const { name, version, initial, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;
+  const { url } = module;
+  const definition = { url, name, version, initial, commands, queries, inputs, errors, previous, migrate };
+  const checked = definition as MachineDefinition;
+  const unknown = Object.keys(options).find((option) => !(option in definition) || option === "url");
+  const fault = unknown === undefined ? faultOf(checked) : `there is no option ${unknown}`;
+  if (fault !== undefined) throw new TypeError(`the machine ${name}: ${fault}`);
+  registerDefinition(checked);
+  return definition as MachineDefinition<State, Commands, Queries, Inputs, Errors>;
+}
+
+function faultOf(definition: MachineDefinition): string | undefined {
+  const { name, version, initial, commands, queries, inputs, errors, previous, migrate } = definition;
+  if (!/^\w[\w./-]{0,63}$/.test(typeof name === "string" ? name : "")) {
+    return "name: expected up to 64 letters, digits, dots, slashes, dashes and underscores";
+  }
+  if (version !== version >>> 0 || version < 1) return `version: expected a whole number from 1, got ${version}`;
+  if (typeof commands !== "object" || commands === null) return "commands: expected an object with functions";
+  const functions = [{ initial, ...(migrate && { migrate }) }, commands, queries, errors];
+  for (const [each, value] of functions.flatMap((group) => Object.entries(group))) {
+    if (typeof value !== "function") return `${each}: expected a function`;
+    if (value.constructor.name !== "AsyncFunction") continue;
+    return `${each} is asynchronous: do asynchronous work in the caller, and send its result as the input`;
+  }
+  const names = [...Object.keys(commands), ...Object.keys(queries)];
+  const twice = names.find((each, index) => names.indexOf(each) !== index);
+  if (twice !== undefined) return `${twice} is both a command and a query; rename one of them`;
+  if (names.includes("then")) return "a client with a method named then would count as a promise; rename it";
+  for (const [each, schema] of Object.entries(inputs)) {
+    if (!names.includes(each)) return `inputs.${each}: there is no command or query with this name`;
+    if (typeof schema?.["~standard"]?.validate === "function") continue;
+    return `inputs.${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`;
+  }
+  if (previous === undefined) return migrate && "migrate needs previous, the definition of the version before";
+  const isEarlier = previous.name === name && previous.version < version;
+  return isEarlier ? undefined : `previous: expected a definition of ${name} with a version below ${version}`;
+}

@@ -1,0 +1,99 @@
+/** The draft of an array. It has no holes: missing elements are `undefined`. */
+import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
+
+/** One assignment must not fill the memory of all replicas, for example with an index that a client has chosen. */
+const maxSkippedElements = 2 ** 20;
+
+export function arrayDraft(original: unknown[], drafts: Drafts): Draft {
+  const elements = new Elements(original, drafts);
+  return { view: new Proxy(original, elements), prepare: (own) => elements.prepare(own) };
+}
+
+class Elements implements ProxyHandler<unknown[]> {
+  readonly #original: unknown[];
+  readonly #drafts: Drafts;
+  readonly #written = new Map<number, unknown>();
+  #length: number;
+  /** The elements of the original from this index on were removed. */
+  #kept: number;
+
+  constructor(original: unknown[], drafts: Drafts) {
+    this.#original = original;
+    this.#drafts = drafts;
+    this.#length = this.#kept = original.length;
+  }
+
+  static {
+    Object.assign(this.prototype, sharedTraps);
+  }
+
+  get(original: unknown[], key: string | symbol): unknown {
+    if (key === "length") return this.#length;
+    const index = indexOf(key);
+    if (index === undefined) return key === "__proto__" ? undefined : Reflect.get(Array.prototype, key);
+    if (this.#written.has(index)) return this.#written.get(index);
+    return index < this.#kept ? this.#drafts.view(original[index]) : undefined;
+  }
+
+  has(_original: unknown[], key: string | symbol): boolean {
+    const index = indexOf(key);
+    return index === undefined ? key in Array.prototype : index < this.#length;
+  }
+
+  set(_original: unknown[], key: string | symbol, value: unknown): boolean {
+    const index = indexOf(key === "length" ? String(value) : key);
+    if (index === undefined) return false;
+    if (index > this.#length + maxSkippedElements) {
+      throw new RangeError(`an array of ${this.#length} elements cannot grow to ${index} at once; use a Map`);
+    }
+    if (key === "length") this.#resize(index);
+    else {
+      this.#written.set(index, value);
+      this.#length = Math.max(this.#length, index + 1);
+    }
+    return true;
+  }
+
+  defineProperty(original: unknown[], key: string | symbol, property: PropertyDescriptor): boolean {
+    return "value" in property && this.set(original, key, property.value);
+  }
+
+  deleteProperty(original: unknown[], key: string | symbol): boolean {
+    return (indexOf(key) ?? Infinity) >= this.#length || this.set(original, key, undefined);
+  }
+
+  ownKeys(): string[] {
+    return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
+  }
+
+  getOwnPropertyDescriptor(original: unknown[], key: string | symbol): PropertyDescriptor | undefined {
+    if (key === "length") return { value: this.#length, writable: true };
+    return (indexOf(key) ?? Infinity) < this.#length ? plainProperty(this.get(original, key)) : undefined;
+  }
+
+  prepare(own: (value: unknown) => unknown): (() => void) | undefined {
+    const original = this.#original;
+    if (this.#written.size === 0 && this.#length === original.length && this.#kept === original.length)
+      return undefined;
+    const written = Array.from(this.#written, ([index, value]) => [index, own(value)] as const);
+    return () => {
+      original.length = this.#kept;
+      while (original.length < this.#length) original.push(undefined);
+      for (const [index, value] of written) original[index] = value;
+    };
+  }
+
+  #resize(length: number): void {
+    const written = this.#written;
+    if (this.#length - length < written.size) for (let at = length; at < this.#length; at++) written.delete(at);
+    else for (const index of written.keys()) if (index >= length) written.delete(index);
+    this.#length = length;
+    this.#kept = Math.min(this.#kept, length);
+  }
+}
+
+function indexOf(key: string | symbol): number | undefined {
+  if (typeof key === "symbol") return undefined;
+  const index = Number(key) >>> 0;
+  return String(index) === key ? index : undefined;
+}

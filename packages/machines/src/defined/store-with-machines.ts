@@ -1,0 +1,276 @@
+/**
+ * The state machine of a cluster: the store, and the defined machines beside it. The log says from which slot on which
+ * version of a machine runs, so a command never runs with another version than the one for which it was chosen.
+ *
+ * Until the first machine begins, a snapshot is that of the store. From then on:
+ *
+ *     0xfffffffd u32 | 1 u32 | time integer | seed 2 u32 | count u32 | (name text | pieces) for each machine | the store
+ */
+import { isExhaustion, MachineError, messageOf, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
+import { utf8Text, type DueCommand, type DueHost, type Recent } from "@synod/replica/internal";
+import type { StateMachine, Touch } from "@synod/replica/internal";
+import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
+import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
+import { callKind, encodeActivate, type RunningVersion } from "./calls.ts";
+import type { MachineDefinition } from "./definition.ts";
+import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
+import { firstState, MachineState, RunningMachine } from "./running-machine.ts";
+import { readValue, writeValue } from "./value-bytes.ts";
+import { fingerprintOf, Versions } from "./versions.ts";
+
+/** No snapshot of the store begins like this. */
+const mark = 0xfffffffd;
+const formatVersion = 1;
+
+/** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
+const partOf = (machine: string): string => `\u0102${machine}`;
+
+export interface MachinesHost extends TimeSource {
+  /** Receives errors of the user's code that no caller gets. */
+  readonly failed: (message: string) => void;
+}
+
+/** For programs that only read or convert a snapshot. */
+const noHost: MachinesHost = { wallClock: () => 0, random: () => 0, failed: () => undefined };
+
+export class StoreWithMachines implements StateMachine {
+  readonly name = storeMachine;
+  readonly store: KeyValueMachine;
+  readonly #versions: Versions;
+  readonly #host: MachinesHost;
+  #states = new Map<string, MachineState>();
+  #time = new LogTime();
+  /** The machines whose timers have run in a slot. */
+  #timed = { slot: 0, machines: new Set<string>() };
+  #members: DueHost["members"] = [];
+  /** For each version that this node has tried to begin after the running one, why that failed. */
+  readonly #trials = new Map<MachineDefinition, string | undefined>();
+  migrations = 0;
+
+  constructor(store: KeyValueMachine, definitions: readonly MachineDefinition[] = [], host = noHost) {
+    this.store = store;
+    this.#versions = new Versions(definitions);
+    this.#host = host;
+  }
+
+  get format(): string | undefined {
+    return this.store.format;
+  }
+
+  /** Whether a release without defined machines would apply the log in another way. */
+  get hasMachines(): boolean {
+    return this.#states.size > 0;
+  }
+
+  get fingerprint(): number {
+    const running = Array.from(this.#states, ([name, { version }]) => this.#versions.find(name, version));
+    return fingerprintOf(
+      running.flatMap((each) => [each?.initial, each?.migrate, ...Object.values(each?.commands ?? {})]),
+    );
+  }
+
+  get failure(): MachineError | undefined {
+    const lacking = [...this.#states].find(([name, { version }]) => !this.#versions.find(name, version));
+    return lacking && lacksCode(lacking[0], lacking[1].version);
+  }
+
+  apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
+    switch (command.source[command.offset]) {
+      case callKind.command: {
+        const [machine, name] = this.#addressed(command);
+        return void machine.command(name, inputOf(command), reply);
+      }
+      case callKind.time:
+        return this.#passTime(command, slot ?? 0);
+      case callKind.activate:
+        return this.#activate(command);
+      default:
+        return this.store.apply(command, reply, slot);
+    }
+  }
+
+  query(query: ByteReader, reply: ByteWriter, recent?: Recent): void {
+    const kind = query.source[query.offset];
+    if (kind === callKind.query) this.#query(query, reply, recent);
+    else if (kind === callKind.version) this.#version(query, reply, recent);
+    else this.store.query(query, reply, recent);
+  }
+
+  readonly touches = (command: ByteReader, touch: Touch): void => {
+    const kind = command.source[command.offset];
+    if (kind === callKind.time) return this.#timed.machines.forEach((name) => touch(partOf(name), true));
+    if (kind !== callKind.command && kind !== callKind.activate) return this.store.touches(command, touch);
+    command.u8("kind");
+    touch(partOf(command.text("machine")), true);
+  };
+
+  readonly due = (host?: DueHost): Iterable<DueCommand> => this.#due(host);
+
+  snapshot(mayOverwrite = false): IterableIterator<Uint8Array> {
+    const store = this.store.snapshot(mayOverwrite);
+    if (!this.hasMachines) return store;
+    const start = new ByteWriter();
+    start.u32(mark);
+    start.u32(formatVersion);
+    this.#time.write(start);
+    start.u32(this.#states.size);
+    const machines = Array.from(this.#states, ([name, state]) => ({ name, pieces: state.snapshot() }));
+    function* parts(): Generator<Uint8Array, undefined> {
+      for (const { name, pieces } of machines) {
+        start.text(name);
+        yield start.take();
+        yield* pieces;
+      }
+      yield* store;
+      return undefined;
+    }
+    return partsOf(parts(), () => [store, ...machines.map(({ pieces }) => pieces)].forEach((each) => each.return?.()));
+  }
+
+  restore(parts: Iterable<Uint8Array>): void {
+    const reader = new PartsReader(parts);
+    const first = reader.raw(4, "snapshot start");
+    const hasMachines = new PartsReader([first]).u32("mark") === mark;
+    if (hasMachines && reader.u32("version") !== formatVersion) throw reader.error("version", `${formatVersion}`);
+    const time = hasMachines ? LogTime.read(reader) : new LogTime();
+    const states = new Map<string, MachineState>();
+    for (let left = hasMachines ? reader.u32("count of machines") : 0; left > 0; left--) {
+      states.set(reader.text("name of a machine"), MachineState.read(reader));
+    }
+    this.store.restore(hasMachines ? reader.rest() : after(first, reader.rest()));
+    this.#time = time;
+    this.#states = states;
+    this.#trials.clear();
+  }
+
+  *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
+    yield* this.store.due(host);
+    this.#members = host?.members ?? [];
+    if (this.store.format !== storeFormat) return undefined;
+    for (const name of this.#versions.names) {
+      const running = this.#states.get(name)?.version ?? 0;
+      const next = this.#versions.next(name, running, this.#members);
+      if (next === undefined || this.#whyFails(next) !== undefined) continue;
+      const write = (command: ByteWriter): void => encodeActivate(command, name, running, next.version);
+      yield { name: `version ${next.version} of ${name}`, afterMs: 0, write };
+    }
+    const now = Math.max(this.#time.now, this.#host.wallClock());
+    for (const [name, { timers }] of this.#states) {
+      const timer = timers.earliest;
+      if (timer === undefined || timer.at > now) continue;
+      yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, this.#host) };
+    }
+    return undefined;
+  }
+
+  /**
+   * Tries `initial` or `migrate` once without any effect. If it failed in the log, the corrected code would succeed in
+   * the same slot after a restart, and the later commands would run with another version than before.
+   */
+  #whyFails(next: MachineDefinition): string | undefined {
+    if (this.#trials.has(next)) return this.#trials.get(next);
+    try {
+      firstState(next, this.#states.get(next.name))[1].prepare();
+      this.#trials.set(next, undefined);
+    } catch (failure) {
+      this.#failedToBegin(next, failure);
+    }
+    return this.#trials.get(next);
+  }
+
+  #failedToBegin(next: MachineDefinition, failure: unknown): void {
+    const step = this.#states.has(next.name) ? "migrate" : "initial";
+    const reason = `${step} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
+    this.#trials.set(next, reason);
+    this.#host.failed(`version ${next.version} of the machine ${next.name} cannot begin: ${reason}`);
+  }
+
+  #activate(command: ByteReader): void {
+    command.u8("kind");
+    const [name, running, version] = [command.text("machine"), command.u32("running"), command.u32("version")];
+    const old = this.#states.get(name);
+    // The command may have been proposed twice, or by a replica that was behind.
+    if (this.store.format !== storeFormat || running !== (old?.version ?? 0)) throw new RefusalError("it is not due");
+    const code = this.#versions.find(name, version);
+    if (code === undefined) throw lacksCode(name, version);
+    this.#trials.clear();
+    if (old !== undefined) this.migrations += 1;
+    try {
+      const [state, change] = firstState(code, old);
+      const kept = old ?? new MachineState(version, state);
+      kept.commit(change);
+      this.#states.set(name, Object.assign(kept, { version, state }));
+    } catch (failure) {
+      if (isExhaustion(failure)) throw failure;
+      this.#failedToBegin(code, failure);
+    }
+  }
+
+  #passTime(command: ByteReader, slot: number): void {
+    command.u8("kind");
+    if (!this.hasMachines) throw new RefusalError("no machine needs the time");
+    this.#time.advance(command.integer("time"), command.integer("seed"));
+    if (this.#timed.slot !== slot) this.#timed = { slot, machines: new Set() };
+    for (const [name, { timers }] of this.#states) {
+      if (timers.size > 0 && this.#running(name).runTimers(this.#host.failed)) this.#timed.machines.add(name);
+    }
+  }
+
+  #query(query: ByteReader, reply: ByteWriter, recent: Recent | undefined): void {
+    const [machine, name, part] = this.#addressed(query);
+    const [minSlot, mayWait, known] = [query.integer("slot"), query.flag("may wait"), query.u32("checksum")];
+    const slot = recent?.slot ?? 0;
+    reply.integer(Math.max(slot, minSlot));
+    const at = reply.reserve(4) + 4;
+    // A replica that is behind the subscriber must not answer with an older state.
+    if (slot >= minSlot) machine.query(name, inputOf(query), reply);
+    const checksum = slot >= minSlot ? crc32c(reply.memory, at, reply.length) : known;
+    reply.setU32(at - 4, checksum);
+    if (!mayWait || checksum !== known) return;
+    reply.truncate(at);
+    recent?.wait(part, true);
+  }
+
+  #version(query: ByteReader, reply: ByteWriter, recent: Recent | undefined): void {
+    query.u8("kind");
+    const [name, wanted, mayWait] = [query.text("machine"), query.u32("lowest version"), query.flag("may wait")];
+    const version = this.#states.get(name)?.version ?? 0;
+    const failure = [...this.#trials].find(([code, why]) => code.name === name && why !== undefined)?.[1];
+    const reason = failure ?? this.#versions.whyNot(name, wanted, this.#members);
+    const obstacle: RunningVersion["obstacle"] = version < wanted ? { reason, isFinal: !!failure } : undefined;
+    reply.u32(version);
+    writeValue(reply, obstacle);
+    if (mayWait && obstacle?.isFinal === false) recent?.wait(partOf(name), true);
+  }
+
+  /** Reads the beginning of a command or query. */
+  #addressed(call: ByteReader): readonly [machine: RunningMachine, name: string, part: string] {
+    call.u8("kind");
+    const machine = call.text("machine");
+    return [this.#running(machine), utf8Text(call.text("name")), partOf(machine)];
+  }
+
+  #running(name: string): RunningMachine {
+    const state = this.#states.get(name);
+    if (state === undefined) throw new RefusalError(`the cluster does not run the machine ${name}`);
+    const code = this.#versions.find(name, state.version);
+    if (code === undefined) throw lacksCode(name, state.version);
+    return new RunningMachine(code, state, this.#time);
+  }
+}
+
+function inputOf(call: ByteReader): unknown {
+  const input = readValue(call);
+  call.end("input");
+  return input;
+}
+
+function lacksCode(name: string, version: number): MachineError {
+  return new MachineError(name, "code", `the cluster runs version ${version}, and this node lacks its code`);
+}
+
+function* after(first: Uint8Array, rest: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {
+  yield first;
+  yield* rest;
+  return undefined;
+}

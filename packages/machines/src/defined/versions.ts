@@ -1,0 +1,66 @@
+/** The versions of machines whose code a node has, and the decision which of them the cluster runs next. */
+import { utf8, type DueHost, type NodeFacts } from "@synod/replica/internal";
+import { crc32c } from "@synod/wire";
+import type { MachineDefinition } from "./definition.ts";
+
+export class Versions {
+  /** For each name, the definitions from the newest to the oldest. */
+  readonly #byName = new Map<string, readonly MachineDefinition[]>();
+
+  constructor(definitions: readonly MachineDefinition[]) {
+    for (const newest of definitions) {
+      const chain = [];
+      for (let each: MachineDefinition | undefined = newest; each; each = each.previous) chain.push(each);
+      this.#byName.set(newest.name, chain);
+    }
+  }
+
+  get names(): Iterable<string> {
+    return this.#byName.keys();
+  }
+
+  /** What a node tells the others in its greeting. */
+  get facts(): NodeFacts {
+    const machines = [...this.#byName.values()].flat().map(({ name, version }) => factOf(name, version));
+    return { machines };
+  }
+
+  find(name: string, version: number): MachineDefinition | undefined {
+    return this.#byName.get(name)?.find((each) => each.version === version);
+  }
+
+  /**
+   * The version that follows the running one, if all members have it. A new machine begins with the newest version that
+   * all have.
+   *
+   * @param running 0 for a new machine
+   */
+  next(name: string, running: number, members: DueHost["members"]): MachineDefinition | undefined {
+    const candidates = this.#byName.get(name)?.filter(({ previous }) => running === 0 || previous?.version === running);
+    return candidates?.find(({ version }) => members.length > 0 && members.every((facts) => has(facts, name, version)));
+  }
+
+  /** Why the cluster does not run a version yet. */
+  whyNot(name: string, version: number, members: DueHost["members"]): string {
+    const lacking = members.filter((facts) => !has(facts, name, version));
+    if (lacking.length === 0) return "it is about to begin; try again";
+    if (lacking.includes(undefined))
+      return "a machine begins only when all members have been connected; start them all";
+    const nodes = lacking.flatMap((facts) => facts?.["node"] ?? []).join(" and ");
+    return `${nodes === "" ? "a node" : `node ${nodes}`} lacks its code; add it to the option machines of all nodes`;
+  }
+}
+
+function factOf(name: string, version: number): string {
+  return `${name} ${version}`;
+}
+
+function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
+  const machines = facts?.["machines"];
+  return Array.isArray(machines) && machines.includes(factOf(name, version));
+}
+
+/** A checksum of the source code of functions. It only helps to explain why replicas differ. */
+export function fingerprintOf(functions: readonly unknown[]): number {
+  return crc32c(utf8(functions.map(String).join("\n")));
+}

@@ -1,0 +1,46 @@
+/** The part of Standard Schema (standardschema.dev) that Synod uses. zod, valibot and Effect Schema implement it. */
+
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly "~standard": {
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly { readonly message: string; readonly path?: readonly PathStep[] | undefined }[] };
+
+type PathStep = PropertyKey | { readonly key: PropertyKey };
+
+/** The input of a command or query does not fit its schema. Nothing has changed. */
+export class InvalidInput extends Error {
+  override readonly name = "InvalidInput";
+  readonly _tag = "InvalidInput";
+  readonly issues: readonly { readonly path: string; readonly message: string }[];
+
+  constructor(call: string, issues: InvalidInput["issues"]) {
+    const shown = issues.map(({ path, message }) => (path === "" ? message : `${path}: ${message}`));
+    super(`the input of ${call} is invalid: ${shown.join("; ")}`);
+    this.issues = issues;
+  }
+}
+
+const maxIssues = 10;
+
+/** Returns the output of the schema. @throws InvalidInput; TypeError if the schema is asynchronous */
+export function checkInput(schema: StandardSchema, input: unknown, call: string): unknown {
+  const result = schema["~standard"].validate(input);
+  if (result instanceof Promise) {
+    // The caller gets the error below. A rejection must not end the thread.
+    result.catch(() => undefined);
+    throw new TypeError(`the schema of ${call} is asynchronous, or has thrown; replicas need its result at once`);
+  }
+  if (result.issues === undefined) return result.value;
+  const keyOf = (step: PathStep): string => String(typeof step === "object" ? step.key : step);
+  const issues = result.issues.slice(0, maxIssues);
+  throw new InvalidInput(
+    call,
+    issues.map(({ path = [], message }) => ({ path: path.map(keyOf).join("."), message })),
+  );
+}

@@ -1,0 +1,165 @@
+/** Real objects are the model: the same steps on drafts must show and leave the same. */
+import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { Change } from "../src/defined/change.ts";
+import { Timers } from "../src/defined/timers.ts";
+import { readValue, ValueWriter, writeValue } from "../src/defined/value-bytes.ts";
+import { encodeState } from "../src/state.ts";
+
+const runs = { numRuns: 400, seed: 41 };
+
+const newState = () => {
+  const shared = { count: 0 };
+  return {
+    map: new Map<unknown, unknown>([
+      ["a", shared],
+      ["b", 2],
+      [shared, [1]],
+    ]),
+    set: new Set<unknown>([1, shared, "b"]),
+    list: [3, shared, 1, { count: 5 }] as unknown[],
+    object: { a: shared, 7: 1, b: [] } as Record<string, unknown>,
+    date: new Date(0),
+    shared,
+  };
+};
+type State = ReturnType<typeof newState>;
+
+const keyOf = (state: State, number: number): unknown => ["a", "b", "c", 1, state.shared][number % 5];
+const nameOf = (number: number): string => ["a", "b", "7", "3", "c"][number % 5] ?? "";
+const valueOf = (state: State, number: number): unknown =>
+  [number, state.shared, { inner: state.list }, new Map([[state.shared, state.date]]), state.list[0]][number % 5];
+
+const steps: ((state: State, one: number, other: number) => unknown)[] = [
+  (state, key, value) => state.map.set(keyOf(state, key), valueOf(state, value)).size,
+  (state, key) => [state.map.delete(keyOf(state, key)), state.map.has(keyOf(state, key))],
+  (state, key) => state.map.get(keyOf(state, key)),
+  (state, key) => (key % 4 === 0 ? state.map.clear() : [...state.map.values()]),
+  (state) => [...state.map.keys()].slice(0, 1).map((key) => state.map.delete(key)),
+  (state, key) => state.set.add(keyOf(state, key)).size,
+  (state, key) => [state.set.delete(keyOf(state, key)), state.set.has(state.shared)],
+  (state, value) => state.list.push(valueOf(state, value)),
+  (state) => [state.list.pop(), state.list.includes(state.shared)],
+  (state) => state.list.shift(),
+  (state, value) => state.list.unshift(valueOf(state, value)),
+  (state, at, count) => state.list.splice(at % 4, count % 3, valueOf(state, count)),
+  (state, length) => (state.list.length = Math.min(state.list.length, length % 5)),
+  (state) => state.list.reverse().length,
+  (state) => (state.list = state.list.filter((each) => each !== 1)),
+  (state, name, value) => (state.object[nameOf(name)] = valueOf(state, value)),
+  (state, name) => [delete state.object[nameOf(name)], nameOf(name) in state.object],
+  (state) => [Object.entries(state.object), { ...state.object }],
+  (state) => (state.shared.count += 1),
+  (state) => (state.shared = { count: state.shared.count }),
+  (state, ms) => state.date.setTime(state.date.getTime() + ms),
+];
+
+const commands = fc.array(fc.array(fc.tuple(fc.nat(steps.length - 1), fc.nat(19), fc.nat(19)), { maxLength: 12 }), {
+  maxLength: 6,
+});
+
+function bytesOf(value: unknown): Uint8Array {
+  const writer = new ByteWriter();
+  writeValue(writer, value);
+  return writer.take();
+}
+
+/** Contains the order of all entries, and which objects are the same. */
+const textOf = (value: unknown): string => encodeState(readValue(new ByteReader(bytesOf(value))));
+
+test("commands see and leave the same with drafts as with the objects themselves", () => {
+  const check = fc.property(commands, (all) => {
+    const [real, kept] = [newState(), newState()];
+    for (const command of all) {
+      const change = new Change();
+      const before = encodeState(kept);
+      const draft = change.view(kept);
+      for (const [step, one, other] of command) {
+        expect(textOf(steps[step]?.(draft, one, other))).toBe(encodeState(steps[step]?.(real, one, other)));
+      }
+      expect(encodeState(kept)).toBe(before);
+      change.commit(() => undefined);
+      expect(encodeState(kept)).toBe(encodeState(real));
+    }
+  });
+  fc.assert(check, runs);
+});
+
+test("a snapshot contains nothing of the commands that run while it is written", () => {
+  const check = fc.property(commands, (all) => {
+    const kept = newState();
+    const [snapshot, writer] = [new ValueWriter(kept), new ByteWriter()];
+    for (const command of all) {
+      snapshot.write(writer, writer.length + 15);
+      const change = new Change();
+      for (const [step, one, other] of command) steps[step]?.(change.view(kept), one, other);
+      change.commit((object) => snapshot.preserve(object));
+    }
+    snapshot.write(writer, Infinity);
+    expect(encodeState(readValue(new ByteReader(writer.view())))).toBe(encodeState(newState()));
+  });
+  fc.assert(check, runs);
+});
+
+test("a value that is not plain data leaves the state unchanged", () => {
+  const kept = { count: 0, list: [] as unknown[] };
+  const change = new Change();
+  change.view(kept).count = 1;
+  change.view(kept).list.push({ deep: [new URL("http://example.com")] });
+  expect(() => change.commit(() => undefined)).toThrow("an instance of URL cannot be stored or sent");
+  expect(kept).toEqual({ count: 0, list: [] });
+});
+
+test("the state shares no object with the user's code, and a key cannot reach a prototype", () => {
+  const [constant, kept] = [{ count: 0 }, { bytes: Uint8Array.of(1), byName: {} as Record<string, { count: number }> }];
+  for (const step of [0, 1]) {
+    const change = new Change();
+    const { byName, bytes } = change.view(kept);
+    (byName["__proto__"] ??= constant).count += step;
+    bytes[0] = 5 + step;
+    change.commit(() => undefined);
+  }
+  expect([constant, Object.entries(kept.byName), kept.bytes]).toEqual([
+    { count: 0 },
+    [["__proto__", { count: 1 }]],
+    Uint8Array.of(6),
+  ]);
+});
+
+test("any value comes back from its bytes, and any bytes give a value or an error", () => {
+  const all = {
+    withMap: true,
+    withSet: true,
+    withDate: true,
+    withBigInt: true,
+    withNullPrototype: true,
+    stringUnit: "binary",
+  } as const;
+  const check = fc.property(fc.anything(all), fc.nat(), fc.nat(255), (value, at, byte) => {
+    expect(textOf([value, "\ud800"])).toBe(encodeState([value, "\ud800"]));
+    const damaged = bytesOf(value);
+    damaged[at % damaged.length] = byte;
+    try {
+      readValue(new ByteReader(damaged));
+    } catch (failure) {
+      expect([DecodeError, SyntaxError, TypeError].some((each) => failure instanceof each)).toBe(true);
+    }
+  });
+  fc.assert(check, runs);
+});
+
+test("timers come in the order of their times and ids, without the cancelled ones", () => {
+  const check = fc.property(fc.array(fc.tuple(fc.nat(9), fc.boolean()), { maxLength: 60, size: "max" }), (all) => {
+    const timers = new Timers();
+    const made = all.map(([at, isCancelled], id) => ({ id, at, isCancelled, command: "", input: new Uint8Array(0) }));
+    for (const timer of made) timers.add(timer);
+    for (const { id, isCancelled } of made) if (isCancelled) timers.remove(id);
+    for (const timer of made.filter(({ isCancelled }) => !isCancelled).toSorted((one, other) => one.at - other.at)) {
+      expect(timers.earliest).toBe(timer);
+      timers.remove(timer.id);
+    }
+    expect(timers.earliest).toBeUndefined();
+  });
+  fc.assert(check, runs);
+});
