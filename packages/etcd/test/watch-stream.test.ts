@@ -49,6 +49,30 @@ test("a stream creates its watches together, and answers in the order of the req
   await serving;
 });
 
+test("events of the compacted revision have no previous values, as in etcd", async () => {
+  await using server = await startSynod();
+  const client = new RawClient(server.port);
+  // The revisions 2, 3 and 4.
+  for (const value of ["a", "b", "c"]) await server.store.put("k", value);
+  const previousFrom = async (revision: number) => {
+    const stream = client.open("/etcdserverpb.Watch/Watch");
+    const request = { key: Buffer.from("k"), start_revision: revision, prev_kv: true };
+    stream.write(encodeFrame(WatchRequest, { create_request: request }));
+    const previous: (number | undefined)[] = [];
+    for await (const { events } of messagesOf(stream, WatchResponse)) {
+      previous.push(...events.map(({ prev_kv }) => prev_kv?.mod_revision));
+      if (events.at(-1)?.kv?.mod_revision === 4) break;
+    }
+    return previous;
+  };
+  await server.store.compact(2);
+  expect(await previousFrom(3)).toEqual([2, 3]);
+  await server.store.compact(3);
+  expect(await previousFrom(3)).toEqual([undefined, 3]);
+  expect(await previousFrom(4)).toEqual([3]);
+  client.close();
+});
+
 test("the watches of a connection take at most 128 MiB, on all its streams together", async () => {
   await using server = await startSynod();
   const [client, other] = [new RawClient(server.port), new RawClient(server.port)];

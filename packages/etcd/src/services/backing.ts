@@ -1,10 +1,11 @@
 /** The data that all services use: the store with the permissions of each caller, and the state of the cluster. */
 import type { Access } from "../auth/access.ts";
+import { etcdError } from "../errors.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
 import { Leader } from "./leader.ts";
 import { Term } from "./term.ts";
 
@@ -99,6 +100,18 @@ export class Backing {
   async revision(call: Call): Promise<number> {
     const { revision } = await asked(this.store.range({ key: anyKey, countOnly: true }, optionsOf(call)));
     return revision;
+  }
+
+  async isCompacted(revision: number, call: Call): Promise<boolean> {
+    try {
+      await this.store.range({ key: anyKey, countOnly: true, revision }, optionsOf(call));
+      return false;
+    } catch (failure) {
+      const error = grpcErrorOf(failure);
+      if (error.message === etcdError("futureRevision").message) return false;
+      if (error.message === etcdError("compacted").message) return true;
+      throw error;
+    }
   }
 
   async members(): Promise<readonly MemberView[]> {

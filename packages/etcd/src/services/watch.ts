@@ -113,14 +113,16 @@ class WatchStream {
     try {
       // The watch starts after everything that was acknowledged until now.
       const reached = this.#backing.revision(this.#call).then((revision) => this.#feed.reach(revision));
-      await Promise.all([earlier, reached]);
-      await this.#create(request);
+      const { start_revision: start, prev_kv: wantsPrevious } = request;
+      const checked = wantsPrevious && start > 1 && this.#backing.isCompacted(start - 1, this.#call);
+      const [isPastCompacted] = await Promise.all([checked, earlier, reached]);
+      await this.#create(request, isPastCompacted);
     } finally {
       this.#creating -= 1;
     }
   }
 
-  async #create(request: Message<typeof WatchCreateRequest>): Promise<void> {
+  async #create(request: Message<typeof WatchCreateRequest>, isPastCompacted: boolean): Promise<void> {
     const { start_revision: start } = request;
     const { position } = this.#feed;
     const reason =
@@ -147,7 +149,7 @@ class WatchStream {
     this.#watchers.set(id, watcher);
     this.#usage.sizeBytes += sizeOf(request);
     const room = this.#write(position, { watch_id: id, created: true });
-    watcher.start();
+    watcher.start(isPastCompacted);
     await room;
   }
 

@@ -44,6 +44,8 @@ export class Watcher implements Follower {
   /** The first revision that it has not received. */
   #next: number;
   #isFollowing = false;
+  /** The revision whose events have no previous values. */
+  #withoutPrevious: number | undefined;
 
   constructor(
     id: WatchId,
@@ -71,7 +73,12 @@ export class Watcher implements Follower {
     return this.#isFollowing && this.request.start_revision <= this.#feed.position;
   }
 
-  start(): void {
+  /**
+   * @param isPastCompacted the revision before its first one is compacted. etcd then has no previous values for the first
+   * revision, and Kubernetes concludes from their absence that the watch is too old.
+   */
+  start(isPastCompacted = false): void {
+    if (isPastCompacted) this.#withoutPrevious = this.#next;
     if (this.#next > this.#feed.position) this.#follow();
     else void this.#catchUp(false);
   }
@@ -148,7 +155,8 @@ export class Watcher implements Follower {
   /** Continues after a revision. Returns the changes that the client wants. */
   #pass({ revision, changes }: RevisionChanges): readonly Draft<typeof Event>[] {
     this.#next = Math.max(this.#next, revision + 1);
-    const { filters, prev_kv: hasPrevious } = this.request;
+    const { filters } = this.request;
+    const hasPrevious = this.wantsPrevious && revision !== this.#withoutPrevious;
     return changes
       .filter(
         ({ kind, record }) => !filters.includes(kind === "put" ? "NOPUT" : "NODELETE") && isWithin(this, record.key),
