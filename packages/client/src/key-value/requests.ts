@@ -105,14 +105,17 @@ function comparisonOf(request: ComparisonRequest): Comparison {
 }
 
 function operationOf(request: OperationRequest): Operation {
-  if (!Object.hasOwn(operationOptions, request.kind)) {
+  const known = operationOptions[request.kind];
+  if (known?.kind !== true) {
     throw new TypeError(`kind: expected one of ${Object.keys(operationOptions).join(", ")}, got ${request.kind}`);
   }
-  requireKnown(`the operation ${request.kind}`, request, operationOptions[request.kind]);
+  requireKnown("an operation of transact", request, known);
   switch (request.kind) {
     case "put": {
-      const value = request.keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", request.value));
-      return { ...request, key: bytesOf("key", request.key), value };
+      // Every put of an etcd client comes here, and a spread would cost more than all the checks.
+      const { lease, previous, keepValue, keepLease } = request;
+      const value = keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", request.value));
+      return { kind: "put", key: bytesOf("key", request.key), value, lease, previous, keepValue, keepLease };
     }
     case "delete":
       return { kind: "delete", previous: request.previous, ...keyRangeOf(request) };

@@ -51,7 +51,7 @@ import {
   type TransactionRequest,
   type WithKeys,
 } from "./requests.ts";
-import { comparisonsOf, nothingToDo, storeOptions, type WriteOptions } from "./write-options.ts";
+import { nothingToDo, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
 
 /** A range can also be read from a replica that is slightly behind. */
 export interface RangeQuery extends RangeRequest {
@@ -118,22 +118,11 @@ export class StoreClient {
    * then. Results may have any size. If large ones can no longer be read after a write, the call rejects with a
    * CommandRefused whose `outcome` is `unanswered`.
    */
-  async transact(transaction: TransactionRequest, options?: WriteOptions): Promise<TransactionReply> {
+  async transact(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionReply> {
     requireKnown("transact", options, storeOptions);
-    return recordsWithJson(await this.#transact(transactionOf(transaction), options));
-  }
-
-  async #transact(transaction: Transaction, { lock, ...options }: WriteOptions = {}): Promise<TransactionReply> {
-    if (lock !== undefined) {
-      const nested = { kind: "transaction", transaction } as const;
-      const { replies } = await this.#transact(
-        { compare: comparisonsOf(lock), success: [nested], failure: [] },
-        options,
-      );
-      const [reply] = replies;
-      if (reply?.kind !== "transaction") throw new LockLost({ key: lock.key });
-      return reply;
-    }
+    const { lock } = options;
+    const asked = transactionOf(request);
+    const transaction = lock === undefined ? asked : underLock(lock, asked);
     requireSingleWrites(transaction);
     this.#connection.requireRevisions();
     const writes = mayWrite(transaction);
@@ -142,12 +131,19 @@ export class StoreClient {
       const { session } = this.#connection;
       return session[writes ? "command" : "query"]((writer) => encode(writer, transaction), readPagedReply, attempt);
     };
-    const reply = await this.earlier.run(send, options, "revisions");
-    if (isWhole(reply)) return reply;
+    const paged = await this.earlier.run(send, options, "revisions");
+    const reply = recordsWithJson(isWhole(paged) ? paged : await this.#readWhole(transaction, paged, options));
+    if (lock === undefined) return reply;
+    const [nested] = reply.replies;
+    if (nested?.kind !== "transaction") throw new LockLost({ key: lock.key });
+    return nested;
+  }
+
+  async #readWhole(transaction: Transaction, reply: PagedReply, options: CallOptions): Promise<TransactionReply> {
     try {
       return await promiseOf(wholeReply(transaction, reply, this.#replyReads(options)));
     } catch (failure) {
-      if (!writes) throw failure;
+      if (!mayWrite(transaction)) throw failure;
       const message = `the transaction has taken effect in revision ${reply.revision}, but its results could not be read: ${String(failure)}`;
       throw new CommandRefused({ message, outcome: "unanswered" });
     }

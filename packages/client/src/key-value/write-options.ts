@@ -27,8 +27,13 @@ export interface WriteOptions extends CallOptions {
  */
 export const storeOptions: Known<QueryOptions & WriteOptions> = { ...queryOptions, lock: true };
 
+/** A transaction that runs the given one only if the lock has this holder. @throws RangeError */
+export function underLock(lock: LockToken, transaction: Transaction): Transaction {
+  return { compare: comparisonsOf(lock), success: [{ kind: "transaction", transaction }], failure: [] };
+}
+
 /** Comparisons that are true as long as the lock has this holder. @throws RangeError */
-export function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {
+function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {
   if (!Number.isSafeInteger(token)) throw new RangeError(`lock.token: expected an integer, got ${token}`);
   // Only the records of this holder are between these two values.
   const range = { key: encodeKey(key), target: "value" } as const;
