@@ -16,7 +16,7 @@ export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
     run: async (cluster, [name = ""], options) => {
       const client = cluster.client();
       try {
-        const holder = await client.holder(name, options);
+        const holder = await client.holder(name, { signal: options?.signal });
         return {
           text: holder === undefined ? "nobody" : (holder.holder ?? "a client without a name"),
           data: { by: holder ?? null },
