@@ -31,6 +31,12 @@ export const tortureCommand = Command.make(
       Flag.optional,
     ),
     nodes: wholeNumber("nodes", 3, 9).pipe(Flag.withDescription("How many nodes. Default: 3"), Flag.withDefault(3)),
+    etcd: Flag.Boolean("etcd").pipe(
+      Flag.withDescription(
+        "Also use the cluster through etcd's protocol, and compare all answers with a model of the store",
+      ),
+      Flag.withDefault(false),
+    ),
     faults: Flag.String("faults").pipe(
       Flag.withMetavar("NAME,..."),
       Flag.filterMap(readFaults, () => `some of ${faultNames.join(", ")}`),

@@ -12,10 +12,15 @@ export interface MachineNode {
   readonly folder: string;
   /** Flags in addition to its configuration. */
   readonly flags: readonly string[];
+  /** Where it serves etcd's protocol, if it does. */
+  readonly etcd: string | undefined;
 }
 
 /** These sizes are so small that logs are trimmed and snapshots are sent within minutes. */
 const sizes = ["--segment-bytes", "65536", "--snapshot-bytes", "262144"] as const;
+
+/** Only clients compact, so that the judge knows which revisions must still be there. */
+const etcdHistory = ["--etcd-history-seconds", "86400"] as const;
 
 export class Machine {
   readonly number: number;
@@ -36,6 +41,11 @@ export class Machine {
     return this.#tenant;
   }
 
+  /** Where etcd's clients reach the node; undefined when it has left. */
+  get etcd(): string | undefined {
+    return this.#process && this.#tenant?.etcd;
+  }
+
   /** Describes how a node of this machine has ended unexpectedly. */
   get failure(): string | undefined {
     return this.#failure;
@@ -43,11 +53,12 @@ export class Machine {
 
   /** Puts a new node on this machine. The previous one has left. */
   settle(tenant: MachineNode): void {
-    const { node, folder, flags } = tenant;
+    const { node, folder, flags, etcd } = tenant;
     this.#tenant = tenant;
     this.#isDismissed = false;
     // The port for health and metrics is not used, so any free one will do.
     const words = ["node", "--config", join(folder, "node.yaml"), "--observe", "127.0.0.1:0", ...sizes, ...flags];
+    if (etcd !== undefined) words.push("--etcd", etcd, ...etcdHistory);
     this.#process = new NodeProcess({
       command: this.#network.on(this.number, killedWithParent(withClock(folder, synodCommand(...words)))),
       log: join(folder, "log.txt"),

@@ -1,5 +1,7 @@
 /** The results of a run, as text and as data. */
 
+import type { CoordinationTally } from "./coordination-load.ts";
+import type { EtcdTally } from "./etcd/recorder.ts";
 import type { LockTally } from "./lock-load.ts";
 import type { WatchTally } from "./watch-load.ts";
 
@@ -23,6 +25,10 @@ export interface TortureReport {
   readonly locks: LockTally;
   /** The results of the clients that watch keys. */
   readonly watches: WatchTally;
+  /** The results of the clients of the semaphore, the barrier and the registry. */
+  readonly coordination: CoordinationTally;
+  /** The results of the clients of etcd's protocol, with `--etcd`. They are not part of the other figures. */
+  readonly etcd?: EtcdTally;
   readonly rounds: number;
   readonly leaderChanges: number;
   /** The longest time in which no client was answered. */
@@ -44,18 +50,26 @@ export interface TortureReport {
   readonly folder: string;
 }
 
-export function showLine({ seconds, operations, faults, longestSilenceMs }: TortureReport): string {
+export function showLine({ seconds, operations, faults, longestSilenceMs, etcd }: TortureReport): string {
+  const calls =
+    etcd === undefined ? "" : `  ${Object.values(etcd.answered).reduce((sum, count) => sum + count, 0)} etcd calls`;
   const struck = Object.values(faults).reduce((sum, count) => sum + count, 0);
-  return `${seconds} s  ${operations} operations  ${struck} faults  longest silence ${inSeconds(longestSilenceMs)}`;
+  return `${seconds} s  ${operations} operations${calls}  ${struck} faults  longest silence ${inSeconds(longestSilenceMs)}`;
 }
 
 export function showReport(report: TortureReport): string {
-  const { faults, impossible, failures, violations, schedule, undecidedKeys, locks, watches } = report;
+  const { faults, impossible, failures, violations, schedule, undecidedKeys, locks, watches, etcd } = report;
+  const { places, groups, missed, entries } = report.coordination;
   const rows: readonly (readonly [string, string])[] = [
     ["operations", `${report.operations}, ${report.answered} of them answered`],
     ...(Object.keys(failures).length === 0 ? [] : [["not answered", showCounts(failures)] as const]),
     ["locks", `${locks.taken} taken, ${locks.lost} lost; ${locks.writes} writes accepted, ${locks.refused} refused`],
     ["watches", `${watches.changes} changes received, ${watches.missed} watches started again`],
+    [
+      "semaphore, barrier, registry",
+      `${places} places taken; ${groups} groups passed, ${missed} missed; ${entries} entries made and ended`,
+    ],
+    ...(etcd === undefined ? [] : etcdRows(etcd)),
     ["faults", `${showCounts(faults) || "none"}, in ${report.rounds} rounds`],
     ...Object.entries(impossible).map(([name, why]) => [`no ${name}`, why] as const),
     ["leader changes", String(report.leaderChanges)],
@@ -75,6 +89,22 @@ export function showReport(report: TortureReport): string {
       ? `no violation${report.interrupted ? " so far" : ""}`
       : `the history and the logs of the nodes are in ${report.folder}`,
   ].join("\n");
+}
+
+function etcdRows({
+  answered,
+  errors,
+  unknown,
+  revisions,
+  events,
+  undecided,
+}: EtcdTally): readonly (readonly [string, string])[] {
+  return [
+    ["etcd: answered", showCounts(answered) || "none"],
+    ["etcd: errors", showCounts(errors) || "none"],
+    ["etcd: history", `${revisions} revisions, ${events} watch events, ${unknown} calls with an unknown outcome`],
+    ...(undecided === 0 ? [] : [["etcd: too old to be judged", `${undecided} answers`] as const]),
+  ];
 }
 
 function showCounts(counts: Readonly<Record<string, number>>): string {

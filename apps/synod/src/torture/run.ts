@@ -3,8 +3,10 @@
  */
 import { LockChecker, type Randomness } from "@synod/simulator";
 import { join } from "node:path";
-import { setTimeout as timeout } from "node:timers/promises";
 import { Auditor } from "./auditor.ts";
+import { useBarrier, useRegistry, useSemaphore } from "./coordination-load.ts";
+import { EtcdLoad } from "./etcd/etcd-load.ts";
+import { newEtcdTally } from "./etcd/recorder.ts";
 import { faults } from "./faults/faults.ts";
 import type { FaultName } from "./faults/names.ts";
 import { History, type Part } from "./history.ts";
@@ -15,6 +17,7 @@ import type { TortureReport } from "./report.ts";
 import type { Machine } from "./machine.ts";
 import { Schedule, showStrike, type Strike } from "./schedule.ts";
 import { Tally } from "./tally.ts";
+import { wait } from "./until.ts";
 import { runWriter, WatchingClient, type Written } from "./watch-load.ts";
 import type { World } from "./world.ts";
 
@@ -22,6 +25,8 @@ export interface RunOptions {
   readonly minutes: number;
   readonly seed: number;
   readonly nodes: number;
+  /** Whether clients of etcd's protocol take part. */
+  readonly etcd: boolean;
   /** Describes the network. */
   readonly network: string;
   readonly faults: readonly FaultName[];
@@ -29,7 +34,8 @@ export interface RunOptions {
   readonly randomness: Randomness;
 }
 
-const clients = 20;
+/** The clients that read and write keys. Beside those of etcd's protocol there are fewer, to leave processor time for the nodes. */
+const clients = { alone: 20, besideEtcd: 2 } as const;
 const holders = 4;
 const watchers = 2;
 /** The time limit for the cluster to serve again after a round, even on a busy machine. */
@@ -49,6 +55,8 @@ export class Run {
   readonly #over = new AbortController();
   readonly #locks = { taken: 0, lost: 0, writes: 0, refused: 0 };
   readonly #watches = { changes: 0, missed: 0 };
+  readonly #coordination = { places: 0, groups: 0, missed: 0, entries: 0 };
+  readonly #etcd = newEtcdTally();
   #auditor: Auditor | undefined;
   #longestRecoveryMs = 0;
   #machines: readonly Machine[] = [];
@@ -77,8 +85,10 @@ export class Run {
     this.#auditor = auditor;
     const load = new AbortController();
     const { randomness, minutes } = this.#options;
-    const working = Array.from({ length: clients }, (_, index) =>
-      runClient(ground, randomness.stream("client", index), AbortSignal.any([signal, load.signal])),
+    const last = AbortSignal.any([signal, load.signal]);
+    const etcd = await this.#openEtcd(world, signal);
+    const working = Array.from({ length: etcd ? clients.besideEtcd : clients.alone }, (_, index) =>
+      runClient(ground, randomness.stream("client", index), last),
     );
     const checker = new LockChecker((_checker, message) => this.find(message));
     const holding = Array.from({ length: holders }, (_, index) =>
@@ -86,12 +96,19 @@ export class Run {
         { cluster, checker, locks: this.#locks },
         `holder ${index + 1}`,
         randomness.stream("holder", index),
-        AbortSignal.any([signal, load.signal]),
+        last,
       ).catch((failure: unknown) => this.#fails(`holder ${index + 1}`, failure, signal)),
     );
     const watching = this.#watchKeys(ground, signal, load.signal).catch((failure: unknown) =>
       this.#fails("the clients that watch keys", failure, signal),
     );
+    const coordinating = Object.entries({ semaphore: useSemaphore, barrier: useBarrier, registry: useRegistry }).map(
+      ([name, use]) =>
+        use({ cluster, tally: this.#coordination, randomness: randomness.stream(name), last, stop: signal }).catch(
+          (failure: unknown) => this.#fails(`the ${name}`, failure, signal),
+        ),
+    );
+    const judged = etcd?.run(last);
     const until = performance.now() + minutes * 60_000;
     const beside = new AbortController();
     const audits = this.#audit(auditor, signal, beside.signal);
@@ -104,14 +121,30 @@ export class Run {
       this.#rounds.push(strikes);
       await Promise.all(strikes.map((strike) => this.#strike(strike, world, signal)));
       await this.#recover(ground, signal);
+      await etcd
+        ?.serves(etcdAddresses(machines))
+        .catch((failure: unknown) => this.#fails("after the faults", failure, signal));
     }
     load.abort();
-    await Promise.all([...working, ...holding, watching]);
+    await Promise.all([...working, ...holding, watching, ...coordinating, judged]);
     this.#history.endPart();
     beside.abort();
     await Promise.all([audits, watch]);
     const lost = await auditor.readAll(signal);
     if (lost !== undefined) this.find(lost);
+  }
+
+  async #openEtcd({ tls }: World, stop: AbortSignal): Promise<EtcdLoad | undefined> {
+    const { etcd, folder, randomness } = this.#options;
+    if (!etcd) return undefined;
+    return EtcdLoad.open({
+      servers: { addresses: () => etcdAddresses(this.#machines), tls },
+      folder,
+      randomness: randomness.stream("etcd"),
+      tally: this.#etcd,
+      stop,
+      fails: (who, failure) => this.#fails(`etcd's protocol, ${who}`, failure, stop),
+    });
   }
 
   /** A client that could not work until the end of the run has failed, too. */
@@ -156,6 +189,8 @@ export class Run {
       impossible: Object.fromEntries(this.#impossible),
       locks: { ...this.#locks },
       watches: { ...this.#watches },
+      coordination: { ...this.#coordination },
+      ...(this.#options.etcd && { etcd: structuredClone(this.#etcd) }),
       rounds: this.#rounds.length,
       leaderChanges: this.#leaderChanges,
       longestSilenceMs: Math.round(tally.longestSilenceMs),
@@ -248,9 +283,6 @@ export class Run {
   }
 }
 
-/** Resolves after the time, or when the signal aborts. */
-async function wait(milliseconds: number, signal: AbortSignal): Promise<void> {
-  await timeout(milliseconds, undefined, { signal }).catch((failure: unknown) => {
-    if (!signal.aborted) throw failure;
-  });
+function etcdAddresses(machines: readonly Machine[]): readonly string[] {
+  return machines.flatMap((machine) => machine.etcd ?? []);
 }

@@ -18,6 +18,7 @@ export interface TortureSettings {
   readonly minutes: number;
   readonly seed: number;
   readonly nodes: number;
+  readonly etcd: boolean;
   readonly faults: readonly FaultName[];
   /** The folder for all files of the run. By default, a temporary folder that is kept only if a rule was broken. */
   readonly data: string | undefined;
@@ -35,7 +36,7 @@ export const torture = Effect.fnUntraced(function* (
   };
   const report = yield* Effect.scoped(
     Effect.gen(function* () {
-      const world = yield* openWorld(folder.path, settings.nodes);
+      const world = yield* openWorld(folder.path, settings);
       const randomness = new Randomness(settings.seed);
       const run = new Run({ ...settings, network: world.network.about, folder: folder.path, randomness });
       yield* Effect.addFinalizer(() => Effect.sync(() => run.close()));

@@ -5,6 +5,7 @@ import { addNode, initCluster } from "@synod/node/init";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
+import { createSecureContext, type SecureContext } from "node:tls";
 import type { ProgramError } from "../failure.ts";
 import { asProgramError, attempt } from "./attempt.ts";
 import { Machine, type MachineNode } from "./machine.ts";
@@ -22,6 +23,8 @@ export interface World {
   /** A machine that has a node only sometimes. */
   readonly spare: Machine;
   readonly cluster: RemoteCluster;
+  /** The certificates of the clients. */
+  readonly tls: SecureContext | undefined;
   /** Makes changes of the members one after the other. */
   readonly changes: Turns;
   /** Creates a new node on an empty machine, as `synod certificate node` does. Resolves with its number. */
@@ -33,7 +36,7 @@ const startMs = 120_000;
 
 export const openWorld = Effect.fnUntraced(function* (
   folder: string,
-  nodes: number,
+  { nodes, etcd: servesEtcd }: { readonly nodes: number; readonly etcd: boolean },
 ): Effect.fn.Return<World, ProgramError, Scope.Scope> {
   const numbers = Array.from({ length: nodes + 1 }, (_, index) => index + 1);
   const network = yield* isIsolated ? openNamespaces(folder, numbers) : openLoopback(folder, numbers);
@@ -53,7 +56,7 @@ export const openWorld = Effect.fnUntraced(function* (
       await mountSmallDisk(data);
       disks.push(data);
     }
-    machine.settle(tenant);
+    machine.settle({ ...tenant, etcd: servesEtcd ? tenant.etcd : undefined });
   };
 
   const dir = join(folder, "nodes");
@@ -62,11 +65,11 @@ export const openWorld = Effect.fnUntraced(function* (
   const made = yield* Effect.scoped(initCluster({ dir, hosts })).pipe(Effect.mapError(asProgramError));
   yield* attempt(async () => {
     for (const [index, machine] of machines.entries()) {
-      const [{ node, folder: own } = { node: 0, folder: "" }, { flags } = { flags: [] }] = [
+      const [{ node, folder: own } = { node: 0, folder: "" }, { flags, etcd } = { flags: [], etcd: undefined }] = [
         made.nodes[index],
         addresses[index],
       ];
-      await moveIn(machine, { node, folder: own, flags });
+      await moveIn(machine, { node, folder: own, flags, etcd });
     }
     await Promise.all(machines.map((machine) => machine.start()));
   });
@@ -87,10 +90,13 @@ export const openWorld = Effect.fnUntraced(function* (
   const settle = async (machine: Machine): Promise<number> => {
     latest += 1;
     const node = latest;
-    const { host, flags } = await network.settle(machine.number);
+    const { host, flags, etcd } = await network.settle(machine.number);
     const { folder: own } = await Effect.runPromise(addNode(dir, node, host));
-    await moveIn(machine, { node, folder: own, flags });
+    await moveIn(machine, { node, folder: own, flags, etcd });
     return node;
   };
-  return { network, machines, spare, cluster, changes: new Turns(), settle };
+  const keys = settings.tls;
+  const tls =
+    keys === "plain" ? undefined : createSecureContext({ ca: keys.authority, cert: keys.certificate, key: keys.key });
+  return { network, machines, spare, cluster, tls, changes: new Turns(), settle };
 });

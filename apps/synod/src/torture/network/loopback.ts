@@ -34,13 +34,13 @@ export const openLoopback = Effect.fnUntraced(function* (
     about: `loopback${canTell ? ", through relays" : "; no partitions, because only Linux shows which process has a connection"}`,
     isAlone: false,
     async settle(machine) {
-      const [port = 0, target = 0] = await freePorts(2);
+      const [port = 0, target = 0, etcd = 0] = await freePorts(3);
       const waysOf = async (callerPort: number) => {
         const caller = canTell ? callerOf(callerPort, notes) : 0;
         return { there: wayOf(caller, machine), back: wayOf(machine, caller) };
       };
       servers.add(await openRelay({ port, target, waysOf }));
-      return { host: `127.0.0.1:${port}`, flags: ["--listen", `127.0.0.1:${target}`] };
+      return { host: `127.0.0.1:${port}`, flags: ["--listen", `127.0.0.1:${target}`], etcd: `127.0.0.1:${etcd}` };
     },
     on: (machine, command) => ["sh", "-c", 'echo $$ > "$0"; exec "$@"', noteOf(machine), ...command],
     cut: canTell ? async (from, to) => later(wayOf(from, to).cut()) : undefined,

@@ -30,7 +30,7 @@ export const openNamespaces = Effect.fnUntraced(function* (
   return {
     about: `a network namespace for each node${canDelay ? "" : "; no delays: vde_switch and wirefilter are not installed"}`,
     isAlone: true,
-    settle: async (machine) => ({ host: addressOf(machine), flags: [] }),
+    settle: async (machine) => ({ host: addressOf(machine), flags: [], etcd: `${addressOf(machine)}:2379` }),
     on: (machine, command) => ["ip", "netns", "exec", spaceOf(machine), ...command],
     cut: (from, to) => drop(to, "ip", "saddr", addressOf(from)),
     lose: (machine, percent) => drop(machine, "numgen", "random", "mod", "100", "<", String(percent)),

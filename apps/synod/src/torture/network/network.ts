@@ -9,6 +9,8 @@ export interface NodeAddress {
   readonly host: string;
   /** Flags for the node in addition to its configuration. */
   readonly flags: readonly string[];
+  /** `HOST:PORT` for etcd's protocol. */
+  readonly etcd: string;
 }
 
 export interface Network {
