@@ -162,6 +162,15 @@ export class ChangesMissed extends Data.TaggedError("ChangesMissed")<{
   }
 }
 
+/** A client cannot learn whether its group has passed a barrier: its key has expired, and that part of the history is compacted. */
+export class BarrierMissed extends Data.TaggedError("BarrierMissed")<{
+  readonly key: string;
+}> {
+  override get message(): string {
+    return `the group of this client may have passed the barrier ${this.key} while the client was cut off; find out whether the others have gone on before you wait again, or raise ttlMs`;
+  }
+}
+
 /** The lock may have another holder now: this client could not confirm it in time, or somebody deleted its key. */
 export class LockLost extends Data.TaggedError("LockLost")<{
   readonly key: string;

@@ -1,5 +1,5 @@
-import { expect, test } from "vitest";
-import { Cancelled, KeyValueClient } from "../src/index.ts";
+import { expect, test, vi } from "vitest";
+import { BarrierMissed, Cancelled, KeyValueClient } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -42,4 +42,21 @@ test("a client whose key has expired comes again, and one with another size is r
   await answerTo(store.compact((await answerTo(store.range({ key: Buffer.from("other") }))).revision));
   await after(ttlMs);
   expect(await answerTo(Promise.all([waiting, store.barrier("start", { size: 2, ttlMs })]))).toEqual([0, 1]);
+});
+
+test("a client that cannot learn any more whether its group has passed is told so, and does not wait for another", async () => {
+  using store = newStore();
+  const range = store.range.bind(store);
+  const { promise: isBack, resolve: comeBack } = Promise.withResolvers<void>();
+  vi.spyOn(store, "range").mockImplementationOnce((...given) => isBack.then(() => range(...given)));
+  const away = store.barrier("start", { size: 2, ttlMs });
+  await after(ttlMs);
+  expect(await answerTo(store.barrier("start", { size: 2, ttlMs }))).toBe(1);
+  await after(ttlMs);
+  for (const lease of await answerTo(store.leases())) await answerTo(store.revokeLease(lease));
+  await answerTo(store.put("other", "1"));
+  await answerTo(store.compact((await answerTo(store.range({ key: Buffer.from("other") }))).revision));
+  comeBack();
+  const failure = await failureOf(Promise.race([away, after(5 * ttlMs).then(() => "still waiting")]));
+  expect(failure).toEqual(new BarrierMissed({ key: "start" }));
 });

@@ -1,12 +1,13 @@
 /**
  * The key-value client for Effect programs: the same client, with its errors in the types.
  */
+import { StoreError } from "@synod/machines";
 import * as Context from "effect/Context";
 import type * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
-import { ChangesMissed, type LockLost } from "../errors.ts";
+import { BarrierMissed, ChangesMissed, type LockLost } from "../errors.ts";
 import type { BarrierOptions } from "../key-value/barrier.ts";
 import type { KeyValueClient } from "../key-value/key-value.ts";
 import type { EntryPage, KeyPage, PageOptions } from "../key-value/pages.ts";
@@ -21,6 +22,7 @@ import { collectionEffects, type CollectionEffects, type Putting } from "./colle
 import { heldInScope } from "./held.ts";
 import {
   plainWrite,
+  refusable,
   storeCall,
   storeEffects,
   write,
@@ -97,7 +99,7 @@ export class KeyValue extends Context.Service<
     /** Takes a place of a semaphore once one is free, and releases it when the scope closes. */
     semaphore(key: string, options: Omit<SemaphoreOptions, "signal">): Effect.Effect<Held, StoreFailure, Scope.Scope>;
     /** Waits until `size` clients wait at this barrier. Succeeds with the number of this client among them. */
-    barrier(key: string, options: Omit<BarrierOptions, "signal">): Effect.Effect<number, StoreFailure>;
+    barrier(key: string, options: Omit<BarrierOptions, "signal">): Effect.Effect<number, StoreFailure | BarrierMissed>;
     /** Stores a value below a name until the scope closes, or for as long as the client is there. */
     register(
       name: string,
@@ -137,7 +139,11 @@ export class KeyValue extends Context.Service<
     watch: (prefix, options) => streamOf(() => client.watch(prefix, options), isExpected),
     lock: (key, options) => heldInScope((signal) => client.lock(key, { ...options, signal }), call),
     semaphore: (key, options) => heldInScope((signal) => client.semaphore(key, { ...options, signal }), storeCall),
-    barrier: (key, options) => storeCall((signal) => client.barrier(key, { ...options, signal })),
+    barrier: (key, options) =>
+      refusable<number, StoreError | BarrierMissed>(
+        (signal) => client.barrier(key, { ...options, signal }),
+        [StoreError, BarrierMissed],
+      ),
     register: (name, value, options) =>
       heldInScope((signal) => client.register(name, value, { ...options, signal }), storeCall),
     holder: (key) => call((signal) => client.holder(key, { signal })),

@@ -6,7 +6,7 @@
 import type { KeyRecord } from "@synod/machines";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeValue } from "../base/texts.ts";
-import { SessionExpired } from "../errors.ts";
+import { BarrierMissed, SessionExpired } from "../errors.ts";
 import type { LeaseQueue } from "./lease-queue.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
@@ -36,7 +36,7 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
     const key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
     try {
       await openIfFull(place.store, key.queue, size, untilThere);
-      const number = await numberOf(place.store, key, untilThere);
+      const number = await numberOf(place.store, name, key, untilThere);
       if (number !== undefined) return number;
     } finally {
       key.release().catch(leaveToExpire);
@@ -71,8 +71,13 @@ async function openIfFull(store: StoreClient, queue: LeaseQueue, size: number, u
   }
 }
 
-/** Waits until the client may pass. Resolves with undefined if its key has expired instead. */
-async function numberOf(store: StoreClient, own: LeasedKey, untilThere: CallOptions): Promise<number | undefined> {
+/** Waits until the client may pass. Resolves with undefined if its key has expired instead. @throws BarrierMissed */
+async function numberOf(
+  store: StoreClient,
+  name: string,
+  own: LeasedKey,
+  untilThere: CallOptions,
+): Promise<number | undefined> {
   const { key } = own.entry;
   for (let from = own.token + 1; ;) {
     for await (const { changes } of own.queue.changes({ key, from, signal: untilThere.signal })) {
@@ -81,7 +86,9 @@ async function numberOf(store: StoreClient, own: LeasedKey, untilThere: CallOpti
     }
     const { records, revision } = await store.range({ key }, untilThere);
     const [record] = records;
-    if (record?.version !== 1) return record && read(record).number;
+    // If its group has passed, a client that came again would be counted twice, and might wait forever.
+    if (record === undefined) throw new BarrierMissed({ key: name });
+    if (record.version !== 1) return read(record).number;
     from = revision + 1;
   }
 }

@@ -83,7 +83,8 @@ export class CoordinationClient extends StoreClient {
   /**
    * Waits until `size` clients wait at this barrier, and lets them pass together. Resolves with the number of this
    * client among them, from 0 to `size - 1`. The next clients form a new group. Rejects with a RangeError if another
-   * client waits with a different size, with Cancelled when the signal fires, and as `grantLease` does.
+   * client waits with a different size, with BarrierMissed if this client cannot learn any more whether its group has
+   * passed, with Cancelled when the signal fires, and as `grantLease` does.
    *
    * @example
    * const part = await store.barrier("import/start", { size: 3 });
