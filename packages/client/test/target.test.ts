@@ -99,3 +99,14 @@ test("if the leader is gone, the client asks the others at once, even while thes
   cluster.answer(...cluster.choose(...again));
   await put;
 });
+
+test("silence counts against the learner that was asked, even if the client has just returned to the leader's learner", () => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom());
+  target.unanswered(0);
+  target.follow(1, 0);
+  const asked = target.learner;
+  target.tick(1000);
+  target.unanswered(1010, asked);
+  target.follow(1, 1011);
+  expect([asked === 1, target.learner]).toEqual([false, 1]);
+});

@@ -60,6 +60,8 @@ export class Batch implements ReplyVisitor {
   timesSent = 0;
   timesOverloaded = 0;
   timesUnanswered = 0;
+  /** The node whose learner should answer the last attempt. */
+  learner = 0;
   /** For queries that accept older answers, how old these may be in milliseconds. */
   staleMs: number | undefined;
   /** For queries that are answered only when there is something new. */

@@ -18,6 +18,7 @@ export type Retried = Pick<
   | "timesSent"
   | "timesOverloaded"
   | "timesUnanswered"
+  | "learner"
   | "staleMs"
   | "isPatient"
   | "witnesses"
@@ -237,5 +238,14 @@ export class Outstanding {
 /** The state of a request before its first attempt. */
 function newRetried(): Retried {
   const never = { staleMs: undefined, isPatient: false, witnesses: undefined };
-  return { ticket: 0, retryAt: 0, isRefused: false, timesSent: 0, timesOverloaded: 0, timesUnanswered: 0, ...never };
+  return {
+    ticket: 0,
+    retryAt: 0,
+    isRefused: false,
+    timesSent: 0,
+    timesOverloaded: 0,
+    timesUnanswered: 0,
+    learner: 0,
+    ...never,
+  };
 }

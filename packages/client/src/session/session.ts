@@ -224,7 +224,8 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #register(registering: Registering, now: number): void {
     stamp(registering, ++this.#tickets, now, 0);
-    this.#request(registering, registering.encode({ client: this.#address, replyTo: this.#target.replyTo }));
+    registering.learner = this.#target.replyTo;
+    this.#request(registering, registering.encode({ client: this.#address, replyTo: registering.learner }));
   }
 
   #sendCommands(batch: Batch, session: number, now: number): void {
@@ -232,6 +233,7 @@ export class Session implements HostedActor<ServiceMessage> {
     stamp(batch, ++this.#tickets, now, command.length);
     const [acknowledged = sequence] = this.#sent.requests.keys();
     const { replyTo } = this.#target;
+    batch.learner = replyTo;
     addressRequest(command, { client: this.#address, replyTo, session, sequence, acknowledged });
     this.#request(batch, command);
   }
@@ -253,6 +255,7 @@ export class Session implements HostedActor<ServiceMessage> {
       return this.#options.askReplica?.(addressOf("learner", this.#target.replica), stale);
     }
     const { learner, replyTo } = this.#target;
+    batch.learner = replyTo;
     if (this.#options.access.reads === "logged") {
       return this.#request(batch, encodeRead({ client: this.#address, replyTo }, query));
     }
@@ -271,7 +274,8 @@ export class Session implements HostedActor<ServiceMessage> {
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = late.some((each) => !isAwaited(each));
     if (unanswered.some((each) => this.#asksReplica(each))) this.#target.replicaUnanswered();
-    if (unanswered.some((each) => !this.#asksReplica(each))) this.#target.unanswered(now);
+    const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
+    if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner);
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
     if (late.length > 0) this.#resend(now, (batch) => isWaiting || late.includes(batch));

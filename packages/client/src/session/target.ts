@@ -94,8 +94,11 @@ export class Target {
    * There was no answer, so the proposer, the learner or the path to them may have failed. The next proposer and a
    * random other learner are used. If both followed a fixed order, redirects could prevent that the two working ones
    * are ever used together.
+   *
+   * @param asked the node whose learner should have answered. The client may have returned to another one since
    */
-  unanswered(now: number): void {
+  unanswered(now: number, asked = this.#learnerNode): void {
+    if (asked !== everyReplica) this.#learnerNode = asked;
     this.#distrust(this.#learnerNode, now);
     const nodes = this.#reachable;
     // With only two nodes, a random other learner would always be the same one, and proposer and learner could swap nodes
