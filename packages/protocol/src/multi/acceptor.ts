@@ -201,9 +201,12 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
       out.send.push({ to: from, message: { kind: "Rejected", ballot, promised: this.#promised } });
       return;
     }
-    if (this.lacks || this.#grant?.forbids(ballot) === true) return;
-    this.#promise(ballot, out);
+    if (this.lacks) return;
+    // A proposer that waits for the end of a lease counts as a leader. Otherwise other nodes could be elected at that
+    // moment, and a transfer of leadership could fail again and again.
     this.#silentTicks = 0;
+    if (this.#grant?.forbids(ballot) === true) return;
+    this.#promise(ballot, out);
     const memberships = this.#memberships.now.bytes;
     const missingThrough = this.#missingThrough;
     out.sendAfterPersist.push({

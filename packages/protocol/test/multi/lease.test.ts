@@ -54,6 +54,16 @@ describe("an acceptor", () => {
     expect(sentKind(step(role, proposer(3), prepare(3)), "Promised")).toHaveLength(1);
   });
 
+  test("supports no other election while a successor waits for the end of the lease", () => {
+    const { role, clock } = granted();
+    for (let ticks = 0; ticks < lease.ticks - 1; ticks++) tick(role);
+    clock.now += lease.ticks - 1;
+    step(role, proposer(3), prepare(3));
+    clock.now += 1;
+    const { sendAfterPersist } = step(role, proposer(1), { kind: "Probe", round: 1 });
+    expect(sendAfterPersist).toMatchObject([{ message: { kind: "ProbeReply", leaderSilent: false } }]);
+  });
+
   test("extends the lease with each heartbeat", () => {
     const { role, clock } = granted();
     clock.now += lease.ticks - 1;
