@@ -14,6 +14,9 @@ export interface Exhibit {
   readonly source: string;
   /** The protocol with the bug in it. */
   readonly simulation: Simulation;
-  /** How it is looked for: such as the faults that bring it to light. The right code must pass with the same. */
+  /**
+   * Only for a bug that the first seeds of `synod check` miss: the options of a directed search, such as the faults that
+   * bring it to light. The correct code must pass with the same.
+   */
   readonly options?: Omit<RunOptions, "seed">;
 }

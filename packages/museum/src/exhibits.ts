@@ -84,18 +84,13 @@ const all: readonly Exhibit[] = [
   ...derechoExhibits,
 ];
 
-/**
- * The exhibits in the order of a tour: first the roles of the protocols, then storage and clients. Changes of members,
- * locks, leases, watches and corner cases are active only for bugs that concern them, because they would delay finding the
- * others.
- */
-export const exhibits: readonly Exhibit[] = all.map((exhibit) => ({
-  ...exhibit,
-  options: {
-    ...(exhibit.options?.faults === undefined ? { membersChange: false } : {}),
-    locksAndWatches: false,
-    leasesAndTransactions: false,
-    cornerCases: false,
-    ...exhibit.options,
-  },
-}));
+/** A directed search leaves out everything that its options do not ask for, because that would only delay it. */
+function directed(options: NonNullable<Exhibit["options"]>): NonNullable<Exhibit["options"]> {
+  const plain = { locksAndWatches: false, leasesAndTransactions: false, cornerCases: false, longValues: false };
+  return { ...(options.faults === undefined && { membersChange: false }), ...plain, ...options };
+}
+
+/** The exhibits in the order of a tour: first the roles of the protocols, then storage and clients. */
+export const exhibits: readonly Exhibit[] = all.map((exhibit) =>
+  exhibit.options === undefined ? exhibit : { ...exhibit, options: directed(exhibit.options) },
+);

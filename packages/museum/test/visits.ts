@@ -11,7 +11,11 @@ import { exhibits } from "../src/index.ts";
 export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(promise-not-persisted|vote-not-persisted|reply-before-sync|vote-in-memory)$/, "durability"],
   [/^(promise-broken|promise-not-read-back|vote-is-no-promise)$/, "promises"],
-  [/^(lowest-value|value-of-another-slot|own-log-trusted|gap-filled-blindly|reports-forgotten)$/, "p2c"],
+  [/^(lowest-value|value-of-another-slot|gap-filled-blindly)$/, "p2c"],
+  // A leader that overlooks chosen values may answer a read before it proposes anything.
+  [/^(own-log-trusted|reports-forgotten)$/, "p2c", "reads"],
+  [/^(stale-read|read-before-recovery|confirmed-for-ever|promise-in-a-lease|lease-forgotten)$/, "reads"],
+  [/^(lease-of-a-late-timer|lease-without-margin|lease-of-the-newest-heartbeat)$/, "reads"],
   [/^joiner-counted-too-early$/, "p2c", "members"],
   [/^(second-value-in-a-ballot|ballot-raised-in-place|refusal-counted)$/, "p2c"],
   [/^(ballot-reused|same-identity)$/, "ballots"],
@@ -32,13 +36,10 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   // A torn record may also be none that can be read.
   [/^torn-tail-believed$/, "validity", "agreement", "invariant"],
   [/^(log-removed-before-snapshot|snapshot-name-not-durable|one-sync-for-two-names)$/, "durability"],
-  [
-    /^(snapshot-without-sessions|sessions-.*|batch-cut-by-snapshot|parts-of-two-snapshots)$/,
-    "replicas",
-    "once",
-    "sessions",
-  ],
-  [/^(snapshot-of-no-moment|snapshot-ahead-of-its-state|snapshot-over-newer-state)$/, "replicas", "delivery"],
+  [/^(snapshot-without-sessions|sessions-.*|parts-of-two-snapshots)$/, "replicas", "once", "sessions"],
+  [/^(snapshot-of-no-moment|snapshot-ahead-of-its-state)$/, "replicas", "delivery"],
+  // A replica with a wrong state may also fail to end a lease.
+  [/^(batch-cut-by-snapshot|snapshot-over-newer-state)$/, "replicas", "once", "delivery", "leases", "progress"],
   [/^damaged-snapshot-.*$/, "replicas", "damage", "invariant"],
   [/^session-number-given-twice$/, "sessions"],
   [/^(reply-of-another-request|retry-under-new-number|answer-taken-by-position)$/, "once", "linearizability"],
@@ -51,7 +52,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(lease-ended-by-a-follower|lease-measured-anew|lease-slept-through)$/, "leases"],
   [/^watch-continued-at-the-present$/, "changes"],
   [/^range-continued-after-compaction$/, "ranges"],
-  [/^(timeout-taken-for-failure|session-of-an-earlier-process)$/, "linearizability"],
+  [/^(timeout-taken-for-failure|session-of-an-earlier-process)$/, "linearizability", "once"],
 ];
 
 interface Found {

@@ -37,6 +37,10 @@ export interface Setting {
   readonly membersChange: boolean;
   /** Whether the run aims at corner cases: with small limits, and clients that ask for more. */
   readonly cornerCases: boolean;
+  /** Whether the faults are so mild that every call must succeed. */
+  readonly isMild: boolean;
+  /** Whether clients write values from 1 KiB to the limit. */
+  readonly longValues: boolean;
   /**
    * Whether some clients hold locks and watch keys, for protocols that support it; the protocol draws it if it is
    * undefined.
@@ -44,6 +48,8 @@ export interface Setting {
   readonly locksAndWatches: boolean | undefined;
   /** The same for clients that use leases and transactions. */
   readonly leasesAndTransactions: boolean | undefined;
+  /** The same for replicas that begin with the store of an earlier release. */
+  readonly earlierStore?: boolean | undefined;
   /** The simulated time in microseconds. */
   readonly now: () => number;
 }
@@ -86,6 +92,8 @@ export interface Watcher<Message, Entry, Delivery> {
   began(address: Address, recovered: RoleRecovered): void;
   /** A role or a client sends a message. */
   sent(from: Address, to: Address, message: Message): void;
+  /** A message reaches the inbox of a role. */
+  received?(from: Address, to: Address, message: Message): void;
   /** An entry of a role's log is on stable storage. */
   durable(address: Address, entry: Entry): void;
   /** A process, identified by its endpoint, has stopped because of its disk. */
@@ -242,6 +250,10 @@ export interface SimulatedProtocol<Message extends { readonly kind: string }, En
   readonly situations?: Readonly<Record<string, string>>;
   /** The shortest and longest phase with faults, in simulated seconds. */
   readonly seconds: readonly [least: number, most: number];
+  /** Whether calls succeed in time while single frames are lost, and a leader fails. */
+  readonly staysAvailable?: true;
+  /** Whether some of its runs have long values. */
+  readonly takesLongValues?: true;
   /** Creates the protocol's own state machine, if it replicates one. */
   readonly newMachine?: () => StateMachine;
   /** The smallest number of nodes for a run with lying nodes; undefined for protocols that tolerate none. */

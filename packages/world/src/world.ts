@@ -19,6 +19,8 @@ import { lieNames } from "./faults/lies.ts";
 import { noLies, type Lies } from "./nodes/lies.ts";
 import type { Machines } from "./nodes/machines.ts";
 import { Network } from "./network/network.ts";
+import { wholeChecksum } from "./network/shared-memory.ts";
+import { UnchangedBytes } from "./check/unchanged-bytes.ts";
 import { usualPace } from "./nodes/pace.ts";
 import { Process, type Lived } from "./nodes/process.ts";
 import type { Administration } from "./administration.ts";
@@ -61,6 +63,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
   readonly lies: Lies = { ...noLies };
   readonly reach: Reach;
   readonly history: History;
+  readonly bytes: UnchangedBytes;
   readonly people: readonly Person<Message>[];
   readonly administrator: Administration | undefined;
   readonly #options: WorldOptions<Message, Entry, Delivery>;
@@ -89,6 +92,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     const { protocol, cast, machines, randomness, clock } = options;
     this.clock = clock;
     this.#harm = new Harm(options.report, options.reached);
+    this.bytes = new UnchangedBytes(options.report);
     this.#codec = newCodec<Message>(protocol.layout);
     this.history = new History(() => this.clock.now);
     const quorumNodes = cast.nodes.length - cast.spareNodes;
@@ -100,10 +104,14 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       latency: machines.latencyMicroseconds,
       // A partition may be permanent. After the other faults, clients are therefore not affected by partitions.
       siteOf: (client) => (this.#isHealed ? undefined : cast.siteOf?.(client)),
-      arrived: (from, to, frame) => {
+      sharesMemory: machines.sharesMemory,
+      arrived: (from, to, frame, references) => {
+        const checksum = wholeChecksum(frame, references);
         this.#arrivals += 1;
         this.#fingerprint.add(arrivalKind + from, this.clock.now, to);
-        this.#fingerprint.addBytes(frame);
+        this.#fingerprint.addChecksum(checksum);
+        if (references.length > 0) options.reached.count("shared-values");
+        else this.bytes.arrived(from, frame, checksum);
       },
     });
     this.#later = new Set(cast.laterNodes);
@@ -178,6 +186,12 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       ? address
       : addressOf(this.#options.cast.rolesOf(nodeOf(address))[0] ?? "proposer", nodeOf(address));
 
+  readonly #sent = (from: Address, to: Address, message: Message): void => {
+    this.bytes.sent(from, message);
+    this.#options.cast.watcher.sent(from, to, message);
+    this.#options.sent?.(from, to, message);
+  };
+
   #addNode(node: number): void {
     const { cast, machines, protocol, randomness } = this.#options;
     const ownRoles = cast.rolesOf(node);
@@ -213,7 +227,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     roles: Process<Message, Entry, Delivery>["plan"]["roles"],
     disk: NodeDisk,
   ): Process<Message, Entry, Delivery> {
-    const { protocol, cast, machines, randomness, sent, lived } = this.#options;
+    const { protocol, cast, machines, randomness, lived } = this.#options;
     const who = machines.placement === "role" ? showAddress(endpoint) : `node ${nodeOf(endpoint)}`;
     const process = new Process<Message, Entry, Delivery>(
       { endpoint, roles, disk },
@@ -232,10 +246,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
         signingMicroseconds: machines.signingMicroseconds,
         patience: (machines.sparing && protocol.seals === undefined ? sparing : attentive)(cast.timing ?? timing),
         route: this.#route,
-        sent: (from, to, message) => {
-          cast.watcher.sent(from, to, message);
-          sent?.(from, to, message);
-        },
+        sent: this.#sent,
         lived: (what) => lived?.(who, what),
         opened: (opener, frame, refused) => this.#opened(opener, frame, refused),
         began: (address, recovered) => this.#harm.began(address, recovered, disk),
@@ -351,7 +362,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
   #addPerson<Somebody extends Person<Message>>(
     newPerson: (surroundings: PersonSurroundings<Message>) => Somebody,
   ): Somebody {
-    const { cast, randomness, sent } = this.#options;
+    const { randomness } = this.#options;
     const home = new Home<Message>({
       clock: this.clock,
       network: this.network,
@@ -365,8 +376,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       address: home.address,
       randomness: randomness.stream("person", home.address),
       send: (to, message) => {
-        cast.watcher.sent(home.address, to, message);
-        sent?.(home.address, to, message);
+        this.#sent(home.address, to, message);
         home.send(to, message);
       },
       move: () => home.move(),

@@ -46,6 +46,8 @@ export function newSmallWorld(
       leasesAndTransactions: false,
       now: () => clock.now,
       cornerCases: false,
+      isMild: false,
+      longValues: false,
     }),
     machines: {
       placement,
@@ -54,6 +56,7 @@ export function newSmallWorld(
       syncMicroseconds: { least: 500, most: 2000 },
       signingMicroseconds: 0,
       sparing: false,
+      sharesMemory: false,
     },
     randomness,
     clock,

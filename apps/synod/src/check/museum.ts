@@ -31,6 +31,8 @@ export interface ExhibitReport {
   readonly protocol: string;
   readonly title: string;
   readonly caught: boolean;
+  /** Whether the search used options or faults that were chosen for this bug, instead of the seeds of `synod check`. */
+  readonly directed: boolean;
   /** The number of seeds until the bug was caught, or the number that did not catch it. */
   readonly seeds: number;
   /** The checker that caught it; empty when none did. */
@@ -89,7 +91,7 @@ function caughtOf(reports: readonly ExhibitReport[]): number {
   return reports.filter(({ caught }) => caught).length;
 }
 
-function reportOf({ name, title, simulation }: Exhibit, { visit, acquittal }: Visited): ExhibitReport {
+function reportOf({ name, title, simulation, options: chosen }: Exhibit, { visit, acquittal }: Visited): ExhibitReport {
   const { caught, seeds, checker, message } = visit;
   const options = { target: { kind: "exhibit", name }, nodes: undefined, faults: undefined } as const;
   const run = { ...options, seed: seeds, only: undefined, people: undefined };
@@ -98,6 +100,7 @@ function reportOf({ name, title, simulation }: Exhibit, { visit, acquittal }: Vi
     protocol: simulation.name,
     title,
     caught,
+    directed: chosen !== undefined,
     seeds,
     checker,
     message,
@@ -114,12 +117,16 @@ function showStory({ title, story, source }: Exhibit): string {
 function showMuseum({ total, caught, interrupted, exhibits: reports }: MuseumReport): string {
   const width = Math.max(...reports.map(({ name }) => name.length));
   const checkers = Math.max(...reports.map(({ checker }) => checker.length), "not caught".length);
+  const directed = reports.filter((each) => each.caught && each.directed).length;
+  const how =
+    directed === 0 ? "" : `, ${directed} of them by a directed search and not by the first seeds of synod check`;
   return [
     ...reports.map((each) =>
       [
         each.name.padEnd(width),
         (each.caught ? each.checker : "not caught").padEnd(checkers),
         `${each.seeds} ${each.seeds === 1 ? "seed" : "seeds"}`,
+        ...(each.directed ? ["of a directed search"] : []),
         ...(each.unmodifiedPasses ? [] : ["the correct code fails, too"]),
       ].join("  "),
     ),
@@ -129,6 +136,6 @@ function showMuseum({ total, caught, interrupted, exhibits: reports }: MuseumRep
     "",
     interrupted
       ? `INTERRUPTED after ${reports.length} of ${total} exhibits: ${caught} caught until then`
-      : `${caught} of ${total} caught`,
+      : `${caught} of ${total} caught${how}`,
   ].join("\n");
 }

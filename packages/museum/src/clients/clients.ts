@@ -8,8 +8,6 @@ import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 import { doneFor, readDone, requestsOf } from "./sessions-bytes.ts";
 
-const faults: readonly string[] = ["node-crash", "loss", "partition"];
-
 const retryUnderNewNumber: Exhibit = {
   name: "retry-under-new-number",
   title: "A client that gets no answer repeats the command under a new number, and it runs twice",
@@ -22,7 +20,6 @@ const retryUnderNewNumber: Exhibit = {
     "Jepsen, jetcd 0.8.2 (2024), and etcd-io/jetcd issue 1444; etcd-io/etcd pull request 6691 (2016); Ongaro, " +
     "Consensus: Bridging Theory and Practice (2014), §6.3",
   simulation: multiWith({ session: (options) => new HastySession(options) }),
-  options: { faults },
 };
 
 type Settle<Answer> = (answer: Answer) => void;
@@ -56,7 +53,6 @@ const timeoutTakenForFailure: Exhibit = {
     "already taken. The maintainers of etcd had to explain this about a put in one of their own test programs.",
   source: "etcd-io/etcd issue 6584 (2016)",
   simulation: multiWith({ session: (options) => new ConfidentSession(options) }),
-  options: { faults },
 };
 
 class ConfidentSession extends Session {
@@ -82,7 +78,6 @@ const answerTakenByPosition: Exhibit = {
     "users' conversations because of this.",
   source: "redis/redis-py issues 2624 and 2665 (2023); OpenAI, March 20 ChatGPT outage (2023)",
   simulation: multiWith({ session: (options) => new OrderlySession(options) }),
-  options: { faults },
 };
 
 /** A client that assigns answers to requests in the order of sending. It observes the requests as they leave. */

@@ -7,8 +7,6 @@ import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 import { changed, joined, type SessionBytes } from "../disks/snapshots-bytes.ts";
 
-const options: Exhibit["options"] = { nodes: 3, cornerCases: true, faults: ["departure"] };
-
 /** A replica that forgets sessions by its own rule. */
 abstract class ForgetfulReplica extends Replica {
   protected readonly mostSessions: number;
@@ -43,7 +41,6 @@ const oldestSessionForgotten: Exhibit = {
         }
       })(given),
   }),
-  options,
 };
 
 const newSessionForgotten: Exhibit = {
@@ -63,7 +60,6 @@ const newSessionForgotten: Exhibit = {
         }
       })(given),
   }),
-  options,
 };
 
 type Submit = <Answer>(
@@ -92,7 +88,6 @@ const ninthCallForgotten: Exhibit = {
         };
       })(given),
   }),
-  options: { nodes: 3, cornerCases: true, faults: ["crowding"] },
 };
 
 /** The default time limit of a call, in milliseconds. */
@@ -106,7 +101,6 @@ const timeLimitShared: Exhibit = {
     "within two seconds. In production, every call fails immediately from the sixth second on, although the cluster works.",
   source: "The documentation of AbortSignal.timeout(): the time begins when the signal is made",
   simulation: multiWith({ session: (given) => new OneLimitSession(given) }),
-  options: { nodes: 3, seconds: 6, cornerCases: true, faults: ["crowding"] },
 };
 
 class OneLimitSession extends Session {

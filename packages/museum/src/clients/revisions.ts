@@ -59,7 +59,7 @@ const endedByAFollower: Exhibit = {
         };
       }),
   }),
-  options: { ...options, faults: ["one-way"] },
+  options: { ...options, seconds: 6, faults: ["one-way"] },
 };
 
 /** Leadership passes to another node every 1.4 seconds, and a last time just before the end. */

@@ -18,7 +18,6 @@ const sessionsKeptPerNode: Exhibit = {
   source:
     "Ongaro, Consensus: Bridging Theory and Practice (2014), §6.3; van Renesse and Altinbuken, Paxos Made Moderately Complex (2015), §2.1",
   simulation: multiWith({ replica: (options) => new ProvincialReplica(options) }),
-  options: { faults: ["node-crash", "loss"] },
 };
 
 /** A replica that runs a repeated request again, unless the request had reached this node before. */
@@ -52,7 +51,6 @@ const sessionsForgottenOnRestart: Exhibit = {
     "the crash retries, and its command runs again on this replica, but on no other.",
   source: "Ongaro, Consensus: Bridging Theory and Practice (2014), §6.3",
   simulation: multiWith({ replica: (options) => new DrowsyReplica(options) }),
-  options: { faults: ["node-crash", "loss"] },
 };
 
 class DrowsyReplica extends Replica {
@@ -74,7 +72,6 @@ const replyOfAnotherRequest: Exhibit = {
     "increment returns 4 twice, or a compare-and-set reports failure although it succeeded.",
   source: "Liskov and Cowling, Viewstamped Replication Revisited (2012), §4, on the client table and its cached result",
   simulation: multiWith({ replica: (options) => new ForgettingReplica(options) }),
-  options: { faults: ["node-crash", "loss"] },
 };
 
 /** Answers a repeated request with the previous reply. */
@@ -109,7 +106,6 @@ const sessionNumberGivenTwice: Exhibit = {
     "other's: the command is answered, but never runs.",
   source: "vesoft-inc/nebula pull request 5916 (2024); ZOOKEEPER-1622, session ids will be negative in the year 2022",
   simulation: multiWith({ replica: (options) => new SharingReplica(options) }),
-  options: { faults: ["node-crash"] },
 };
 
 /** Gives every second client the session of the previous one. */
@@ -133,7 +129,6 @@ const sessionsExpiredByEachNode: Exhibit = {
     "dropped the session and refuses a command, while the other runs it. The log must decide when a session ends.",
   source: "Ongaro, Consensus: Bridging Theory and Practice (2014), §6.3, on when to expire sessions",
   simulation: multiWith({ replica: (options) => new ImpatientReplica(options) }),
-  options: { faults: ["node-crash"] },
 };
 
 const patientQueries = 25;

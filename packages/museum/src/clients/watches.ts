@@ -33,7 +33,6 @@ const begunAfterReading: Exhibit = {
       yield* watch(session, prefix, { ...given, from });
     },
   }),
-  options,
 };
 
 const gonePassedOver: Exhibit = {
@@ -67,7 +66,7 @@ const gonePassedOver: Exhibit = {
       }
     },
   }),
-  options,
+  options: { ...options, earlierStore: true },
 };
 
 const goesOnBehind: Exhibit = {

@@ -45,7 +45,6 @@ const writeErrorIgnored: Exhibit = {
       },
     })),
   ),
-  options: { faults: ["disk-full", "short-transfer", "write-error"] },
 };
 
 const pageCacheBelieved: Exhibit = {
@@ -72,7 +71,6 @@ const pageCacheBelieved: Exhibit = {
       };
     }),
   ),
-  options: { faults: ["sync-error", "node-crash"] },
 };
 
 export const logErrorExhibits: readonly Exhibit[] = [failedSyncRetried, pageCacheBelieved, writeErrorIgnored];

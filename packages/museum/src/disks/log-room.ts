@@ -15,7 +15,6 @@ const voteWithoutRoom: Exhibit = {
     "sent. The proposer must get no answer until there is space and the acceptor has restarted from its disk.",
   source: "JDRaftKeeper/RaftKeeper issue 287 (2024); Lamport, Paxos Made Simple, §2.5",
   simulation: multiWith({ log: (folder, owner, files) => new ForgivingLog(folder, owner, files) }),
-  options: { faults: ["disk-full"] },
 };
 
 /** A log that pretends to have written every record after the disk is full. */

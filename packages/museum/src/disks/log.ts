@@ -32,7 +32,6 @@ const syncReportedEarly: Exhibit = {
       },
     })),
   ),
-  options: { faults: ["node-crash"] },
 };
 
 const groupCommitLeavesTheLast: Exhibit = {
@@ -46,7 +45,6 @@ const groupCommitLeavesTheLast: Exhibit = {
   source:
     "Hagmann, Reimplementing the Cedar File System Using Logging and Group Commit (SOSP 1987), where group commit is from",
   simulation: multiWith({ log: (folder, owner, files) => new HesitantLog(folder, owner, files) }),
-  options: { faults: ["node-crash"] },
 };
 
 /** A log that holds back the latest record until another one comes. */
@@ -80,7 +78,6 @@ const olderSegmentNotSynced: Exhibit = {
       };
     }),
   ),
-  options: { faults: ["node-crash"] },
 };
 
 const folderNotSynced: Exhibit = {
@@ -95,7 +92,6 @@ const folderNotSynced: Exhibit = {
     "etcd-io/etcd issue 6368 (2016); Pillai et al., All File Systems Are Not Created Equal (OSDI 2014); " +
     "clockworklabs/SpacetimeDB pull request 5785",
   simulation: multiWithLogFiles((files) => filesWith(files, { syncFolder: () => undefined })),
-  options: { faults: ["node-crash"] },
 };
 
 const namedBeforeDurable: Exhibit = {
@@ -122,7 +118,6 @@ const namedBeforeDurable: Exhibit = {
       },
     });
   }),
-  options: { faults: ["node-crash"] },
 };
 
 /** One client with large values. Segments soon become full and are removed, and then nothing happens for a while. */

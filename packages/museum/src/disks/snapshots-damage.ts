@@ -24,7 +24,6 @@ const damagedSnapshotTakenForNone: Exhibit = {
       return new FileSnapshots(folder, files);
     },
   }),
-  options: { faults: ["latent-corruption"] },
 };
 
 /** Puts an empty state in the place of a snapshot that cannot be read. */

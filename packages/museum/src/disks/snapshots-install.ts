@@ -28,7 +28,6 @@ const snapshotOverNewerState: Exhibit = {
       })),
     replication: (options) => new EagerReplication(options),
   }),
-  options: { faults: ["node-crash", "duplication", "loss"] },
 };
 
 const partsOfTwoSnapshots: Exhibit = {
@@ -59,7 +58,7 @@ const partsOfTwoSnapshots: Exhibit = {
       },
     };
   }),
-  options: { faults: ["add-node", "loss"] },
+  options: { faults: ["add-node", "loss"], earlierStore: true },
 };
 
 function isWhole({ offset, sizeBytes, bytes }: Pick<multi.SnapshotPart, "offset" | "sizeBytes" | "bytes">): boolean {

@@ -23,7 +23,6 @@ const logRemovedBeforeSnapshot: Exhibit = {
   simulation: multiWith({
     replication: (options) => new Replication({ ...options, snapshots: announcedAtOnce(options) }),
   }),
-  options: { faults: ["node-crash"] },
 };
 
 function announcedAtOnce({ snapshots, act, learner }: MultiReplicationOptions): SnapshotStore {
@@ -49,7 +48,6 @@ const snapshotNameNotDurable: Exhibit = {
   simulation: multiWith({
     snapshots: (folder, files) => new FileSnapshots(folder, filesWith(files, { syncFolder: () => undefined })),
   }),
-  options: { faults: ["node-crash"] },
 };
 
 const snapshotWithoutSessions: Exhibit = {
@@ -64,7 +62,6 @@ const snapshotWithoutSessions: Exhibit = {
     "Ongaro, Consensus: Bridging Theory and Practice (2014), §6.3; atomix/atomix pull request 1101 (2021) mends a " +
     "snapshot with the sessions of the wrong service",
   simulation: multiWith({ replica: (options) => new ForgetfulReplica(options) }),
-  options: { faults: ["node-crash"] },
 };
 
 class ForgetfulReplica extends Replica {
@@ -84,7 +81,6 @@ const snapshotAheadOfItsState: Exhibit = {
     "months.",
   source: "etcd, v3.5 data inconsistency postmortem (2022); etcd-io/etcd issue 13766",
   simulation: multiWith({ replica: (options) => new AheadReplica(options) }),
-  options: { faults: ["node-crash"] },
 };
 
 class AheadReplica extends Replica {
@@ -105,7 +101,6 @@ const batchCutBySnapshot: Exhibit = {
   simulation: multiWith({
     replica: (options) => new Replica({ ...options, machine: lagging(options.machine) }),
   }),
-  options: { faults: ["node-crash"] },
 };
 
 /** A state machine whose snapshots lack the last command. */
@@ -139,7 +134,6 @@ const snapshotOfNoMoment: Exhibit = {
     replica: (options) => new Replica({ ...options, machine: unfrozen(options.machine) }),
     replication: (options) => new Replication({ ...options, later: slowly(options.later) }),
   }),
-  options: { faults: ["node-crash"] },
 };
 
 /** A machine that looks at its state when the parts are taken: a generator does nothing before. */

@@ -5,21 +5,16 @@ import { type RoleStatus } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { PatchedRole, type Patch } from "@synod/stage";
 import { newMultiProtocol, type MultiParts } from "@synod/world/protocols";
-import { simulationOf } from "@synod/world";
-import type { Changed } from "./changed.ts";
+import { changed, type Changed } from "./changed.ts";
 
 export type MultiPatch = Patch<multi.Message, multi.Entry, multi.Delivery>;
 
 /** Makes the change each time a role starts; `status` is the status of the role. */
 export type NewMultiPatch = (status: () => RoleStatus, configuration: multi.Configuration, node: number) => MultiPatch;
 
-/**
- * Multi-Paxos with some parts replaced. By default, reads accept no older answers, because these would only hide a bug
- * longer.
- */
+/** Multi-Paxos with some parts replaced. */
 export function multiWith(parts: Partial<MultiParts>): Changed<MultiParts> {
-  const replaced = { staleReads: () => false, ...parts };
-  return { ...simulationOf(newMultiProtocol(replaced)), replaced };
+  return changed(newMultiProtocol, parts);
 }
 
 export function multiWithProposer(patch: NewMultiPatch): Changed<MultiParts> {

@@ -56,7 +56,6 @@ const viewWithoutProof: Exhibit = {
       step(from, { ...message, promises: message.promises.map((promise) => ({ ...promise, votes: [] })) });
     },
   })),
-  options: { nodes: 4, liars: 1, faults: ["equivocation", "partition", "loss"] },
 };
 
 const quorumOfTwoF: Exhibit = {
@@ -74,7 +73,6 @@ const quorumOfTwoF: Exhibit = {
       return { ...configuration, quorums: { ...quorums, quorum: 2 * quorums.faults } };
     },
   }),
-  options: { nodes: 4, liars: 1, faults: ["equivocation"] },
 };
 
 const oneAnswer: Exhibit = {
@@ -85,7 +83,6 @@ const oneAnswer: Exhibit = {
     "answer, at least one of them is honest. A single answer may be wrong.",
   source: `${pbft}, §4.1`,
   simulation: byzantineWith({ access: (access) => ({ ...access, answers: 1 }) }),
-  options: { nodes: 4, liars: 1, faults: ["lie-corruption"] },
 };
 
 const tooManyLiars: Exhibit = {
@@ -97,7 +94,6 @@ const tooManyLiars: Exhibit = {
     "The exhibit shows that the checkers would notice this.",
   source: `${pbft}, §3: at most ⌊(n − 1)/3⌋`,
   simulation: byzantineWith({ liars: (count) => count + 1 }),
-  options: { nodes: 4, liars: 1, faults: ["equivocation"] },
 };
 
 const verifyBeforeSync: Exhibit = {
@@ -116,7 +112,6 @@ const verifyBeforeSync: Exhibit = {
       out.sendAfterPersist.splice(0, out.sendAfterPersist.length, ...late);
     },
   })),
-  options: { nodes: 4, liars: 1, faults: ["node-crash", "equivocation"] },
 };
 
 const leaderBelieved: Exhibit = {
@@ -183,7 +178,6 @@ const voteToldAsChosen: Exhibit = {
       },
     };
   }),
-  options: { nodes: 4, liars: 1, faults: ["loss", "partition"] },
 };
 
 export const byzantineExhibits: readonly Exhibit[] = [

@@ -14,7 +14,7 @@ import type { MultiPatch } from "../parts/multi.ts";
 const paper = "Lamport and Massa, Cheap Paxos 2004";
 
 function cheapWith(parts: Partial<CheapParts>): Simulation {
-  return changed(newCheapProtocol, { staleReads: () => false, ...parts });
+  return changed(newCheapProtocol, parts);
 }
 
 type NewCheapPatch = (status: () => RoleStatus, configuration: cheap.Configuration) => MultiPatch;
@@ -103,7 +103,6 @@ const auxiliaryForgets: Exhibit = {
       },
     };
   }),
-  options: { nodes: 5, faults: ["process"] },
 };
 
 const removedMainLeads: Exhibit = {

@@ -52,7 +52,6 @@ const heuristicAbort: Exhibit = {
       }));
     },
   }),
-  options: { nodes: 3, faults: ["node-kill", "partition"] },
 };
 
 const voteBeforeSync: Exhibit = {
@@ -68,7 +67,6 @@ const voteBeforeSync: Exhibit = {
       out.send.push(...out.sendAfterPersist.splice(0));
     },
   })),
-  options: { nodes: 3, faults: ["node-crash"] },
 };
 
 const halfTransaction: Exhibit = {
@@ -107,7 +105,6 @@ const minorityDecides: Exhibit = {
     "they abort.",
   source: "Gray and Lamport 2006, §4.2 and §5",
   simulation: commitWith({ quorums: (quorums) => ({ ...quorums, phase1: 1, phase2: 1 }) }),
-  options: { nodes: 3 },
 };
 
 const abortWithoutPhase1: Exhibit = {
@@ -129,7 +126,6 @@ const abortWithoutPhase1: Exhibit = {
       });
     },
   })),
-  options: { nodes: 3, faults: ["partition", "delay"] },
 };
 
 const silenceIsConsent: Exhibit = {
@@ -149,7 +145,6 @@ const silenceIsConsent: Exhibit = {
       });
     },
   })),
-  options: { nodes: 3, faults: ["node-kill", "partition"] },
 };
 
 const decisionBeforeSync: Exhibit = {
@@ -168,7 +163,6 @@ const decisionBeforeSync: Exhibit = {
         },
       })),
   }),
-  options: { nodes: 3, faults: ["node-crash"] },
 };
 
 export const commitExhibits: readonly Exhibit[] = [

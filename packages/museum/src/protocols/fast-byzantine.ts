@@ -43,7 +43,6 @@ const smallQuorum: Exhibit = {
   simulation: fastByzantineWith({
     configuration: (configuration) => withQuorums(configuration, ({ learn }) => ({ learn: learn - 1 })),
   }),
-  options: { nodes: 6, liars: 1, faults: ["equivocation", "forgery"] },
 };
 
 const oneReport: Exhibit = {
@@ -125,7 +124,6 @@ const oneAnswer: Exhibit = {
     "from the lying replica. If two of six replicas give the same answer, at least one of them is honest.",
   source: "Castro and Liskov, Practical Byzantine Fault Tolerance 1999, on the client: it waits for f + 1 replies",
   simulation: fastByzantineWith({ access: (access) => ({ ...access, answers: 1 }) }),
-  options: { nodes: 6, liars: 1, faults: ["lie-corruption"] },
 };
 
 const namesBelieved: Exhibit = {
@@ -140,7 +138,6 @@ const namesBelieved: Exhibit = {
     "Castro and Liskov, Practical Byzantine Fault Tolerance 1999, on the system model: nodes verify who has sent a message; " +
     "found in this project's host, which had not looked",
   simulation: simulationOf({ ...newFastByzantineProtocol(), believesNames: true }),
-  options: { nodes: 6, liars: 1, faults: ["impersonation", "equivocation", "forgery"] },
 };
 
 const tooManyLiars: Exhibit = {

@@ -21,7 +21,6 @@ const fastQuorumTooSmall: Exhibit = {
       return { ...configuration, quorums: { ...quorums, fast: Math.floor(quorums.acceptors / 2) + 1 } };
     },
   }),
-  options: { nodes: 5 },
 };
 
 const valuesCountedTogether: Exhibit = {

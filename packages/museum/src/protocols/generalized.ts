@@ -32,7 +32,6 @@ const readsCommute: Exhibit = {
   simulation: generalizedWith({
     interference: (interferes) => (one, other) => !isRead(one) && !isRead(other) && interferes(one, other),
   }),
-  options,
 };
 
 const learnedFromOne: Exhibit = {
@@ -51,7 +50,6 @@ const learnedFromOne: Exhibit = {
       for (const node of nodes) if (node !== nodeOf(from)) step(addressOf("acceptor", node), message);
     },
   })),
-  options,
 };
 
 type Report = generalized.InstanceReport;
@@ -87,7 +85,6 @@ const longestIsSafe: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const historyReplaced: Exhibit = {
@@ -115,7 +112,6 @@ const historyReplaced: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const reportCut: Exhibit = {
@@ -145,7 +141,6 @@ const reportCut: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const votesUnsynced: Exhibit = {
@@ -163,7 +158,6 @@ const votesUnsynced: Exhibit = {
       out.send.push(...early);
     },
   })),
-  options: { nodes: 4, faults: ["node-crash", "loss", "delay"] },
 };
 
 const majorityIsFast: Exhibit = {
@@ -195,7 +189,6 @@ const snapshotWithin: Exhibit = {
       rewrite(out.deliver, (delivery) => (delivery.kind === "chosen" ? { ...delivery, settled: true } : delivery));
     },
   })),
-  options: { nodes: 4, faults: ["node-crash", "loss", "delay"] },
 };
 
 const orderedAnew: Exhibit = {
@@ -221,7 +214,6 @@ const orderedAnew: Exhibit = {
         },
       })),
   }),
-  options,
 };
 
 const endBehindMore: Exhibit = {

@@ -6,8 +6,6 @@ import { rewrite } from "@synod/stage";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithAcceptor } from "../parts/multi.ts";
 
-const options = { nodes: 3, faults: ["node-crash"] };
-
 const promiseNotPersisted: Exhibit = {
   name: "promise-not-persisted",
   title: "An acceptor answers a Prepare without writing its promise to disk",
@@ -20,7 +18,6 @@ const promiseNotPersisted: Exhibit = {
   simulation: multiWithAcceptor(() => ({
     output: (out) => rewrite(out.persist, (entry) => (entry.kind === "Prepare" ? undefined : entry)),
   })),
-  options,
 };
 
 const voteNotPersisted: Exhibit = {
@@ -35,7 +32,6 @@ const voteNotPersisted: Exhibit = {
   simulation: multiWithAcceptor(() => ({
     output: (out) => rewrite(out.persist, (entry) => (entry.kind === "Accept" ? undefined : entry)),
   })),
-  options,
 };
 
 const replyBeforeSync: Exhibit = {
@@ -51,7 +47,6 @@ const replyBeforeSync: Exhibit = {
       out.send.push(...out.sendAfterPersist.splice(0));
     },
   })),
-  options,
 };
 
 const voteInMemory: Exhibit = {
@@ -68,7 +63,6 @@ const voteInMemory: Exhibit = {
       out.persist.length = 0;
     },
   })),
-  options,
 };
 
 const promiseNotReadBack: Exhibit = {

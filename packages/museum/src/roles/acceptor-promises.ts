@@ -33,7 +33,6 @@ const promiseBroken: Exhibit = {
       else step(from, message);
     },
   })),
-  options: { nodes: 3, faults: ["partition", "loss"] },
 };
 
 const voteIsNoPromise: Exhibit = {
@@ -82,7 +81,6 @@ const equalBallotRefused: Exhibit = {
       } else step(from, message);
     },
   })),
-  options: { nodes: 3, faults: ["loss"] },
 };
 
 const prepareForOneSlot: Exhibit = {
@@ -103,7 +101,6 @@ const prepareForOneSlot: Exhibit = {
       });
     },
   })),
-  options: { nodes: 3, faults: ["partition", "loss", "node-crash"] },
 };
 
 const acceptedTakenForChosen: Exhibit = {
@@ -132,7 +129,6 @@ const acceptedTakenForChosen: Exhibit = {
       },
     };
   }),
-  options: { nodes: 3, faults: ["partition", "loss", "node-crash"] },
 };
 
 export const promiseExhibits: readonly Exhibit[] = [

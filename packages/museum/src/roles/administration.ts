@@ -19,7 +19,6 @@ const transferReportedEarly: Exhibit = {
       out.send.push({ to: from, message: { kind: "Transferred", sequence: message.sequence } });
     },
   })),
-  options: { nodes: 3, cornerCases: true, faults: ["transfer-leader"] },
 };
 
 const changeReportedWhenChosen: Exhibit = {
@@ -49,7 +48,6 @@ const changeReportedWhenChosen: Exhibit = {
       },
     };
   }),
-  options: { nodes: 3, cornerCases: true, faults: ["replace-node"] },
 };
 
 export const administrationExhibits: readonly Exhibit[] = [transferReportedEarly, changeReportedWhenChosen];

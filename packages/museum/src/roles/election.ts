@@ -24,7 +24,6 @@ const electionsReset: Exhibit = {
       });
     },
   })),
-  options: { nodes: 3, faults: ["quorum-loss", "chained"] },
 };
 
 const leaderWithoutQuorum: Exhibit = {
@@ -43,7 +42,6 @@ const leaderWithoutQuorum: Exhibit = {
       for (const node of nodes) step(addressOf("acceptor", node), { ...message, round: 0 });
     },
   })),
-  options: { nodes: 5, faults: ["quorum-loss"] },
 };
 
 const duel: Exhibit = {

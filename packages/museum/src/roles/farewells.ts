@@ -20,8 +20,6 @@ const schedule: readonly Fault[] = [
   })),
 ];
 
-const options = { nodes: 3, cornerCases: true, faults: ["members", "partition", "disk-lost", "node-crash"] };
-
 const farewellNotSaid: Exhibit = {
   name: "farewell-not-said",
   title: "A leader tells a node that it has left while it leaves, and never again",
@@ -58,7 +56,6 @@ const learnerAsksTheFirst: Exhibit = {
     step: (from, message, step) =>
       step(from, message.kind === "Heartbeat" ? { ...message, memberships: unchanged } : message),
   })),
-  options,
 };
 
 export const farewellExhibits: readonly Exhibit[] = [farewellNotSaid, learnerAsksTheFirst];

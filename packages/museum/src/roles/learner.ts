@@ -25,7 +25,6 @@ const minorityLearned: Exhibit = {
       for (const node of nodes) step(addressOf("acceptor", node), { kind: "Accepted", ballot, slot });
     },
   })),
-  options,
 };
 
 const votesAcrossBallots: Exhibit = {
@@ -42,7 +41,6 @@ const votesAcrossBallots: Exhibit = {
       step(from, vote ? { ...message, ballot: 1 } : message);
     },
   })),
-  options,
 };
 
 const unverifiedCommit: Exhibit = {
@@ -85,7 +83,6 @@ const outOfOrder: Exhibit = {
       out.deliver.reverse();
     },
   })),
-  options,
 };
 
 const deliveredTwice: Exhibit = {
@@ -109,7 +106,6 @@ const deliveredTwice: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const gapSkipped: Exhibit = {
@@ -133,7 +129,6 @@ const gapSkipped: Exhibit = {
       step(from, { ...message, from: Number(status().delivered) + 1 });
     },
   })),
-  options,
 };
 
 export const learnerExhibits: readonly Exhibit[] = [

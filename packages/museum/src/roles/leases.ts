@@ -1,55 +1,13 @@
 /**
  * Exhibits: leases that a role does not respect.
  */
-import { addressOf } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { PatchedRole } from "@synod/stage";
-import { keyValueWorkload, type Fault, type Workload } from "@synod/world";
-import type { MultiParts, MultiRole } from "@synod/world/protocols";
 import type { Exhibit } from "../exhibit.ts";
-import { atLeader } from "../parts/at-leader.ts";
 import { multiWith } from "../parts/multi.ts";
-
-/** Longer than an election takes, or it would be over before another leads; with room for the worst clocks. */
-const lease: multi.Lease = { ticks: 100, drift: 0.19 };
-
-/** The longer it is, the more two clocks differ at its end. */
-const longLease: multi.Lease = { ...lease, ticks: 200 };
-const withoutMargin = longLease.ticks / (1 - longLease.drift);
 
 /** The reading of a clock, in thousandths of a tick. */
 const shownBy = (clock: () => number): number => Math.floor(1000 * clock());
-
-/** Node 1, which leads in one run of three, is cut off from the others for two seconds. */
-const cutOff: Fault = { index: 0, name: "partition", at: 600_000, microseconds: 2_000_000, nodes: [1], amount: 0 };
-/** The others end and start again at once. */
-const startedAgain: readonly Fault[] = [2, 3].map((node, index) => ({
-  index: index + 1,
-  name: "node-kill",
-  at: 650_000,
-  microseconds: 20_000,
-  nodes: [node],
-  amount: 0,
-}));
-
-/**
- * The leader stays, whatever nodes it reaches. Otherwise it would step down before the mistake shows, which is not the
- * purpose of a lease.
- */
-function stays(role: MultiRole, nodes: readonly number[]): MultiRole {
-  return new PatchedRole(role, () => ({
-    step(from, message, step) {
-      step(from, message);
-      if (message.kind !== "HeartbeatAck") return;
-      for (const node of nodes) step(addressOf("acceptor", node), { ...message, round: 0 });
-    },
-  }));
-}
-
-const stayingProposer: MultiParts["proposer"] = (configuration, node, random, clock) =>
-  stays(new multi.Proposer(configuration, node, random, { clock }), configuration.nodes);
-
-const withLease = (configuration: multi.Configuration): multi.Configuration => ({ ...configuration, lease });
 
 const promiseInALease: Exhibit = {
   name: "promise-in-a-lease",
@@ -61,8 +19,6 @@ const promiseInALease: Exhibit = {
     "the leader lately, and breaks the lease when another proposer sends a Prepare.",
   source: "hashicorp/raft issue 108, Make leader leases actual leases; sofastack/sofa-jraft issue 25",
   simulation: multiWith({
-    configuration: withLease,
-    proposer: stayingProposer,
     acceptor: (configuration, node, clock) =>
       new PatchedRole(new multi.Acceptor({ ...configuration, lease: undefined }, node), () => ({
         // It acknowledges heartbeats, and so grants leases, but does not respect them.
@@ -75,8 +31,6 @@ const promiseInALease: Exhibit = {
         },
       })),
   }),
-  // A departing client closes its session. A leader that is cut off cannot complete that, and answers no later reads.
-  options: { nodes: 3, faults: ["partition", "impatience"] },
 };
 
 const leaseForgotten: Exhibit = {
@@ -89,8 +43,6 @@ const leaseForgotten: Exhibit = {
     "acceptors restart and elect another leader at once, while the old leader is cut off and still answers reads.",
   source: "Gray and Cheriton, Leases (SOSP 1989), on the recovery of a server",
   simulation: multiWith({
-    configuration: withLease,
-    proposer: stayingProposer,
     acceptor(configuration, node, clock) {
       let began = -Infinity;
       const role = new multi.Acceptor(configuration, node, () => began + clock());
@@ -98,7 +50,7 @@ const leaseForgotten: Exhibit = {
       return role;
     },
   }),
-  options: { nodes: 3, schedule: [cutOff, ...startedAgain] },
+  options: { cornerCases: false },
 };
 
 const leaseOfALateTimer: Exhibit = {
@@ -111,12 +63,11 @@ const leaseOfALateTimer: Exhibit = {
     "This leader counts ticks instead.",
   source: "tikv/tikv issue 964; sofastack/sofa-jraft pull request 34",
   simulation: multiWith({
-    configuration: (configuration) => ({ ...configuration, lease: { ...lease, ticks: 20 } }),
     proposer(configuration, node, random) {
       let ticks = 0;
       const clock = (): number => Math.floor(ticks / 10);
       const role = new multi.Proposer(configuration, node, random, { clock });
-      return new PatchedRole(stays(role, configuration.nodes), () => ({
+      return new PatchedRole(role, () => ({
         tick() {
           ticks += 1;
         },
@@ -127,22 +78,6 @@ const leaseOfALateTimer: Exhibit = {
       }));
     },
   }),
-  options: { nodes: 3, schedule: [cutOff] },
-};
-
-/**
- * Half of the clients only read. A leader that is cut off cannot complete a command, and then answers no further reads.
- * So its clients must send no commands.
- */
-export const readersAndWriters: Workload = {
-  ...keyValueWorkload,
-  next(randomness, unique) {
-    const kind = randomness.stream("writes").chance(0.5) ? "command" : "query";
-    for (;;) {
-      const operation = keyValueWorkload.next(randomness, unique);
-      if (operation.kind === kind) return operation;
-    }
-  },
 };
 
 const leaseWithoutMargin: Exhibit = {
@@ -155,20 +90,13 @@ const leaseWithoutMargin: Exhibit = {
     "and the leader is not cut off, nobody notices the mistake.",
   source: "Gray and Cheriton, Leases (SOSP 1989), §5: clocks that run too fast or too slow",
   simulation: multiWith({
-    configuration: (configuration) => ({ ...configuration, lease: longLease }),
-    proposer: (configuration, node, random, clock) =>
+    proposer: (configuration, node, random, clock) => {
+      const { lease } = configuration;
       // The leader subtracts the margin from this, and the whole lease is left.
-      stayingProposer({ ...configuration, lease: { ...longLease, ticks: withoutMargin } }, node, random, clock),
+      const longer = lease && { ...lease, ticks: lease.ticks / (1 - lease.drift) };
+      return new multi.Proposer({ ...configuration, lease: longer }, node, random, { clock });
+    },
   }),
-  options: {
-    nodes: 3,
-    seconds: 6,
-    workload: readersAndWriters,
-    schedule: [
-      atLeader("leased-leaders", { index: 0, name: "clocks-apart", afterMs: 0, ms: 6000 }),
-      atLeader("leased-leaders", { index: 1, name: "partition", afterMs: 300, ms: 3500 }),
-    ],
-  },
 };
 
 const leaseOfTheNewestHeartbeat: Exhibit = {
@@ -181,9 +109,8 @@ const leaseOfTheNewestHeartbeat: Exhibit = {
     "heartbeats arrive, and each of them extends its lease.",
   source: "deventlab/d-engine pull request 401 (2026), where a review found it; Gray and Cheriton, Leases (SOSP 1989)",
   simulation: multiWith({
-    configuration: withLease,
     proposer: (configuration, node, random, clock) =>
-      new PatchedRole(stayingProposer(configuration, node, random, clock), () => {
+      new PatchedRole(new multi.Proposer(configuration, node, random, { clock }), () => {
         let newest = 0;
         return {
           step(from, message, step) {
@@ -197,18 +124,6 @@ const leaseOfTheNewestHeartbeat: Exhibit = {
         };
       }),
   }),
-  // Nodes 2 and 3 cannot exchange messages. So when they lead one after the other, the first one does not learn of the
-  // second.
-  options: {
-    nodes: 3,
-    seconds: 5,
-    workload: readersAndWriters,
-    schedule: [
-      { index: 0, name: "quorum-loss", at: 0, microseconds: 5_000_000, nodes: [1], amount: 0 },
-      atLeader("leased-leaders", { index: 1, name: "late-frames", afterMs: 300, ms: 2200, amount: 1 }),
-      atLeader("leased-leaders", { index: 2, name: "one-way", afterMs: 350, ms: 4000 }),
-    ],
-  },
 };
 
 export const leaseExhibits: readonly Exhibit[] = [

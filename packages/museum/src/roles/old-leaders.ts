@@ -1,12 +1,9 @@
 /**
  * Exhibits: messages of an earlier leadership that arrive late.
  */
-import type { Fault } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";
 import { atLeader } from "../parts/at-leader.ts";
 import { multiWithAcceptor, multiWithProposer } from "../parts/multi.ts";
-import { readersAndWriters } from "./leases.ts";
-import { stay } from "./reads.ts";
 
 const trimmedSlotAlwaysAccepted: Exhibit = {
   name: "trimmed-slot-always-accepted",
@@ -32,16 +29,6 @@ const trimmedSlotAlwaysAccepted: Exhibit = {
   },
 };
 
-/**
- * Node 3 leads in many runs. The answers of node 2 are delayed. Meanwhile, node 3 restarts and is elected again with
- * the answers of node 1. Then the late answers arrive, and node 3 is cut off.
- */
-const leadsTwice: readonly Fault[] = [
-  { index: 0, name: "clog", at: 200_000, microseconds: 1_400_000, nodes: [2, 3], amount: 0 },
-  { index: 1, name: "node-kill", at: 1_200_000, microseconds: 10_000, nodes: [3], amount: 0 },
-  { index: 2, name: "partition", at: 1_700_000, microseconds: 3_000_000, nodes: [3], amount: 0 },
-];
-
 const heartbeatsNumberedAgain: Exhibit = {
   name: "heartbeats-numbered-again",
   title: "A leader that is elected again mistakes answers to its earlier heartbeats for answers to its new ones",
@@ -52,15 +39,13 @@ const heartbeatsNumberedAgain: Exhibit = {
     "the new term, even if another node was elected long ago. In etcd, a repeated read had the number of the first " +
     "attempt, and late answers confirmed it in the same way.",
   source: "etcd-io/etcd issue 20418 (2025); antflydb/antfly pull request 599 (2026); Ongaro 2014 (dissertation), §6.4",
-  simulation: multiWithProposer((status, { nodes }) => ({
+  simulation: multiWithProposer((status) => ({
     step(from, message, step) {
       if (message.kind !== "HeartbeatAck") return step(from, message);
-      const answer = { ...message, ballot: Number(status().ballot) };
-      step(from, answer);
-      stay(answer, nodes, step);
+      step(from, { ...message, ballot: Number(status().ballot) });
     },
   })),
-  options: { nodes: 3, seconds: 5, cornerCases: true, workload: readersAndWriters, schedule: leadsTwice },
+  options: { nodes: 3, cornerCases: true },
 };
 
 export const oldLeaderExhibits: readonly Exhibit[] = [trimmedSlotAlwaysAccepted, heartbeatsNumberedAgain];

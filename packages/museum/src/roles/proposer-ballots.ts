@@ -8,8 +8,6 @@ import { basicWithProposer } from "../parts/basic.ts";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithProposer } from "../parts/multi.ts";
 
-const options = { nodes: 3, faults: ["partition", "loss", "node-crash"] };
-
 const ballotReused: Exhibit = {
   name: "ballot-reused",
   title: "A proposer starts with its first ballot again after each restart",
@@ -26,7 +24,6 @@ const ballotReused: Exhibit = {
       step(from, message.kind === "ProbeReply" ? { ...message, promised: 0 } : message);
     },
   })),
-  options,
 };
 
 const sameIdentity: Exhibit = {
@@ -45,7 +42,6 @@ const sameIdentity: Exhibit = {
         output: (out) => rewrite(out.send, (each) => (each.to === addressOf("proposer", node) ? undefined : each)),
       })),
   }),
-  options,
 };
 
 const ballotRaisedInPlace: Exhibit = {
@@ -80,7 +76,6 @@ const ballotRaisedInPlace: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const refusalCounted: Exhibit = {
@@ -106,7 +101,6 @@ const refusalCounted: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const stalePromiseCounted: Exhibit = {

@@ -28,7 +28,6 @@ const quorumOffByOne: Exhibit = {
       return { ...configuration, quorums: unchecked(count, half, half) };
     },
   }),
-  options: { nodes: 4, faults: ["partition"] },
 };
 
 const quorumsThatMiss: Exhibit = {
@@ -42,7 +41,6 @@ const quorumsThatMiss: Exhibit = {
   simulation: multiWith({
     configuration: (configuration) => ({ ...configuration, quorums: unchecked(configuration.nodes.length, 2, 3) }),
   }),
-  options: { nodes: 5, faults: ["partition"] },
 };
 
 /** A node that believes in fewer members sends nothing to the others and takes nothing from them. */
@@ -102,7 +100,6 @@ const sameAcceptorTwice: Exhibit = {
       },
     };
   }),
-  options: { nodes: 3 },
 };
 
 const oldVotesCommit: Exhibit = {
@@ -138,7 +135,6 @@ const oldVotesCommit: Exhibit = {
       },
     };
   }),
-  options: { nodes: 5, faults: ["loss", "flapping"] },
 };
 
 /** The last slot, without a gap, for which this many acceptors report the same value in any ballots. */

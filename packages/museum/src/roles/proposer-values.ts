@@ -8,8 +8,6 @@ import { rewrite } from "@synod/stage";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithProposer, type NewMultiPatch } from "../parts/multi.ts";
 
-const options = { nodes: 3, faults: ["partition", "loss", "node-crash"] };
-
 /** Changes how a proposer reads the report of an acceptor. */
 function reading(read: (promise: multi.Promised, acceptor: number, node: number) => multi.Promised): NewMultiPatch {
   return (_status, _configuration, node) => ({
@@ -55,7 +53,6 @@ const valueOfAnotherSlot: Exhibit = {
       accepted: promise.accepted.map((proposal, index) => ({ ...proposal, slot: promise.from + index })),
     })),
   ),
-  options,
 };
 
 const ownLogTrusted: Exhibit = {
@@ -70,7 +67,6 @@ const ownLogTrusted: Exhibit = {
   simulation: multiWithProposer(
     reading((promise, acceptor, node) => (acceptor === node ? promise : { ...promise, accepted: [] })),
   ),
-  options,
 };
 
 const gapFilledBlindly: Exhibit = {
@@ -82,7 +78,6 @@ const gapFilledBlindly: Exhibit = {
     "reported one as empty, and replaces commands that clients were told are done.",
   source: "Paxos Made Simple §3: the gap of commands 135 to 137",
   simulation: multiWithProposer(reading((promise) => ({ ...promise, accepted: promise.accepted.slice(-1) }))),
-  options,
 };
 
 const reportsForgotten: Exhibit = {
@@ -103,7 +98,6 @@ const reportsForgotten: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const secondValueInABallot: Exhibit = {
@@ -127,7 +121,6 @@ const secondValueInABallot: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 export const valueExhibits: readonly Exhibit[] = [

@@ -7,8 +7,6 @@ import { PatchedRole, rewrite } from "@synod/stage";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithAcceptor, multiWithLearner, multiWithProposer } from "../parts/multi.ts";
 
-const options = { nodes: 3, faults: ["partition", "loss"] };
-
 const staleRead: Exhibit = {
   name: "stale-read",
   title: "A leader answers reads at once, because it believes that it still leads",
@@ -18,7 +16,7 @@ const staleRead: Exhibit = {
     "read has arrived, a quorum must confirm that it has promised no higher ballot, or the read must go through the " +
     "log.",
   source: "K. Kingsbury, Call me maybe: etcd and Consul, 2014; hashicorp/consul issue 54",
-  simulation: multiWithProposer((status, { nodes }) => ({
+  simulation: multiWithProposer((status) => ({
     step(from, message, step, out) {
       const { state, commitPoint } = status();
       if (message.kind === "Read" && state === "leading") {
@@ -28,21 +26,9 @@ const staleRead: Exhibit = {
         return;
       }
       step(from, message);
-      // The leader also ignores that the others are missing, as long as its own acceptor answers.
-      if (message.kind === "HeartbeatAck") stay(message, nodes, step);
     },
   })),
-  options: { nodes: 3, faults: ["one-way"] },
 };
-
-/** Makes a leader believe that all acceptors answer, without confirming any read. */
-export function stay(
-  ack: multi.HeartbeatAck,
-  nodes: readonly number[],
-  step: (from: Address, message: multi.Message) => void,
-): void {
-  for (const node of nodes) step(addressOf("acceptor", node), { ...ack, round: 0 });
-}
 
 const readBeforeRecovery: Exhibit = {
   name: "read-before-recovery",
@@ -61,7 +47,6 @@ const readBeforeRecovery: Exhibit = {
       });
     },
   })),
-  options: { nodes: 3, faults: ["several-crash", "one-way"] },
 };
 
 const readNotAwaited: Exhibit = {
@@ -75,7 +60,6 @@ const readNotAwaited: Exhibit = {
   simulation: multiWithLearner(() => ({
     step: (from, message, step) => step(from, message.kind === "ReadAt" ? { ...message, slot: 0 } : message),
   })),
-  options,
 };
 
 const deposedConfirmed: Exhibit = {
@@ -101,7 +85,6 @@ const deposedConfirmed: Exhibit = {
       },
     };
   }),
-  options,
 };
 
 const confirmedForEver: Exhibit = {
@@ -113,7 +96,7 @@ const confirmedForEver: Exhibit = {
     "answers, and a leader in a minority continued to answer reads. Here, an acceptor that has acknowledged the " +
     "leader once counts for every later read.",
   source: "Ongaro 2014 (dissertation), §6.4; tikv/raft-rs issue 140",
-  simulation: multiWithProposer((status, { nodes }) => {
+  simulation: multiWithProposer((status) => {
     let sent = 0;
     let led: Ballot = 0;
     let followers = new Map<Address, multi.HeartbeatAck>();
@@ -124,7 +107,6 @@ const confirmedForEver: Exhibit = {
         if (ballot !== led) [led, followers] = [ballot, new Map<Address, multi.HeartbeatAck>()];
         if (message.kind === "HeartbeatAck" && message.ballot === ballot) {
           followers.set(from, message);
-          stay(message, nodes, step);
         }
         if (message.kind !== "Read" || status().state !== "leading") return;
         for (const [follower, ack] of followers) step(follower, { ...ack, round: sent + 1 });
@@ -134,8 +116,6 @@ const confirmedForEver: Exhibit = {
       },
     };
   }),
-  // Requests that an impatient client has given up do not delay the old leader.
-  options: { nodes: 5, faults: ["constrained-election", "quorum-loss", "impatience"] },
 };
 
 const ageFromArrival: Exhibit = {
@@ -166,7 +146,7 @@ const ageFromArrival: Exhibit = {
         };
       }),
   }),
-  options: { nodes: 3, seconds: 4, faults: ["reordering"] },
+  options: { nodes: 3, seconds: 4, faults: ["reordering"], earlierStore: true },
 };
 
 export const readExhibits: readonly Exhibit[] = [

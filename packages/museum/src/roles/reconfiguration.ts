@@ -10,8 +10,6 @@ import type { MultiReplicationOptions } from "@synod/world/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithAcceptor, multiWithProposer, type MultiPatch } from "../parts/multi.ts";
 
-const options = { faults: ["members", "node-crash", "partition", "loss"] };
-
 const membersUsedAtOnce: Exhibit = {
   name: "members-used-at-once",
   title: "A change of members takes effect in the next slot, while the leader proposes in several slots",
@@ -22,7 +20,6 @@ const membersUsedAtOnce: Exhibit = {
     "later, and no leader proposes further ahead than alpha slots.",
   source: "Paxos Made Simple §3; Lamport, Malkhi and Zhou, Reconfiguring a State Machine (2010)",
   simulation: multiWith({ configuration: (configuration) => ({ ...configuration, alphaSlots: 1 }) }),
-  options,
 };
 
 const windowBeyondAlpha: Exhibit = {
@@ -38,7 +35,6 @@ const windowBeyondAlpha: Exhibit = {
     proposer: (configuration, node, random, clock) =>
       new multi.Proposer({ ...configuration, limits: wider(configuration) }, node, random, { clock }),
   }),
-  options,
 };
 
 const phaseOneOfOldMembers: Exhibit = {
@@ -50,7 +46,6 @@ const phaseOneOfOldMembers: Exhibit = {
     "leader uses next. The leader must ask them for these values before it proposes in these slots.",
   source: "Paxos Made Simple §2.2 and §3: phase 1 is of the servers that execute the instance",
   simulation: multiWithProposer((status) => promisesAssumed(status, () => true)),
-  options,
 };
 
 const snapshotWithoutMembers: Exhibit = {
@@ -62,7 +57,6 @@ const snapshotWithoutMembers: Exhibit = {
     "reports them to leaders. In Raft, a snapshot therefore includes the latest configuration.",
   source: "Ongaro, Consensus: Bridging Theory and Practice (2014), §5.1: a snapshot includes the latest configuration",
   simulation: multiWith({ replication: (given) => new Replication({ ...given, learner: forgetful(given.learner) }) }),
-  options: { faults: ["members", "node-crash"] },
 };
 
 const trimWithoutMembers: Exhibit = {
@@ -77,7 +71,6 @@ const trimWithoutMembers: Exhibit = {
     step: (from, message, step) =>
       step(from, message.kind === "Trim" ? { ...message, memberships: unchanged } : message),
   })),
-  options: { faults: ["members", "node-crash", "node-kill"] },
 };
 
 const joinerCountedTooEarly: Exhibit = {
@@ -164,7 +157,6 @@ const handedOverWithoutPhaseOne: Exhibit = {
       }
     },
   })),
-  options: { nodes: 3, faults: ["transfer-leader"] },
 };
 
 /**

@@ -22,7 +22,6 @@ const silenceSleptThrough: Exhibit = {
       if (status().state === "leading") pass(ticks);
     },
   })),
-  options: { nodes: 3, faults: ["node-crash", "node-kill"] },
 };
 
 const voterAsleep: Exhibit = {
@@ -35,7 +34,6 @@ const voterAsleep: Exhibit = {
     "that time, as here, every heartbeat remains a recent one, and its answers prevent all elections.",
   source: "tikv/tikv issue 8216 (2020)",
   simulation: multiWithAcceptor(() => ({ pass: () => undefined })),
-  options: { nodes: 3, faults: ["node-crash", "node-kill"] },
 };
 
 const leaseSleptThrough: Exhibit = {
@@ -67,7 +65,6 @@ const leaseSleptThrough: Exhibit = {
         }),
     });
   })(),
-  options: { nodes: 3, faults: ["none"], leasesAndTransactions: true },
 };
 
 export const sleepExhibits: readonly Exhibit[] = [silenceSleptThrough, voterAsleep, leaseSleptThrough];

@@ -2,7 +2,6 @@
  * The fingerprint of a run. If two runs have the same one, all their events were the same, including the last byte of
  * the last frame. It is calculated with whole numbers only, so that every JavaScript engine gets the same result.
  */
-import { crc32c } from "@synod/wire";
 import { fold } from "./randomness.ts";
 
 /** A tick of a process or of a client. */
@@ -18,8 +17,8 @@ export class Fingerprint {
     this.#high = fold(this.#high ^ who, Math.floor(time / 2 ** 32) ^ this.#low);
   }
 
-  addBytes(bytes: Uint8Array): void {
-    this.#low = fold(this.#low, crc32c(bytes));
+  addChecksum(checksum: number): void {
+    this.#low = fold(this.#low, checksum);
   }
 
   /** 16 hexadecimal digits. */

@@ -1,8 +1,10 @@
 /** The values that clients have requested. Nothing else may be proposed. */
-import { decodeMembership, isMade, isMembershipValue, sameValue, type Change, type Value } from "@synod/protocol";
+import type { Change, Value } from "@synod/protocol";
 import { crc32c, DecodeError } from "@synod/wire";
 import type { Values } from "./consensus.ts";
 import { readEntries, showEntry, showValue } from "./entries.ts";
+import { sameValue } from "./values.ts";
+import { isMade, isMembershipValue, readMembers } from "./members.ts";
 
 /** For protocols that propose each value exactly as the client sent it. */
 export class AskedValues implements Values {
@@ -48,11 +50,7 @@ export class AskedRequests extends AskedValues {
     // Some protocols also have values that are not joined with others.
     if (this.wasAsked(value)) return undefined;
     if (isMembershipValue(value)) {
-      const membership = decodeMembership(value);
-      // An absent member counts as removed, because leaders may remove it by themselves.
-      const out = membership && { ...membership, absent: [] };
-      const isAsked = out !== undefined && this.#changes.some((change) => isMade(out, change));
-      return isAsked ? undefined : showValue(value);
+      return this.#changes.some((change) => isMade(readMembers(value), change)) ? undefined : showValue(value);
     }
     try {
       const entry = readEntries(value).find(({ bytes }) => !this.wasAsked(bytes));

@@ -2,10 +2,11 @@
  * Checks the promises of a complete watch: it reports every change of its range once and in order, whichever replica
  * answers. Changes of one revision come together.
  */
-import type { KeyChange, KeyRange, KeyRecord, RevisionChanges } from "@synod/machines";
+import type { KeyChange, KeyRange, RevisionChanges } from "@synod/machines";
 import { byteString } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
 import type { RecordedStore } from "./recorded-store.ts";
+import { showRecord } from "./store-answers.ts";
 
 export class ChangesChecker {
   readonly #store: RecordedStore;
@@ -33,6 +34,14 @@ export class ChangesChecker {
   begins(revision: number): void {
     this.#next = revision;
     this.#place = 0;
+  }
+
+  /** The store says that the next changes are compacted, and that it has those from this revision on. */
+  skipsTo(revision: number): void {
+    const { compacted } = this.#store;
+    if (revision > this.#next && revision <= compacted + 1) return this.begins(revision);
+    const told = `${this.#who} waits for revision ${this.#next}, and is told to continue at ${revision}`;
+    this.#report("changes", `${told}, but the store is compacted at ${compacted}`);
   }
 
   hears({ revision, changes }: RevisionChanges): void {
@@ -70,8 +79,4 @@ export class ChangesChecker {
 function show({ revision, kind, record, previous }: KeyChange & { readonly revision: number }): string {
   const before = previous === undefined ? "" : ` after ${showRecord(previous)}`;
   return `${kind} ${showRecord(record)}${before} at ${revision}`;
-}
-
-export function showRecord({ key, value, createRevision, modRevision, version, lease }: KeyRecord): string {
-  return `${byteString(key)}=${byteString(value)} (${createRevision}, ${modRevision}, ${version}, ${lease})`;
 }

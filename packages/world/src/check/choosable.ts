@@ -3,20 +3,12 @@
  * proposed in a ballot, no other value may have been chosen in a lower ballot, or still become chosen there. This can
  * be decided from the disks of all acceptors.
  */
-import {
-  hasAcceptor,
-  isPhase1Quorum,
-  noAcceptors,
-  sameValue,
-  withAcceptor,
-  type AcceptorSet,
-  type Ballot,
-  type QuorumSystem,
-  type Value,
-} from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
 import type { AcceptorRecord } from "./acceptor-record.ts";
 import type { BallotRules } from "./ballot-rules.ts";
 import type { Vote } from "./p2c.ts";
+import { hasAcceptor, isPhase1Quorum, noAcceptors, withAcceptor } from "./quorums.ts";
+import { sameValue } from "./values.ts";
 
 /** One slot, according to the disks of all acceptors. */
 export interface SlotView {

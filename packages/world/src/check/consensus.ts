@@ -3,17 +3,7 @@
  * that leave the roles and the contents of the acceptors' disks. Each protocol has a watcher that explains its messages
  * to this checker.
  */
-import {
-  hasAcceptor,
-  noAcceptors,
-  sameValue,
-  withAcceptor,
-  type AcceptorSet,
-  type Ballot,
-  type Membership,
-  type QuorumSystem,
-  type Value,
-} from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
 import type { Report } from "../base/violation.ts";
 import { AcceptorRecord, type PromiseReport, type RecoveredLog } from "./acceptor-record.ts";
 import { classicBallots, type BallotRules } from "./ballot-rules.ts";
@@ -21,7 +11,9 @@ import { BallotUses } from "./ballot-uses.ts";
 import { choosableBelow, hasPhase1Quorum, votesOf, type SlotView } from "./choosable.ts";
 import { Electorates, type Changes } from "./electorates.ts";
 import { mayPropose, type Vote } from "./p2c.ts";
-import { bytes, type Values } from "./values.ts";
+import { hasAcceptor, noAcceptors, withAcceptor } from "./quorums.ts";
+import { bytes, sameValue, type Values } from "./values.ts";
+import type { Members } from "./members.ts";
 
 export type { PromiseReport, RecoveredLog } from "./acceptor-record.ts";
 export type { Values } from "./values.ts";
@@ -40,7 +32,7 @@ export class ConsensusChecker {
   readonly #report: Report;
   readonly #values: Values;
   readonly #rules: BallotRules;
-  readonly #electorates: Electorates;
+  readonly electorates: Electorates;
   readonly #instances = new Map<number, Instance>();
   readonly #acceptors = new Map<number, AcceptorRecord>();
   /** For each ballot, the acceptors that have sent a promise. */
@@ -51,6 +43,8 @@ export class ConsensusChecker {
   /** For each fast ballot, the first slot in which acceptors may vote for requests of clients. */
   readonly #opened = new Map<Ballot, number>();
   #chosenThrough = 0;
+  /** The last slot with a chosen value. Earlier ones may have none yet. */
+  highestChosen = 0;
 
   /**
    * @param changes for protocols with changing members and classic ballots; `quorums` then belongs to the first members
@@ -62,12 +56,12 @@ export class ConsensusChecker {
     rules: BallotRules = classicBallots(quorums),
     changes?: Changes,
   ) {
-    this.#electorates = new Electorates(quorums, changes, (slot) => this.chosen(slot));
+    this.electorates = new Electorates(quorums, changes, (slot) => this.chosen(slot));
     this.#quorums = quorums;
     this.#report = report;
     this.#values = values;
     this.#rules = rules;
-    this.#uses = new BallotUses((ballot) => this.#electorates.ownerOf(ballot) ?? rules.ownerOf(ballot), report);
+    this.#uses = new BallotUses((ballot) => this.electorates.ownerOf(ballot) ?? rules.ownerOf(ballot), report);
   }
 
   /** Every slot up to this one has a chosen value. */
@@ -95,18 +89,18 @@ export class ConsensusChecker {
   }
 
   /** The newest members, even if they do not decide yet. */
-  get members(): Membership {
-    return this.#electorates.latest(this.chosenThrough);
+  get members(): Members {
+    return this.electorates.latest(this.chosenThrough);
   }
 
   /** The newest members, with the first slot for which they decide. */
-  get newest(): { readonly membership: Membership; readonly from: number } {
-    return { membership: this.members, from: this.#electorates.latestFrom(this.chosenThrough) };
+  get newest(): { readonly membership: Members; readonly from: number } {
+    return { membership: this.members, from: this.electorates.latestFrom(this.chosenThrough) };
   }
 
   /** Whether the current members can choose values without any earlier ones. */
   get isSettled(): boolean {
-    return this.#electorates.at(this.chosenThrough + 1)?.membership === this.members;
+    return this.electorates.at(this.chosenThrough + 1)?.membership === this.members;
   }
 
   /** Whether a slot has votes in ballots below this one. */
@@ -273,6 +267,7 @@ export class ConsensusChecker {
     const { chosen } = instance;
     if (chosen === undefined) {
       instance.chosen = { ballot, value };
+      this.highestChosen = Math.max(this.highestChosen, slot);
       return;
     }
     if (sameValue(chosen.value, value)) return;
@@ -303,7 +298,7 @@ export class ConsensusChecker {
   #mustBeAllowed(what: string, slot: number, ballot: Ballot, value: Value | undefined): void {
     const { votes } = this.#instance(slot);
     const promised = this.#promises.get(ballot) ?? noAcceptors;
-    const electorate = this.#electorates.at(slot);
+    const electorate = this.electorates.at(slot);
     const open = `but its members are not known yet: only the slots up to ${this.chosenThrough} are chosen`;
     if (electorate === undefined) return this.#report("members", `ballot ${ballot} ${what} for slot ${slot}, ${open}`);
     const wrong =
@@ -317,8 +312,8 @@ export class ConsensusChecker {
 
   /** Whether the vote of this acceptor completes a quorum. The vote of a node that is not a member does not count. */
   #isChosenBy(acceptor: number, ballot: Ballot, slot: number, voters: AcceptorSet): boolean {
-    if (!this.#electorates.mayChange) return this.#rules.isChosenBy(ballot, voters);
-    const electorate = this.#electorates.at(slot);
+    if (!this.electorates.mayChange) return this.#rules.isChosenBy(ballot, voters);
+    const electorate = this.electorates.at(slot);
     if (electorate?.has(acceptor) === false) {
       this.#report("members", `acceptor ${acceptor} votes for slot ${slot}, which ${electorate.show()} choose`);
     }

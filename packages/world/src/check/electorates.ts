@@ -3,28 +3,15 @@
  * are "specified by the state after execution of the ith state machine command" (*Paxos Made Simple* §3). So nothing
  * may be proposed in a slot whose members are not decided yet.
  */
-import {
-  ballotOwner,
-  decodeMembership,
-  hasAcceptor,
-  isMembershipValue,
-  isPhase1Quorum,
-  isPhase2Quorum,
-  membershipOf,
-  noAcceptors,
-  withAcceptor,
-  type AcceptorSet,
-  type Ballot,
-  type Membership,
-  type QuorumSystem,
-  type Value,
-} from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
+import { ballotOwner, hasAcceptor, weigh } from "./quorums.ts";
+import { isMembershipValue, membersOf, readMembers, type Members } from "./members.ts";
 
 /** The members that decide about a slot. In all checkers, sets of acceptors use node numbers. */
 export class Electorate {
-  readonly membership: Membership;
+  readonly membership: Members;
 
-  constructor(membership: Membership) {
+  constructor(membership: Members) {
     this.membership = membership;
   }
 
@@ -37,19 +24,22 @@ export class Electorate {
   }
 
   isPhase1Quorum(nodes: AcceptorSet): boolean {
-    return isPhase1Quorum(this.membership.quorums, this.#places(nodes));
+    return this.#weigh((node) => hasAcceptor(nodes, node)) >= this.membership.quorums.phase1;
   }
 
   isPhase2Quorum(nodes: AcceptorSet): boolean {
-    return isPhase2Quorum(this.membership.quorums, this.#places(nodes));
+    return this.#weigh((node) => hasAcceptor(nodes, node)) >= this.membership.quorums.phase2;
   }
 
-  #places(nodes: AcceptorSet): AcceptorSet {
-    let places = noAcceptors;
-    for (const [index, node] of this.membership.members.entries()) {
-      if (hasAcceptor(nodes, node)) places = withAcceptor(places, index + 1);
-    }
-    return places;
+  /** Whether the other members have a quorum of each phase without these nodes. */
+  worksWithout(isLost: (node: number) => boolean): boolean {
+    const { phase1, phase2 } = this.membership.quorums;
+    return this.#weigh((node) => !isLost(node)) >= Math.max(phase1, phase2);
+  }
+
+  #weigh(counts: (node: number) => boolean): number {
+    const { quorums, members } = this.membership;
+    return weigh(quorums, (place) => counts(members[place - 1] ?? 0));
   }
 }
 
@@ -84,7 +74,10 @@ export class Electorates {
    */
   constructor(quorums: QuorumSystem, changes: Changes | undefined, chosen: (slot: number) => Value | undefined) {
     const members = Array.from({ length: quorums.acceptors }, (_, index) => index + 1);
-    this.#first = new Electorate(membershipOf(members, quorums, { auxiliaries: changes?.auxiliaries ?? [] }));
+    const auxiliaries = changes?.auxiliaries ?? [];
+    this.#first = new Electorate(
+      membersOf({ number: 0, members, auxiliaries, absent: [], highest: members.length, quorums }),
+    );
     this.#periods = [{ from: 1, electorate: this.#first }];
     this.#changes = changes;
     this.#alphaSlots = changes?.alphaSlots ?? Infinity;
@@ -111,8 +104,21 @@ export class Electorates {
     return this.#periods.findLast(({ from }) => slot >= from)?.electorate ?? this.#first;
   }
 
+  /** The members of a slot, and all later ones that are known so far. */
+  since(slot: number): readonly Electorate[] {
+    this.at(Number.MAX_SAFE_INTEGER);
+    const periods = this.#periods.filter((_, index) => (this.#periods[index + 1]?.from ?? Infinity) > slot);
+    return periods.map(({ electorate }) => electorate);
+  }
+
+  /** The members that decide about any of the alpha slots behind a slot, as far as they are known. */
+  behind(slot: number): readonly Electorate[] {
+    const later = this.since(slot + 1);
+    return later.slice(0, later.length - this.since(slot + this.#alphaSlots).length + 1);
+  }
+
   /** The newest members according to the chosen slots, even if they do not decide yet. */
-  latest(chosenThrough: number): Membership {
+  latest(chosenThrough: number): Members {
     this.at(chosenThrough + this.#alphaSlots);
     return (this.#periods.at(-1)?.electorate ?? this.#first).membership;
   }
@@ -130,8 +136,8 @@ export class Electorates {
   #take(slot: number, value: Value): void {
     if (!isMembershipValue(value)) return;
     const before = this.#periods.at(-1);
-    const membership = decodeMembership(value);
-    if (before === undefined || membership === undefined) return;
+    const membership = readMembers(value);
+    if (before === undefined) return;
     const follows = membership.number === before.electorate.membership.number + 1;
     if (!follows || slot < before.from) return;
     this.#periods.push({ from: slot + this.#alphaSlots, electorate: new Electorate(membership) });

@@ -2,8 +2,9 @@
  * Reads the entries in the values of a replicated state machine. This code is independent of the replicas' code, so
  * that it can find mistakes in it. `entries.ts` of @synod/machines describes the layout.
  */
-import { decodeMembership, isMembershipValue, type Value } from "@synod/protocol";
+import type { Value } from "@synod/protocol";
 import { ByteReader, DecodeError } from "@synod/wire";
+import { isMembershipValue, readMembers } from "./members.ts";
 
 /** One entry of a value. `bytes` is a view of the whole entry, including its size. */
 export type ChosenEntry =
@@ -43,7 +44,7 @@ export function readEntries(value: Value): readonly ChosenEntry[] {
 /** Describes a value, for example as "session 3 request 7". */
 export function showValue(value: Value): string {
   if (value.length === 0) return "a no-op";
-  if (isMembershipValue(value)) return `the members ${decodeMembership(value)?.members.join(", ") ?? "of nobody"}`;
+  if (isMembershipValue(value)) return `the members ${readMembers(value).members.join(", ")}`;
   try {
     return readEntries(value).map(showEntry).join(" and ");
   } catch (failure) {

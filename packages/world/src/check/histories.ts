@@ -3,7 +3,7 @@
  * the messages that leave the roles and the contents of the acceptors' disks. In an instance, the ⊔ of what each quorum
  * has accepted in a ballot is chosen, and everything learned must be a prefix of it.
  */
-import { isPhase1Quorum, noAcceptors, withAcceptor, type Ballot, type QuorumSystem, type Value } from "@synod/protocol";
+import type { Ballot, QuorumSystem, Value } from "@synod/protocol";
 import type * as generalized from "@synod/protocol/generalized";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
@@ -20,6 +20,7 @@ import {
 } from "./history-instance.ts";
 import type { CommandHistory, Instance } from "./history-instance.ts";
 import { HistoryRecord, type RecoveredHistories } from "./history-record.ts";
+import { isPhase1Quorum, noAcceptors, withAcceptor } from "./quorums.ts";
 
 export type { Held, RecoveredHistories } from "./history-record.ts";
 

@@ -1,6 +1,7 @@
 /** One instance of Generalized Paxos, as the checkers see it. */
-import { sameValue, type Ballot, type Value } from "@synod/protocol";
+import type { Ballot, Value } from "@synod/protocol";
 import * as generalized from "@synod/protocol/generalized";
+import { sameValue } from "./values.ts";
 
 export type CommandHistory = generalized.CommandHistory;
 

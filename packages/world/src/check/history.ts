@@ -1,4 +1,4 @@
-/** Checks that the answers to the clients of a run are linearizable. */
+/** Checks that the answers to the clients of a run are linearizable, and that calls succeed when they must. */
 import { checkHistory, type HistoryEvent, type Model, type Verdict } from "@synod/linearizability";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
@@ -25,6 +25,24 @@ export function checkRun(
   const verdict = verdictOf(events, model);
   if (verdict.outcome === "undecided") reached.count("linearizability-undecided", verdict.keys.length);
   if (verdict.outcome === "violation") report("linearizability", verdict.message, verdict.during);
+}
+
+/** Checks that every call has succeeded, for a run whose faults clients must not notice. */
+export function checkAvailable(events: readonly HistoryEvent[], report: Report): void {
+  const failed = events.find(({ type }) => type === "fail" || type === "info");
+  if (failed === undefined) return;
+  const during = {
+    from:
+      events.findLast(
+        ({ process, type, time }) => type === "invoke" && process === failed.process && time <= failed.time,
+      )?.time ?? 0,
+    until: failed.time,
+  };
+  report(
+    "availability",
+    `a call of ${failed.f} fails, although a quorum is up and only single frames are lost`,
+    during,
+  );
 }
 
 /** An error in the model of a workload is not a fault of the cluster. */

@@ -4,24 +4,25 @@
  */
 import {
   newOutput,
+  addressOf,
   nodeOf,
   roleOf,
   showAddress,
   type Address,
-  type Membership,
   type Output,
   type RoleMachine,
   type RoleStatus,
 } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import type { Report } from "../base/violation.ts";
+import type { Members } from "./members.ts";
 
 export interface IdleAuxiliariesOptions {
   readonly auxiliaries: readonly number[];
   /** A main that has answered within this many ticks counts as available. */
   readonly latelyTicks: number;
   /** The newest members, and the first slot for which they decide. */
-  readonly newest: () => { readonly membership: Membership; readonly from: number };
+  readonly newest: () => { readonly membership: Members; readonly from: number };
   readonly report: Report;
   /** Called when an auxiliary is not needed any more. */
   readonly idle: () => void;
@@ -146,7 +147,8 @@ class WatchedProposer implements Role {
   }
 
   get #lastAuxiliary(): Address {
-    return this.#options.newest().membership.acceptors.findLast((each) => this.#isAuxiliary(each)) ?? 0;
+    const acceptors = this.#options.newest().membership.members.map((node) => addressOf("acceptor", node));
+    return acceptors.findLast((each) => this.#isAuxiliary(each)) ?? 0;
   }
 
   #isAuxiliary(address: Address): boolean {

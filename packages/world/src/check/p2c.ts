@@ -4,7 +4,9 @@
  * acceptor in S has accepted any proposal numbered less than n, or (b) v is the value of the highest-numbered proposal
  * among all proposals numbered less than n accepted by the acceptors in S." S may be any phase 1 quorum.
  */
-import { noAcceptors, sameValue, type AcceptorSet, type Ballot, type Value } from "@synod/protocol";
+import type { AcceptorSet, Ballot, Value } from "@synod/protocol";
+import { noAcceptors } from "./quorums.ts";
+import { sameValue } from "./values.ts";
 
 /** A value that was accepted in a ballot, and its acceptors. */
 export interface Vote {

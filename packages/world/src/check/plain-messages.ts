@@ -4,10 +4,11 @@
  * have its message, the message must be delivered. Clients that follow a member receive every delivered message in that
  * order.
  */
-import { sameValue, type Value } from "@synod/protocol";
+import type { Value } from "@synod/protocol";
 import { isPlain, type Delivered, type Publish } from "@synod/protocol/derecho";
 import { byteString } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
+import { sameValue } from "./values.ts";
 
 /** The values delivered in each slot, including plain messages. */
 export interface DeliveredValues {

@@ -20,17 +20,23 @@ export class RecordedStore {
   readonly changes: RecordedChange[] = [];
   /** The highest revision that any client has received in an answer. */
   #known = 0;
-  readonly #model = new StoreModel(false);
+  readonly #model: StoreModel;
   /** How each transaction has ended, by its bytes. */
   readonly #outcomes = new Map<string, Outcome & { readonly revision: number }>();
 
-  constructor(...parts: ConstructorParameters<typeof LeaseChecker>) {
+  constructor(hasRevisions: boolean, ...parts: ConstructorParameters<typeof LeaseChecker>) {
+    this.#model = new StoreModel(hasRevisions);
     this.leases = new LeaseChecker(...parts);
   }
 
   /** The present revision; 0 as long as the store has none. */
   get revision(): number {
     return this.#model.revision;
+  }
+
+  /** The oldest revision that can be read. */
+  get compacted(): number {
+    return this.#model.compacted;
   }
 
   get known(): number {
@@ -90,5 +96,7 @@ function recordOf(version: Version): KeyRecord {
 }
 
 function bytesOf(text: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return bytes;
 }

@@ -3,10 +3,11 @@
  * roles and the contents of their disks. A value counts as chosen when enough honest acceptors have voted for it in one
  * ballot, so that a learner may learn it together with the votes of lying ones.
  */
-import { keyOf, sameValue, type Ballot, type Value } from "@synod/protocol";
+import { keyOf, type Ballot, type Value } from "@synod/protocol";
 import type { Report } from "../base/violation.ts";
 import { AcceptorRecord, type PromiseReport, type RecoveredLog } from "./acceptor-record.ts";
 import type { Values } from "./consensus.ts";
+import { sameValue } from "./values.ts";
 
 export interface SlotVotesOptions {
   /** This many votes of honest acceptors are enough for learners to learn a value. */

@@ -1,4 +1,4 @@
-/** Lets a checker read the values of a protocol, which are only bytes to the checker. */
+/** Lets a checker read and compare the values of a protocol, which are only bytes to the checker. */
 import type { Value } from "@synod/protocol";
 
 /** Reads the values of a protocol. */
@@ -13,3 +13,9 @@ export const bytes: Values = {
   show: (value) => (value.length === 0 ? "a no-op" : `a value of ${value.length} bytes`),
   unasked: () => undefined,
 };
+
+export function sameValue(one: Value, other: Value): boolean {
+  if (one.length !== other.length) return false;
+  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
+  return true;
+}

@@ -187,11 +187,25 @@ const failureWithinAChange: DrawCase = (randomness, { delicate, microseconds, me
   ];
 };
 
+/** A disk is lost between the proposal of new members and the end of the change. */
+const lossWithinAChange: DrawCase = (randomness, { delicate, microseconds, membersChange }) => {
+  const reached = randomness.pick(["memberships-proposed", "memberships-chosen"]);
+  if (!membersChange || delicate[reached] === undefined) return [];
+  const at = randomness.integer(0, Math.floor(microseconds / 2));
+  const part = randomness.pick<Part>(["leader", "holder", "newest-member"]);
+  const trigger = { reached, after: randomness.integer(1, randomness.pick(delays)), part };
+  return [
+    { ...momentary, name: randomness.pick(["add-node", "replace-node", "remove-node"]), at },
+    { ...momentary, name: "disk-lost", microseconds: randomness.integer(1, 2000) * ms, at, trigger },
+  ];
+};
+
 /** Cases that are added to a few runs. Each has its own random numbers, so all other runs remain as they are without it. */
 const addedCases: Readonly<Record<string, DrawCase>> = {
   "at-a-restart": oldLeaderAtARestart,
   lag: learnersBehindAtAChange,
   "within-a-change": failureWithinAChange,
+  "loss-within-a-change": lossWithinAChange,
 };
 const addedChance = 0.2;
 

@@ -1,6 +1,8 @@
 /** The simulated network between endpoints. Its faults delay, lose, duplicate, damage or hold back frames. */
 import { nodeOf, roleOf, type Address } from "@synod/protocol";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "@synod/transports";
+import type { Reference } from "@synod/wire";
+import { SharedPath } from "./shared-memory.ts";
 import type { Clock } from "../base/clock.ts";
 import { damageFrame } from "./damage.ts";
 import type { Randomness } from "../base/randomness.ts";
@@ -41,7 +43,9 @@ export interface NetworkOptions {
   readonly faults: Tally;
   readonly latency: Latency;
   /** Called for each frame that arrives, before it is opened. */
-  readonly arrived: (from: Endpoint, to: Endpoint, frame: Uint8Array) => void;
+  readonly arrived: (from: Endpoint, to: Endpoint, frame: Uint8Array, references: readonly Reference[]) => void;
+  /** Whether all endpoints share memory; by default not. */
+  readonly sharesMemory?: boolean;
   /**
    * The node near which a client is. Partitions that isolate this node also isolate the client. Undefined when no
    * partition affects the client.
@@ -60,6 +64,7 @@ interface Path {
   readonly to: Endpoint;
   /** When the last of its frames arrives. */
   lastArrival: number;
+  shared?: SharedPath;
 }
 
 /** The longest delay of a frame, in microseconds. */
@@ -71,6 +76,8 @@ const secondArrivals: readonly number[] = [100, 20_000, 1_000_000];
 /** How many frames one fault holds back. Further ones are lost, as on a full path. */
 const mostClogged = 4096;
 
+const none: readonly Reference[] = [];
+
 export class Network {
   readonly #options: NetworkOptions;
   readonly #receivers = new Map<Endpoint, TakeFrame>();
@@ -79,9 +86,13 @@ export class Network {
   readonly #faults = new Map<NetworkFault, Clogged[]>();
   readonly #damaged = new WeakSet<Uint8Array>();
   readonly #impersonating = new WeakSet<Uint8Array>();
+  /** The parts of frames that stay in shared memory. */
+  readonly #references = new WeakMap<Uint8Array, readonly Reference[]>();
+  readonly sharesMemory: boolean;
 
   constructor(options: NetworkOptions) {
     this.#options = options;
+    this.sharesMemory = options.sharesMemory ?? false;
   }
 
   /** Creates the transport of an endpoint, and replaces the previous one. */
@@ -89,20 +100,30 @@ export class Network {
     const counters = newTransportCounters();
     const paths = this.#pathsOf(endpoint);
     let closed = false;
+    const pathTo = (to: Endpoint): Path => {
+      let path = paths.get(to);
+      if (path === undefined) {
+        path = { from: endpoint, to, lastArrival: 0 };
+        paths.set(to, path);
+      }
+      return path;
+    };
+    const send = (to: Endpoint, frame: Uint8Array): boolean => {
+      if (closed) return false;
+      counters.sentFrames += 1;
+      counters.sentBytes += frame.length;
+      this.#send(pathTo(to), frame);
+      return true;
+    };
+    const sendParts = (to: Endpoint, parts: readonly Uint8Array[]): boolean => {
+      const { frame, references } = (pathTo(to).shared ??= new SharedPath()).carry(parts);
+      if (references.length > 0) this.#references.set(frame, references);
+      return send(to, frame);
+    };
     return {
       counters,
-      send: (to, frame) => {
-        if (closed) return false;
-        counters.sentFrames += 1;
-        counters.sentBytes += frame.length;
-        let path = paths.get(to);
-        if (path === undefined) {
-          path = { from: endpoint, to, lastArrival: 0 };
-          paths.set(to, path);
-        }
-        this.#send(path, frame);
-        return true;
-      },
+      send,
+      ...(this.sharesMemory && { sendParts }),
       receive: (take) => {
         this.#receivers.set(endpoint, take);
       },
@@ -186,7 +207,7 @@ export class Network {
         copies += 1;
         faults.count(name);
       }
-      if (corruption > 0 && randomness.chance(corruption)) {
+      if (corruption > 0 && !this.sharesMemory && randomness.chance(corruption)) {
         first = damageFrame(frame, randomness);
         this.#damaged.add(first);
         faults.count(name);
@@ -207,6 +228,7 @@ export class Network {
     for (; copies > 0; copies--) {
       const copy = frame.slice();
       if (this.#impersonating.has(frame)) this.#impersonating.add(copy);
+      if (this.sharesMemory) this.#references.set(copy, this.#references.get(frame) ?? none);
       this.#transmitAgain(path, copy);
     }
   }
@@ -234,8 +256,9 @@ export class Network {
   #arrive({ from, to }: Path, frame: Uint8Array): void {
     const receiver = this.#receivers.get(to);
     if (receiver === undefined) return;
-    this.#options.arrived(from, to, frame);
-    receiver(frame, from);
+    const references = this.sharesMemory ? (this.#references.get(frame) ?? none) : none;
+    this.#options.arrived(from, to, frame, references);
+    receiver(frame, from, references);
   }
 }
 

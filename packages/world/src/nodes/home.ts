@@ -69,20 +69,20 @@ export class Home<Message> {
   }
 
   #newHost(transport: Transport, address: Address): Host<Message> {
-    const { clock, codec, slab, route, opened } = this.#options;
+    const { clock, network, codec, slab, route, opened } = this.#options;
     const host = new Host<Message>({
       transport: {
         ...transport,
         receive: (take) =>
-          transport.receive((frame, from) => {
+          transport.receive((frame, from, references) => {
             const before = host.counters.refusedFrames;
-            take(frame, from);
+            take(frame, from, references);
             opened(address, frame, host.counters.refusedFrames > before);
           }),
       },
       codec,
       group: 0,
-      checksum: true,
+      checksum: !network.sharesMemory,
       slab,
       route,
       later: (turn) => clock.after(usualPace.turnMicroseconds, turn),

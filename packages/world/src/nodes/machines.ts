@@ -13,4 +13,6 @@ export interface Machines {
    * sign always get each tick at once.
    */
   readonly sparing: boolean;
+  /** Whether all nodes and clients share memory, like threads. Frames then refer to long values, and are never damaged. */
+  readonly sharesMemory: boolean;
 }

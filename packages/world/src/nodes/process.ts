@@ -8,7 +8,7 @@
 import { addressOf, nodeOf, roleOf, tickMilliseconds } from "@synod/protocol";
 import type { Address, NodeRole, Signatures } from "@synod/protocol";
 import { Host, RoleActor, Sleep, entryCodec } from "@synod/driver";
-import type { Backing, EntryCodec, Patience, RoleRecovered } from "@synod/driver";
+import type { Backing, EntryCodec, HostedActor, Patience, RoleRecovered } from "@synod/driver";
 import type { StorageError } from "@synod/storage";
 import type { Endpoint, TakeFrame, Transport } from "@synod/transports";
 import { FrameWriter, type Codec, type Slab } from "@synod/wire";
@@ -69,8 +69,18 @@ export interface ProcessPlan {
 /** A host that reports the messages of its roles. */
 class WatchedHost<Message> extends Host<Message> {
   watch: (from: Address, to: Address, message: Message) => void = () => undefined;
+  received: (from: Address, to: Address, message: Message) => void = () => undefined;
   /** Accepts any sender that a frame names. Only for one of the known bugs. */
   believesNames = false;
+
+  override attach(address: Address, actor: HostedActor<Message>): void {
+    const post = actor.post.bind(actor);
+    actor.post = (from, message) => {
+      this.received(from, address, message);
+      post(from, message);
+    };
+    super.attach(address, actor);
+  }
 
   override send(from: Address, to: Address, message: Message): void {
     this.watch(from, to, message);
@@ -121,12 +131,11 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     const host = new WatchedHost<Message>({
       transport: {
         ...transport,
-        receive: (take) =>
-          transport.receive((frame, from) => this.#awake(life, () => this.#open(host, take, frame, from))),
+        receive: (take) => transport.receive((...arrival) => this.#awake(life, () => this.#open(host, take, arrival))),
       },
       codec,
       group: 0,
-      checksum: true,
+      checksum: !network.sharesMemory,
       slab,
       route,
       later: (turn) => clock.after(this.pace.turnMicroseconds, () => work(turn)),
@@ -138,6 +147,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       sent(from, to, message);
       impersonate?.(from, to, message);
     };
+    host.received = (from, to, message) => this.#world.cast.watcher.received?.(from, to, message);
     this.#host = host;
     this.#world.lived("starts");
     this.#close = () => transport.close();
@@ -225,9 +235,10 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     return work;
   }
 
-  #open(host: Host<Message>, take: TakeFrame, frame: Uint8Array, from: Endpoint): void {
+  #open(host: Host<Message>, take: TakeFrame, arrival: Parameters<TakeFrame>): void {
+    const [frame] = arrival;
     const before = host.counters.refusedFrames;
-    take(frame, from);
+    take(...arrival);
     this.#world.opened(this.plan.endpoint, frame, host.counters.refusedFrames > before);
   }
 

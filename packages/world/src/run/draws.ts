@@ -8,6 +8,7 @@ import type { Fault, FaultKind } from "../faults/fault.ts";
 import { cornerKinds, faultsOfRun, resolveFaults } from "../faults/kinds.ts";
 import { drawChanges } from "../faults/members.ts";
 import { drawCornerCases } from "../faults/corner-cases.ts";
+import { drawMildFaults, mildSeconds } from "../faults/mild.ts";
 import { drawFaults } from "../faults/schedule.ts";
 import type { Cast, SimulatedProtocol } from "../protocol.ts";
 import type { Randomness } from "../base/randomness.ts";
@@ -21,44 +22,73 @@ const changesChance = 0.4;
 /** The probability that a run aims at corner cases. */
 const cornerCasesChance = 0.5;
 
+const mildChance = 0.05;
+const longValuesChance = 0.2;
+
 /** The changes of members in a run. */
-export interface MemberChanges {
+interface MemberChanges {
   readonly kinds: readonly FaultKind[];
   readonly randomness: Randomness;
 }
 
-/** Undefined when the members stay the same. Some protocols have no administrator that could change them. */
-export function drawMemberChanges(
+/** What a run aims at. */
+export interface Aims {
+  /** Undefined when the members stay the same. Some protocols have no administrator that could change them. */
+  readonly changes: MemberChanges | undefined;
+  readonly cornerCases: boolean;
+  /** Whether the faults are so mild that every call must succeed. */
+  readonly isMild: boolean;
+  readonly longValues: boolean;
+}
+
+export function drawAims(
   randomness: Randomness,
-  { faults, membersChange }: RunOptions,
-): MemberChanges | undefined {
+  {
+    staysAvailable,
+    takesLongValues,
+  }: Pick<SimulatedProtocol<never, never, never>, "staysAvailable" | "takesLongValues">,
+  options: RunOptions,
+): Aims {
+  const { faults, schedule, membersChange, cornerCases } = options;
+  const longValues =
+    takesLongValues === true && (options.longValues ?? randomness.stream("long-values").chance(longValuesChance));
+  const mayBeMild =
+    staysAvailable === true && [faults, schedule, membersChange, cornerCases].every((each) => each === undefined);
+  if (mayBeMild && randomness.stream("mild").chance(mildChance)) {
+    return { changes: undefined, cornerCases: false, isMild: true, longValues };
+  }
+  return {
+    changes: drawMemberChanges(randomness, options),
+    cornerCases: cornerCases ?? randomness.stream("corner-cases").chance(cornerCasesChance),
+    isMild: false,
+    longValues,
+  };
+}
+
+function drawMemberChanges(randomness: Randomness, { faults, membersChange }: RunOptions): MemberChanges | undefined {
   const kinds = resolveFaults(faults ?? ["all"]).filter(({ group }) => group === "members");
   const changes = { kinds, randomness: randomness.stream("changes") };
   const isDrawn = faults !== undefined || changes.randomness.chance(changesChance);
   return kinds.length > 0 && (membersChange ?? isDrawn) ? changes : undefined;
 }
 
-export function aimsAtCornerCases(randomness: Randomness, { cornerCases }: RunOptions): boolean {
-  return cornerCases ?? randomness.stream("corner-cases").chance(cornerCasesChance);
-}
-
 export function drawCast<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
   randomness: Randomness,
   protocol: SimulatedProtocol<Message, Entry, Delivery>,
-  { nodes, liars, people: most, machine, workload, locksAndWatches, leasesAndTransactions }: RunOptions,
+  { nodes, liars, people: most, machine, workload, locksAndWatches, leasesAndTransactions, earlierStore }: RunOptions,
   { clock, report, reached }: Course,
-  membersChange: boolean,
-  cornerCases: boolean,
+  { changes, ...aims }: Aims,
 ): Cast<Message, Entry, Delivery> {
   const cast = protocol.cast({
     randomness: randomness.stream("cast"),
-    ...{ nodes, liars, machine, workload, locksAndWatches, leasesAndTransactions, membersChange, cornerCases },
+    ...{ nodes, liars, machine, workload, locksAndWatches, leasesAndTransactions, earlierStore, ...aims },
+    membersChange: changes !== undefined,
     ...{ report, reached, now: () => clock.now },
   });
   return { ...cast, people: Math.min(cast.people, most ?? cast.people) };
 }
 
-export function drawMachines(whole: Randomness): Machines {
+export function drawMachines(whole: Randomness, { longValues }: Aims): Machines {
   const randomness = whole.stream("machines");
   const slow = randomness.chance(0.3);
   return {
@@ -68,6 +98,7 @@ export function drawMachines(whole: Randomness): Machines {
     syncMicroseconds: randomness.chance(0.3) ? { least: 1000, most: 30_000 } : { least: 100, most: 2000 },
     signingMicroseconds: randomness.pick([0, 0, 100, 3000]),
     sparing: randomness.chance(0.5),
+    sharesMemory: longValues && randomness.chance(0.7),
   };
 }
 
@@ -76,8 +107,9 @@ export function drawDuration(
   randomness: Randomness,
   { seconds: [least, most] }: { readonly seconds: readonly [number, number] },
   { seconds: given }: RunOptions,
+  { isMild }: Aims,
 ): number {
-  if (given !== undefined) return given * microsecondsPerSecond;
+  if (given !== undefined || isMild) return (given ?? mildSeconds) * microsecondsPerSecond;
   return Math.floor(randomness.stream("duration").integer(least * 100, most * 100) * 10_000);
 }
 
@@ -85,12 +117,13 @@ export function drawDuration(
 export function drawSchedule<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
   randomness: Randomness,
   { faults }: RunOptions,
-  { nodes, laterNodes = [], leaderNodes, liars = [], newAdministrator, delicate = {} }: Cast<Message, Entry, Delivery>,
+  cast: Cast<Message, Entry, Delivery>,
   reach: Reach,
   microseconds: number,
-  changes: MemberChanges | undefined,
-  cornerCases: boolean,
+  { changes, cornerCases, isMild }: Aims,
 ): readonly Fault[] {
+  const { nodes, laterNodes = [], leaderNodes, liars = [], newAdministrator, delicate = {} } = cast;
+  if (isMild) return drawMildFaults(randomness.stream("faults"), cast.spareNodes, microseconds);
   const kinds = faultsOfRun(faults ?? ["all"], liars.length > 0).filter(({ group }) => group !== "members");
   const others = drawFaults(randomness.stream("faults"), {
     kinds,

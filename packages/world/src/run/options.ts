@@ -33,6 +33,10 @@ export interface RunOptions {
    * more requests; drawn by default.
    */
   readonly cornerCases?: boolean;
+  /** Whether clients write values from 1 KiB to the limit, with `multi` and `cheap`; drawn by default. */
+  readonly longValues?: boolean;
+  /** Whether replicas begin with the store of an earlier release, which has no revisions; drawn by default. */
+  readonly earlierStore?: boolean;
   /** The names of kinds or groups of faults that may happen; by default all usual ones. */
   readonly faults?: readonly string[];
   /** Creates a state machine in its first state; by default the protocol's own. */
@@ -64,6 +68,8 @@ export const optionNames: readonly string[] = Object.keys({
   locksAndWatches: true,
   leasesAndTransactions: true,
   cornerCases: true,
+  longValues: true,
+  earlierStore: true,
   faults: true,
   machine: true,
   workload: true,

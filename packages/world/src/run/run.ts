@@ -1,10 +1,10 @@
 /** Runs a protocol once in the simulated world: a phase with faults, a phase without them, and the final checks. */
 import type { HistoryEvent } from "@synod/linearizability";
-import { checkRun } from "../check/history.ts";
+import { checkAvailable, checkRun } from "../check/history.ts";
 import { comeToRest, stayAtRest } from "./calm.ts";
 import { microsecondsPerSecond } from "../base/clock.ts";
 import { Course } from "../course.ts";
-import { aimsAtCornerCases, drawCast, drawDuration, drawMachines, drawMemberChanges, drawSchedule } from "./draws.ts";
+import { drawAims, drawCast, drawDuration, drawMachines, drawSchedule } from "./draws.ts";
 import type { Fault, Part } from "../faults/fault.ts";
 import { planStrikes } from "../faults/strikes.ts";
 import type { RunOptions } from "./options.ts";
@@ -50,13 +50,12 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
   const plan = new Randomness(originalOf(seed));
   const course = new Course();
   const { clock, reached, report } = course;
-  const changes = drawMemberChanges(plan, options);
-  const cornerCases = aimsAtCornerCases(plan, options);
-  const cast = drawCast(plan, protocol, options, course, changes !== undefined, cornerCases);
+  const aims = drawAims(plan, protocol, options);
+  const cast = drawCast(plan, protocol, options, course, aims);
   const world = new World<Message, Entry, Delivery>({
     protocol,
     cast,
-    machines: drawMachines(plan),
+    machines: drawMachines(plan, aims),
     randomness,
     clock,
     report,
@@ -64,8 +63,8 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
     ...(sent === undefined ? {} : { sent: (from, to, message) => sent(clock.now, from, to, message) }),
     ...(lived === undefined ? {} : { lived: (who, what) => lived(clock.now, who, what) }),
   });
-  const duration = drawDuration(plan, protocol, options);
-  const drawn = (): readonly Fault[] => drawSchedule(plan, options, cast, world.reach, duration, changes, cornerCases);
+  const duration = drawDuration(plan, protocol, options, aims);
+  const drawn = (): readonly Fault[] => drawSchedule(plan, options, cast, world.reach, duration, aims);
   const schedule = [...(options.schedule ?? drawn())];
   const nodeAs = (part: Part): number | undefined => cast.nodeAs?.(part);
   planStrikes(schedule, { world, course, nodeAs, randomness, until: duration, only });
@@ -78,6 +77,8 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
   }
   if (course.violation === undefined && reached.get("lasting-partitions") > 0) stayAtRest(cast, course);
   if (course.violation === undefined) course.attempt(() => cast.finalCheck(world.history));
+  if (course.violation === undefined) world.bytes.finish();
+  if (course.violation === undefined && aims.isMild) checkAvailable(world.history.events, report);
   if (course.violation === undefined) checkRun(world.history.events, cast.model, report, reached);
   return {
     protocol: protocol.name,

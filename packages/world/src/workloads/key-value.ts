@@ -7,25 +7,28 @@ import { readValue } from "@synod/machines";
 import type { ByteReader } from "@synod/wire";
 import { keyValueModel } from "@synod/linearizability";
 import type { Operation, Workload } from "./workload.ts";
+import type { Randomness } from "../base/randomness.ts";
 
 const keys = ["a", "b", "c"];
 
 /** Values are kept short. If clients only appended, the end of a run would be slower than its beginning. */
 export const keyValueWorkload: Workload = {
   model: keyValueModel,
-  next(randomness, unique): Operation {
-    const key = randomness.pick(keys);
-    const token = `${unique};`;
-    const luck = randomness.next();
-    if (luck < 0.35) return get(key);
-    if (luck < 0.6) return append(key, token);
-    if (luck < 0.85) return put(key, token);
-    if (luck < 0.9) return remove(key);
-    return putIfAbsent(key, token);
-  },
+  next: (randomness, unique) => operationOn(randomness, `${unique};`),
 };
 
-const get = (key: string): Operation => ({
+/** Any operation on one of the keys. If it writes, it writes this token. */
+export function operationOn(randomness: Randomness, token: string): Operation {
+  const key = randomness.pick(keys);
+  const luck = randomness.next();
+  if (luck < 0.35) return get(key);
+  if (luck < 0.6) return append(key, token);
+  if (luck < 0.85) return put(key, token);
+  if (luck < 0.9) return remove(key);
+  return putIfAbsent(key, token);
+}
+
+export const get = (key: string): Operation => ({
   kind: "query",
   f: "get",
   key,
@@ -43,7 +46,7 @@ const append = (key: string, token: string): Operation => ({
   decode: readInteger,
 });
 
-const put = (key: string, token: string): Operation => ({
+export const put = (key: string, token: string): Operation => ({
   kind: "command",
   f: "put",
   key,

@@ -13,7 +13,7 @@ function newStore() {
   const { reports, report } = newReports();
   let now = 0;
   let slot = 0;
-  const store = new RecordedStore(() => now, report, new Tally());
+  const store = new RecordedStore(false, () => now, report, new Tally());
   /** @param session 0 for a command that was due */
   const run = (encode: (command: ByteWriter) => void, session = 1): void => {
     const command = new ByteWriter();

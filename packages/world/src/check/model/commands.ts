@@ -82,7 +82,10 @@ class Bytes {
 
   /** By default, a text that follows its length. */
   text(size = this.small(4)): string {
-    return this.#take(size).reduce((text, byte) => text + String.fromCharCode(byte), "");
+    const bytes = this.#take(size);
+    const pieces: string[] = [];
+    for (let at = 0; at < size; at += 4096) pieces.push(String.fromCharCode(...bytes.subarray(at, at + 4096)));
+    return pieces.join("");
   }
 
   rest(): string {

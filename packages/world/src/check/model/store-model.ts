@@ -63,6 +63,11 @@ export class StoreModel {
     this.revision = this.#compacted = hasRevisions ? 1 : 0;
   }
 
+  /** The oldest revision that can be read. */
+  get compacted(): number {
+    return this.#compacted;
+  }
+
   get(key: string): Version | undefined {
     return this.#keys.get(key);
   }

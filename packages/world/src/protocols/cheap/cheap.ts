@@ -5,12 +5,12 @@
  * other, if each is removed or back before the next one fails, and a run cannot promise that. While mains are missing,
  * no rule may be broken. When all are back, all must become members again.
  */
-import { addressOf, leaderAccess, noSuchRole, roleOf, timing } from "@synod/protocol";
+import { addressOf, noSuchRole, roleOf, timing } from "@synod/protocol";
 import * as cheap from "@synod/protocol/cheap";
 import * as multi from "@synod/protocol/multi";
 import type { Access, Random } from "@synod/protocol";
 import { leavingBacking, Replication } from "@synod/driver";
-import { newKeyValueMachine } from "@synod/machines";
+import { newStore } from "@synod/machines";
 import { IdleAuxiliaries } from "../../check/idle-auxiliaries.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
@@ -20,8 +20,8 @@ import { proposingDue } from "../multi/due.ts";
 import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
 import { delicateSituations, situations } from "../multi/situations.ts";
-import { drawMostSessions } from "../stores/crowd.ts";
-import { drawLimits } from "../stores/limits.ts";
+import { audited } from "../multi/audited-acceptor.ts";
+import { drawLargeLimits } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { drawStaleReads } from "../stores/stale-reads.ts";
@@ -36,14 +36,11 @@ export type CheapProtocol = SimulatedProtocol<multi.Message, multi.Entry, multi.
 export interface CheapParts {
   proposer(configuration: cheap.Configuration, node: number, random: Random): MultiRole;
   acceptor(configuration: cheap.Configuration, node: number): MultiRole;
-  /** Whether clients accept old answers to some reads. */
-  staleReads(randomness: Randomness): boolean;
 }
 
 const realParts: CheapParts = {
   proposer: (configuration, node, random) => new cheap.Proposer(configuration, node, random),
   acceptor: (configuration, node) => new cheap.Acceptor(configuration, node),
-  staleReads: drawStaleReads,
 };
 
 const cheapSituations = {
@@ -65,7 +62,8 @@ export function newCheapProtocol(replaced: Partial<CheapParts> = {}): CheapProto
     asEntry: cheap.asEntry,
     slotOf: cheap.slotOf,
     seconds: [1, 6],
-    newMachine: newKeyValueMachine,
+    takesLongValues: true,
+    newMachine: newStore,
     cast: (setting) => castOf(setting, parts),
   };
 }
@@ -79,15 +77,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const firstMains = nodes.filter((node) => !auxiliaries.includes(node));
   const mains = [...firstMains, ...laterNodes];
-  const checkers = new MultiCheckers(
-    configuration.quorums,
-    configuration,
-    true,
-    configuration.limits.logBytes,
-    report,
-    reached,
-    setting.cornerCases ? drawMostSessions(setting) : undefined,
-  );
+  const checkers = new MultiCheckers(configuration, setting);
   // Leaders request these changes themselves.
   for (const main of mains) {
     checkers.asked.asksChange({ add: 0, remove: main });
@@ -104,7 +94,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options, life) =>
       new Replication({ ...proposingDue(options, life, checkers), memberships: multi.firstMemberships(configuration) }),
-    pace: drawPaceByBytes(randomness),
+    pace: drawPaceByBytes(randomness, setting.longValues),
     reached,
   });
   const watcher = new CheapWatcher({
@@ -118,7 +108,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     auxiliaries,
     idle,
   });
-  const access = (): Access => (membersChange ? accessOf(() => checkers.consensus.members.mains) : leaderAccess(mains));
+  const access = (): Access => accessOf(() => (membersChange ? checkers.consensus.members.mains : mains));
   const store = storeCast({
     setting,
     nodes,
@@ -127,7 +117,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     clients: { access, exacting: setting.cornerCases ? setting : undefined },
     revisions: realStoreParts,
   });
-  const mayBeOld = parts.staleReads(randomness.stream("stale-reads"));
+  const mayBeOld = drawStaleReads(randomness.stream("stale-reads"));
   const staleReads = new StatusCount("staleReads", "reads-stale");
   return {
     ...store,
@@ -146,7 +136,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
         case "proposer":
           return idle.watched(parts.proposer(configuration, node, random), node);
         case "acceptor":
-          return parts.acceptor(configuration, node);
+          return audited(parts.acceptor(configuration, node), node, checkers.consensus);
         case "learner":
           return replicas.learns(node, staleReads.counts(new cheap.Learner(configuration, node, { clock, random })));
         default:
@@ -159,6 +149,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
       checkers,
       laterNodes,
       maySpare: () => watcher.mayLoseMain(),
+      losesWithinChanges: false,
       reached,
       report,
       ballotOf: (node) => watcher.ballotOf(node),
@@ -180,7 +171,8 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
   };
 }
 
-function drawConfiguration(randomness: Randomness, { nodes, workload, membersChange }: Setting): cheap.Configuration {
+function drawConfiguration(randomness: Randomness, setting: Setting): cheap.Configuration {
+  const { nodes, membersChange } = setting;
   const count = nodes ?? randomness.pick([3, 3, 3, 4, 5, 5]);
   const mains = Math.floor(count / 2) + 1;
   // With early elections, leaders compete. With late retries, an old leader leaves gaps for the next one. The last
@@ -191,7 +183,7 @@ function drawConfiguration(randomness: Randomness, { nodes, workload, membersCha
     { heartbeatTicks: 3, electionTicks: 10, retryTicks: 5, catchUpTicks: 2 },
     timing,
   ]);
-  const limits = drawLimits(randomness.stream("limits"), workload === undefined);
+  const limits = drawLargeLimits(randomness.stream("limits"), setting);
   return cheap.configurationOf(mains, count - mains, {
     identities: membersChange ? count + mostLater : count,
     alphaSlots: limits.windowSlots + randomness.stream("alpha").pick([0, 0, 1, 5]),

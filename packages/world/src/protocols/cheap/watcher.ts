@@ -39,7 +39,8 @@ export class CheapWatcher extends MultiWatcher {
     if (roleOf(address) === "acceptor" && auxiliaries.includes(node) && entry.kind === "Trim") {
       // An auxiliary stores no log for learners. The slots that it forgets are chosen, and all mains have them.
       checkers.consensus.claims(showAddress(address), entry.slot);
-      return checkers.consensus.durableTrim(node, entry.slot);
+      checkers.consensus.durableTrim(node, entry.slot);
+      return checkers.copies.trims(node, entry.slot);
     }
     super.durable(address, entry);
     if (roleOf(address) === "acceptor" && entry.kind === "Prepare") {

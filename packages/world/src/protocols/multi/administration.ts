@@ -10,7 +10,7 @@ import type { MultiCheckers } from "./checkers.ts";
 
 export interface AdministrationOptions extends Pick<
   AdministratorOptions<multi.Message>,
-  "laterNodes" | "maySpare" | "report" | "ballotOf"
+  "laterNodes" | "maySpare" | "losesWithinChanges" | "report" | "ballotOf"
 > {
   readonly checkers: MultiCheckers;
   readonly reached: Tally;
@@ -26,6 +26,7 @@ export function administration({
   checkers,
   laterNodes,
   maySpare,
+  losesWithinChanges,
   reached,
   report,
   ballotOf,
@@ -41,6 +42,7 @@ export function administration({
         isSettled: () => checkers.consensus.isSettled,
         chosenThrough: () => checkers.consensus.chosenThrough,
         maySpare,
+        losesWithinChanges,
         report,
         ballotOf,
         asked: (change) => checkers.asked.asksChange(change),

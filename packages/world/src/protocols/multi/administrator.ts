@@ -2,12 +2,13 @@
  * An administrator that changes the members and the leader of a cluster while other faults happen. It makes one change
  * at a time, and repeats it until there is an answer. It first replaces members that are lost for good.
  */
-import { addressOf, changeRefusals, type Change, type Membership } from "@synod/protocol";
+import { addressOf, changed, changeRefusals, membershipOf, type Change } from "@synod/protocol";
 import type { Ballot, NoQuorum, Reconfigured, ReconfigurationMessage, Redirect } from "@synod/protocol";
 import type { HostedActor } from "@synod/driver";
 import type { Administration, MemberChange } from "../../administration.ts";
 import type { Report } from "../../base/violation.ts";
 import type { AdministratorSurroundings, Person } from "../../protocol.ts";
+import type { Members } from "../../check/members.ts";
 
 const heard = ["Reconfigured", "Transferred", "ChangeRefused", "Redirect", "NoQuorum"] as const;
 type Spoken = Extract<ReconfigurationMessage | Redirect | NoQuorum, { readonly kind: (typeof heard)[number] }>;
@@ -17,15 +18,17 @@ export interface AdministratorOptions<Message> {
   /** The nodes that may join, in this order. */
   readonly laterNodes: readonly number[];
   /** The newest members, and whether they already decide. */
-  readonly members: () => Membership;
+  readonly members: () => Members;
   readonly isSettled: () => boolean;
   /** Every slot up to this one is chosen. */
   readonly chosenThrough: () => number;
   readonly report: Report;
   /** The last ballot with which a node led. */
   readonly ballotOf: (node: number) => Ballot;
-  /** Whether the others can continue if this member is lost. */
-  readonly maySpare: (membership: Membership, node: number) => boolean;
+  /** Whether the others can continue if one of these members is lost. */
+  readonly maySpare: (members: Members) => boolean;
+  /** Whether a node may also be lost during a change, if the members before and after it can do without the node. */
+  readonly losesWithinChanges: boolean;
   /** Called when a change is requested. */
   readonly asked: (change: Change) => void;
   readonly count: (name: string) => void;
@@ -65,8 +68,8 @@ export class Administrator<Message extends { readonly kind: string }> implements
   #sequence = 0;
   #target: number;
   #restTicks = 0;
-  /** Whether a refused change may still be chosen, which is possible until another one is chosen. */
-  #mayLinger = false;
+  /** The members before and after the changes since the last completed one. Even a refused change may still be chosen. */
+  #possible: readonly Members[] = [];
   #finishing = false;
   #inbox: Spoken[] = [];
 
@@ -103,12 +106,19 @@ export class Administrator<Message extends { readonly kind: string }> implements
   }
 
   maySpare(node: number): boolean {
-    const { members, maySpare, isSettled, surroundings } = this.#options;
-    const now = members();
-    if (this.#asked !== undefined || this.#mayLinger || !isSettled()) return false;
-    if ([...now.members, ...now.absent].some((each) => surroundings.lost.has(each))) return false;
-    const isReplaceable = this.#later.length + this.#waiting.length > 0;
-    return isReplaceable && now.members.includes(node) && maySpare(now, node);
+    const { members, maySpare, losesWithinChanges, isSettled, surroundings, count } = this.#options;
+    const isChanging = this.#asked !== undefined || this.#possible.length > 0 || !isSettled();
+    if (isChanging && !losesWithinChanges) return false;
+    const all = [members(), ...this.#possible];
+    if (all.some((each) => [...each.members, ...each.absent].some((other) => surroundings.lost.has(other))))
+      return false;
+    const concerned = all.filter((each) => each.members.includes(node));
+    const isReplaceable = [...this.#later, ...this.#waiting].some(
+      (other) => other !== node && !surroundings.lost.has(other),
+    );
+    if (!isReplaceable || concerned.length === 0 || !concerned.every((each) => maySpare(each))) return false;
+    if (this.#possible.length > 0) count("disks-lost-within-a-change");
+    return true;
   }
 
   #take(message: Message): void {
@@ -166,7 +176,7 @@ export class Administrator<Message extends { readonly kind: string }> implements
         this.#mustBeInForce(asked, message);
         this.#options.count(`${asked.kind}-done`);
         if (asked.remove !== 0) this.#options.count("members-removed");
-        this.#mayLinger = false;
+        this.#possible = [];
         if (asked.remove !== 0) this.#options.surroundings.votedOut(asked.remove);
         return this.#rest();
       case "ChangeRefused":
@@ -201,7 +211,6 @@ export class Administrator<Message extends { readonly kind: string }> implements
       return this.#rest();
     }
     this.#options.count("changes-refused");
-    this.#mayLinger = true;
     if (asked.add > this.#options.members().highest) this.#waiting.push(asked.add);
     this.#rest();
   }
@@ -238,6 +247,9 @@ export class Administrator<Message extends { readonly kind: string }> implements
     if (add === undefined) return undefined;
     surroundings.changed(kind);
     asked({ add, remove });
+    const now = this.#options.members();
+    const before = [now, ...this.#possible.filter(({ number }) => number > now.number)];
+    this.#possible = [...this.#possible, now, ...before.flatMap((each) => after(each, { add, remove }))];
     return { kind, add, remove, ...this.#newRequest() };
   }
 
@@ -253,7 +265,7 @@ export class Administrator<Message extends { readonly kind: string }> implements
     const { highest } = this.#options.members();
     while (this.#waiting.length > 0) {
       const waiting = this.#waiting.shift();
-      if (waiting !== undefined && waiting > highest) return waiting;
+      if (waiting !== undefined && waiting > highest && !this.#options.surroundings.lost.has(waiting)) return waiting;
     }
     const [next, ...rest] = this.#later;
     if (next === undefined) return undefined;
@@ -268,6 +280,12 @@ export class Administrator<Message extends { readonly kind: string }> implements
     const { mains, absent } = members();
     return [...mains, ...absent].find((node) => surroundings.lost.has(node));
   }
+}
+
+/** The members after a change; none if it is impossible. */
+function after(before: Members, change: Change): readonly Members[] {
+  const next = changed(membershipOf(before.members, before.quorums, before), change, Infinity);
+  return typeof next === "string" ? [] : [next];
 }
 
 function isSpoken(message: { readonly kind: string }): message is Spoken {

@@ -1,31 +1,34 @@
 /**
  * The checkers of a run of Multi-Paxos.
  */
-import { mayBeLost, type QuorumSystem } from "@synod/protocol";
+import type * as multi from "@synod/protocol/multi";
 import { ConsensusChecker } from "../../check/consensus.ts";
-import type { Changes } from "../../check/electorates.ts";
-import type { Tally } from "../../base/tally.ts";
-import type { Report } from "../../base/violation.ts";
+import { CopiesChecker } from "../../check/copies.ts";
+import { CountedVotes } from "../../check/counted-votes.ts";
+import { ReadsChecker } from "../../check/reads.ts";
+import type { Setting } from "../../protocol.ts";
+import { drawMostSessions } from "../stores/crowd.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 
 export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
-  /** @param membersChange whether members change in this run; then it is unknown which snapshots will remain */
-  constructor(
-    quorums: QuorumSystem,
-    changes: Changes,
-    membersChange: boolean,
-    logBytes: number,
-    report: Report,
-    reached: Tally,
-    mostSessions?: number,
-  ) {
+  readonly counted: CountedVotes;
+  readonly reads: ReadsChecker;
+  readonly copies: CopiesChecker;
+
+  constructor(configuration: multi.Configuration, setting: Setting) {
+    const { quorums, limits, lease } = configuration;
+    const { report, reached, cornerCases } = setting;
     super({
-      newConsensus: (to, asked) => new ConsensusChecker(quorums, to, asked, undefined, changes),
-      mayBeLost: membersChange ? 0 : mayBeLost(quorums),
-      logBytes,
+      newConsensus: (to, asked) => new ConsensusChecker(quorums, to, asked, undefined, configuration),
+      // `copies` checks how many snapshots remain, because it follows the members.
+      mayBeLost: 0,
+      logBytes: limits.logBytes,
       report,
       reached,
-      mostSessions,
+      mostSessions: cornerCases ? drawMostSessions(setting) : undefined,
     });
+    this.counted = new CountedVotes(this.consensus.electorates, report);
+    this.reads = new ReadsChecker(this.consensus, lease, report);
+    this.copies = new CopiesChecker(this.consensus, (node) => this.snapshots.reportedOf(node), report);
   }
 }

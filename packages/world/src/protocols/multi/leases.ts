@@ -9,9 +9,10 @@ import type { Randomness } from "../../base/randomness.ts";
 /** One clock may run 10 % fast and another one 10 % slow, which is a difference of 18.2 %. */
 const worstDrift = 0.19;
 
-export function drawLease(randomness: Randomness): multi.Lease | undefined {
+/** @param isMild whether a new leader must be elected well before the deadline of a call */
+export function drawLease(randomness: Randomness, isMild: boolean): multi.Lease | undefined {
   if (randomness.chance(0.6)) return undefined;
-  return { ticks: randomness.pick([3, 20, 60, 150]), drift: worstDrift };
+  return { ticks: randomness.pick([3, 20, 60, isMild ? 20 : 150]), drift: worstDrift };
 }
 
 /**

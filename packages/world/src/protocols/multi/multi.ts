@@ -1,12 +1,12 @@
 /**
  * Multi-Paxos in the world: the replicated state machine, with its sessions, snapshots and clients.
  */
-import { addressOf, flexible, majority, mayBeLost, leaderAccess, noSuchRole, roleOf } from "@synod/protocol";
+import { addressOf, flexible, limits, majority, mayBeLost, leaderAccess, noSuchRole, roleOf } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
 import { Session, type SessionOptions } from "@synod/client";
 import { leavingBacking, Replication, type Backing, type ReplicationOptions } from "@synod/driver";
-import { newKeyValueMachine, Replica, type ReplicaOptions } from "@synod/machines";
+import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
 import type { Cast, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
@@ -14,10 +14,10 @@ import { administration, nodesAfter } from "./administration.ts";
 import { mostLater } from "./administrator.ts";
 import { proposingDue } from "./due.ts";
 import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
-import { drawMostSessions } from "../stores/crowd.ts";
+import { audited } from "./audited-acceptor.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { MultiCheckers } from "./checkers.ts";
-import { drawLimits } from "../stores/limits.ts";
+import { drawLargeLimits } from "../stores/limits.ts";
 import { realLockParts, type LockParts } from "../stores/lock-crowd.ts";
 import { delicateSituations, situations } from "./situations.ts";
 import { MultiWatcher } from "./watcher.ts";
@@ -77,7 +77,9 @@ export function newMultiProtocol(replaced: Partial<MultiParts> = {}): MultiProto
     asEntry: multi.asEntry,
     slotOf: multi.slotOf,
     seconds: [1, 6],
-    newMachine: newKeyValueMachine,
+    staysAvailable: true,
+    takesLongValues: true,
+    newMachine: newStore,
     cast: (setting) => castOf(setting, parts),
   };
 }
@@ -88,9 +90,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const configuration = parts.configuration(sound);
   const { nodes, quorums } = sound;
   const { membersChange } = setting;
-  const mostSessions = setting.cornerCases ? drawMostSessions(setting) : undefined;
-  const { logBytes } = sound.limits;
-  const checkers = new MultiCheckers(quorums, sound, membersChange, logBytes, report, reached, mostSessions);
+  const checkers = new MultiCheckers({ ...sound, lease: configuration.lease }, setting);
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
   const replicas = new Replicas<multi.Message, multi.Entry>({
@@ -101,18 +101,18 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
         memberships: multi.firstMemberships(configuration),
       }),
     snapshots: parts.snapshots,
-    pace: drawPaceByBytes(randomness),
+    pace: drawPaceByBytes(randomness, setting.longValues),
     reached,
     refused: (node, why) => report("replicas", `node ${node} was sent what is no snapshot: ${why}`),
   });
   const leasedReads = new StatusCount("leasedReads", "reads-leased");
   const staleReads = new StatusCount("staleReads", "reads-stale");
   // A leader regularly asks former members to stop. If the leader had long times, that would happen too late for this
-  // run.
+  // run. In a mild run, elections must end before the deadline of a call.
   const timed = (node: number): multi.Configuration =>
-    membersChange ? configuration : withPatience(configuration, randomness.stream("patience", node));
+    membersChange || setting.isMild ? configuration : withPatience(configuration, randomness.stream("patience", node));
   const clients = {
-    access: () => (membersChange ? accessOf(() => checkers.consensus.members.members) : leaderAccess(nodes)),
+    access: () => accessOf(() => checkers.consensus.members.members),
     mostlyReads: configuration.lease !== undefined && drawMostlyReads(randomness.stream("reads")),
     newSession: parts.session,
     comesBack: parts.comesBack,
@@ -144,12 +144,13 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     leader: () => watcher.leader,
     nodeAs: (part) => watcher.nodeAs(part),
     delicate: delicateSituations(membersChange, configuration.lease !== undefined),
-    newRole(role, node, { random, clock }) {
+    newRole(role, node, { address, random, clock }) {
+      checkers.reads.starts(address, clock);
       switch (role) {
         case "proposer":
           return leasedReads.counts(parts.proposer(timed(node), node, random, clock));
         case "acceptor":
-          return parts.acceptor(configuration, node, clock);
+          return audited(parts.acceptor(configuration, node, clock), node, checkers.consensus);
         case "learner": {
           const learner = staleReads.counts(new multi.Learner(configuration, node, { clock, random }));
           return parts.learner(replicas.learns(node, learner), configuration, node, clock);
@@ -164,6 +165,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
       checkers,
       laterNodes,
       maySpare: (membership) => mayBeLost(membership.quorums) > 0,
+      losesWithinChanges: true,
       reached,
       report,
       ballotOf: (node) => watcher.ballotOf(node),
@@ -188,26 +190,25 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
 export function accessOf(members: () => readonly number[]): Access {
   return {
     ...leaderAccess(members()),
+    requestBytes: limits.largeValueBytes,
     get nodes() {
       return members();
     },
   };
 }
 
-function drawConfiguration(
-  randomness: Randomness,
-  { nodes: given, workload, membersChange }: Setting,
-): multi.Configuration {
+function drawConfiguration(randomness: Randomness, setting: Setting): multi.Configuration {
+  const { nodes: given, membersChange } = setting;
   const count = given ?? randomness.pick([3, 3, 3, 5, 5, 1, 2, 4]);
   const times = drawLeaderTimes(randomness);
-  const limits = drawLimits(randomness.stream("limits"), workload === undefined);
+  const bounds = drawLargeLimits(randomness.stream("limits"), setting);
   const sparing = randomness.stream("sparing");
   return multi.configurationOf(count, {
     identities: membersChange ? count + mostLater : count,
-    alphaSlots: limits.windowSlots + randomness.stream("alpha").pick([0, 0, 1, 5]),
+    alphaSlots: bounds.windowSlots + randomness.stream("alpha").pick([0, 0, 1, 5]),
     quorums: drawQuorums(randomness, count),
     learning: randomness.pick(["distinguished", "every"]),
-    lease: drawLease(randomness.stream("lease")),
+    lease: drawLease(randomness.stream("lease"), setting.isMild),
     // Most leaders wake other nodes as rarely as real ones.
     wakesFew: sparing.chance(0.8),
     timing: {
@@ -215,7 +216,7 @@ function drawConfiguration(
       idleHeartbeatTicks: Math.floor(times.electionTicks / 2),
       announceTicks: sparing.chance(0.8) ? 2 : 1,
     },
-    limits,
+    limits: bounds,
   });
 }
 

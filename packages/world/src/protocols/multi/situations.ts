@@ -20,11 +20,13 @@ export function delicateSituations(membersChange: boolean, hasLeases: boolean): 
 export const situations: Readonly<Record<string, string>> = {
   "members-behind-at-a-change": "members change while a member lacks slots that others have dropped from their logs",
   "last-holders-at-a-change": "members change while only one member has the slots that were dropped from the logs",
+  "disks-lost-within-a-change": "a disk is lost or damaged while members change",
   "members-unknown": "a node that was cut off asks only nodes that have left",
   "elections-within-a-change": "another node becomes leader between the choice of new members and their first slot",
   "old-leaders-refused": "a message of an earlier leader arrives after another one was elected",
   "old-leaders-at-a-restart": "such a message is the first one that an acceptor answers after a restart",
   "leaders-again": "the same node is elected twice in succession",
+  "shared-values": "a frame refers to a long value in shared memory",
   "lost-names": "a power failure undoes the renaming or removal of a file",
   "sessions-forgotten": "there are more sessions than replicas remember",
   "calls-at-once": "a client makes many calls at once after the faults",

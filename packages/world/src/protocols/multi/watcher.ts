@@ -59,6 +59,11 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     super.sent(from, to, message);
   }
 
+  received(from: Address, to: Address, message: multi.Message): void {
+    if (message.kind === "Read")
+      this.#checkers.reads.arrives({ leader: nodeOf(to), client: from, query: message.query });
+  }
+
   recovered(address: Address, entry: multi.Entry): void {
     const log = this.lives.recovering(address);
     if (log === undefined) return;
@@ -75,7 +80,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
 
   durable(address: Address, entry: multi.Entry): void {
     const node = nodeOf(address);
-    const { consensus, snapshots } = this.#checkers;
+    const { consensus, snapshots, copies } = this.#checkers;
     if (roleOf(address) === "proposer" && entry.kind === "Prepare") consensus.durableBallot(node, entry.ballot);
     if (roleOf(address) !== "acceptor") return;
     this.#reached.durable(entry);
@@ -87,9 +92,13 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
       case "Accept":
         consensus.durableVote(node, entry.ballot, entry.slot, entry.value);
         snapshots.holds(node, entry.slot, entry.value.length);
+        copies.logs(node, entry.slot, entry.value);
         return this.#checkers.advance();
       case "Trim":
+        this.#catchUp.keeps(address, entry);
+        return copies.trims(node, entry.slot);
       case "Chosen":
+        for (const [index, { value }] of entry.values.entries()) copies.logs(node, entry.from + index, value);
         return this.#catchUp.keeps(address, entry);
     }
   }
@@ -97,7 +106,10 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
   delivered(address: Address, delivery: multi.Delivery): void {
     this.#reached.delivered(delivery);
     if (delivery.kind === "read") this.#fullDisks.reads(nodeOf(address));
-    if (delivery.kind === "removed") this.#reached.count("nodes-left");
+    if (delivery.kind === "removed") {
+      this.#reached.count("nodes-left");
+      this.#checkers.copies.releases(`node ${nodeOf(address)} stops for good`, delivery.from);
+    }
     if (delivery.kind === "clock") {
       // Leases allow for the worst clocks of the simulated world, so no node may find a clock wrong.
       this.#options.report(
@@ -124,31 +136,44 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
   }
 
   protected sentByProposer(from: Address, message: multi.Message): void {
-    const { consensus } = this.#checkers;
+    const { consensus, counted, reads, copies } = this.#checkers;
+    const node = nodeOf(from);
     switch (message.kind) {
       case "Prepare":
-      case "Heartbeat":
         return this.leads(from, message);
+      case "Heartbeat":
+        this.leads(from, message);
+        reads.asks(node, message.ballot, message.round);
+        return counted.commits(message.ballot, message.commitPoint);
       case "Accept":
         this.uses(from, message.ballot);
         consensus.claims(showAddress(from), message.commitPoint);
-        if (consensus.proposes(message.ballot, message.slot, message.value)) this.#reached.proposed(message);
-        return;
+        counted.commits(message.ballot, message.commitPoint);
+        if (!consensus.proposes(message.ballot, message.slot, message.value)) return;
+        counted.proposes(message.ballot, message.slot);
+        return this.#reached.proposed(message);
       case "Learned":
-        return consensus.learns(showAddress(from), message.slot, message.value);
+        consensus.learns(showAddress(from), message.slot, message.value);
+        return counted.commits(this.ballotOf(node), message.slot);
+      case "ReadAt":
+        return reads.answers({ leader: node, ...message }, this.ballotOf(node), message.slot);
+      case "Reconfigured":
+        return copies.releases(`node ${node} reports a change of members as done`, message.from);
       default:
         return;
     }
   }
 
   protected sentByAcceptor(from: Address, message: multi.Message): void {
-    const { consensus } = this.#checkers;
+    const { consensus, counted, reads } = this.#checkers;
     const node = nodeOf(from);
     switch (message.kind) {
       case "Promised":
         consensus.promises(node, message);
+        reads.promises(node, message.ballot);
         return consensus.claims(showAddress(from), message.chosenThrough);
       case "Accepted":
+        counted.votes(node, message.ballot, message.slot);
         return consensus.votes(node, message.ballot, message.slot);
       case "AcceptedValue":
         consensus.claims(showAddress(from), message.commitPoint);
@@ -158,6 +183,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         return consensus.learns(showAddress(from), message.slot, message.value);
       case "HeartbeatAck":
         consensus.claims(showAddress(from), message.chosenThrough);
+        reads.confirms(node, message.ballot, message.round);
         return consensus.confirms(node, message.ballot);
       case "Chosen":
         return this.#catchUp.says(from, message);

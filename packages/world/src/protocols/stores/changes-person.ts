@@ -67,7 +67,7 @@ export class ChangesPerson extends StorePerson {
     } catch (failure) {
       if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
       this.options.reached("changes-compacted");
-      this.#checker.begins(failure.revision);
+      this.#checker.skipsTo(failure.revision);
       return undefined;
     }
   }

@@ -6,6 +6,7 @@ import { StoreError, type Operation, type Transaction } from "@synod/machines";
 import { encodePagedTransaction } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import type { Routine } from "@synod/client/routines";
+import { showTransaction } from "../../check/store-answers.ts";
 import { StorePerson } from "./store-person.ts";
 import { drawTransaction } from "./transactions.ts";
 
@@ -33,7 +34,7 @@ export class LeasePerson extends StorePerson {
     this.#leases = [lease, ...this.#leases.slice(0, 1)];
     yield* this.#write(lease);
     for (let times = randomness.integer(0, 4); times > 0; times--) yield* this.#writeAnything();
-    for (let times = randomness.integer(0, 4); times > 0; times--) {
+    for (let times = randomness.integer(0, 4); times > 0 && !this.isFinishing; times--) {
       yield* this.mayLeave();
       yield* this.pause(randomness.integer(0, 900 * ttl));
       yield* this.calls.renew(lease);
@@ -58,8 +59,7 @@ export class LeasePerson extends StorePerson {
   /** Writes a key of its own, and either writes or deletes a shared key. */
   *#write(lease: bigint): Routine<void> {
     const { address, randomness } = this.surroundings;
-    this.#written += 1;
-    const value = encoder.encode(`${address}.${this.#written}`);
+    const value = this.#newValue();
     const shared = encoder.encode(randomness.pick(sharedKeys));
     const own: Operation = { kind: "put", key: encoder.encode(`s/${address}`), value, lease };
     yield* this.#transact({
@@ -70,8 +70,8 @@ export class LeasePerson extends StorePerson {
   }
 
   *#writeAnything(): Routine<void> {
-    const { address, randomness } = this.surroundings;
-    const value = encoder.encode(`${address}.${(this.#written += 1)}`);
+    const { randomness } = this.surroundings;
+    const value = this.#newValue();
     const drawn = drawTransaction(randomness, { leases: this.#leases, revision: this.options.store.known, value });
     // This comparison always holds. It makes the bytes of the transaction unique.
     const unique = { key: value, target: "version", is: "equal", operand: 0 } as const;
@@ -82,11 +82,19 @@ export class LeasePerson extends StorePerson {
     }
   }
 
+  /** A value that nobody else writes. */
+  #newValue(): Uint8Array {
+    const { address, randomness } = this.surroundings;
+    const text = `${address}.${(this.#written += 1)};`;
+    const isLong = this.options.longValues && randomness.chance(0.3);
+    return encoder.encode(isLong ? text.padEnd(randomness.integer(1024, 5000), text) : text);
+  }
+
   *#transact(transaction: Transaction): Routine<void> {
     try {
-      const { revision, succeeded } = yield* this.calls.transact(transaction);
-      this.#judge(transaction, `${succeeded} at revision ${revision}`);
-      this.options.store.tells(revision);
+      const reply = yield* this.calls.transact(transaction);
+      this.#judge(transaction, showTransaction(reply));
+      this.options.store.tells(reply.revision);
       this.options.reached("transactions");
     } catch (failure) {
       if (failure instanceof StoreError) this.#judge(transaction, failure.reason);
@@ -98,7 +106,7 @@ export class LeasePerson extends StorePerson {
     const command = new ByteWriter();
     encodePagedTransaction(command, transaction);
     const outcome = this.options.store.outcomeOf(command.view());
-    const expected = outcome && (outcome.refusal ?? `${outcome.succeeded} at revision ${outcome.revision}`);
+    const expected = outcome && (outcome.refusal ?? showTransaction(outcome));
     if (answer !== expected)
       this.options.report("changes", `${this.name} gets ${answer} for a transaction, but should get ${expected}`);
   }

@@ -5,6 +5,7 @@
 import { limits } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import type { Randomness } from "../../base/randomness.ts";
+import type { Setting } from "../../protocol.ts";
 
 /** Room for the largest request of the protocol's own workload, and a few more. */
 const smallQueueBytes = 2048;
@@ -27,7 +28,12 @@ export function drawLimits(randomness: Randomness, smallRequests: boolean): mult
   };
 }
 
+/** The same for the protocols whose requests may be as long as those of etcd. */
+export function drawLargeLimits(randomness: Randomness, { workload, longValues }: Setting): multi.Bounds {
+  return { ...drawLimits(randomness, workload === undefined && !longValues), valueBytes: limits.largeValueBytes };
+}
+
 /** The size of the parts in which a snapshot is sent. */
-export function drawPartBytes(randomness: Randomness): number {
-  return randomness.pick([50, 500, limits.snapshotPartBytes]);
+export function drawPartBytes(randomness: Randomness, longValues = false): number {
+  return randomness.pick([...(longValues ? [20_000, 60_000] : [50, 500]), limits.snapshotPartBytes]);
 }

@@ -11,7 +11,7 @@ import type { ChosenSlots, ReplicaCheckers } from "./replica-checkers.ts";
 import { WatchPerson } from "./watch-person.ts";
 
 /** The probability that a run has such clients. */
-const chance = 0.4;
+const chance = 0.3;
 const prefixes = ["", "a", "done/", "lock/"];
 
 /** The functions that these clients use. All are real, unless an exhibit of the museum replaces one. */
@@ -28,8 +28,6 @@ export interface LockCrowdOptions {
   readonly checkers: ReplicaCheckers<ChosenSlots>;
   readonly access: () => Access;
   readonly parts: LockParts;
-  /** Whether the replicas begin with the store that the checkers name. */
-  readonly mayHaveRevisions: boolean;
 }
 
 type NewPerson = (
@@ -38,19 +36,13 @@ type NewPerson = (
 ) => Person<ServiceMessage>;
 
 /** Creates the clients. There are none if the workload does not use the key-value store. */
-export function drawLockCrowd({
-  setting,
-  checkers,
-  access,
-  parts,
-  mayHaveRevisions,
-}: LockCrowdOptions): readonly NewPerson[] {
+export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOptions): readonly NewPerson[] {
   const { report, reached, machine, workload, locksAndWatches } = setting;
   const randomness = setting.randomness.stream("locks");
   if (machine !== undefined || workload !== undefined || access().unordered === true) return [];
   if (!(locksAndWatches ?? randomness.chance(chance))) return [];
   const locks = new LockChecker(report);
-  const written = checkers.recordWrites(mayHaveRevisions && setting.randomness.stream("new-store").chance(0.5));
+  const written = checkers.recordWrites();
   const count = (name: string): void => reached.count(name);
   const newStore = (process: ClientProcess): LockStore =>
     parts.lockStore(lockStoreOf(checkers.watchedSession(process.session), () => process.isOver));

@@ -4,7 +4,7 @@
  */
 import { StoreError, type PageRequest, type RangePage } from "@synod/machines";
 import type { readRange, Routine } from "@synod/client/routines";
-import { showRecord } from "../../check/changes.ts";
+import { showRecord } from "../../check/store-answers.ts";
 import { allKeys } from "../../check/recorded-store.ts";
 import { StorePerson, type StorePersonOptions } from "./store-person.ts";
 
@@ -72,7 +72,11 @@ export class RangePerson extends StorePerson {
       const page = yield* this.calls.page({ ...request, limit: pageRecords });
       return { ...page, more: false, endsEarly: page.more };
     } catch (failure) {
-      if (failure instanceof StoreError && failure.reason === "compacted") this.options.reached("ranges-compacted");
+      if (!(failure instanceof StoreError)) throw failure;
+      const { store, report, reached } = this.options;
+      const { revision = store.revision } = request;
+      if (failure.reason === "compacted" && revision < store.compacted) reached("ranges-compacted");
+      else report("ranges", `${this.name} is refused a page of revision ${revision}: ${failure.reason}`);
       throw failure;
     }
   }

@@ -2,12 +2,13 @@
  * The checkers for any protocol that replicates a state machine through a log, and their connections to replicas and
  * clients. A checker of the protocol itself determines the chosen values.
  */
-import { isMembershipValue, limits, noOp, type Value } from "@synod/protocol";
+import { limits, noOp, type Value } from "@synod/protocol";
 import { newKeyValueMachine, newStore, Replica, type ReplicaOptions, type StateMachine } from "@synod/machines";
 import type { Session } from "@synod/client";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import { AskedRequests } from "../../check/asked.ts";
 import { DeliveryChecker } from "../../check/delivery.ts";
+import { isMembershipValue } from "../../check/members.ts";
 import { OnceChecker } from "../../check/once.ts";
 import { ReplicasChecker } from "../../check/replicas.ts";
 import { SnapshotsChecker } from "../../check/snapshots.ts";
@@ -62,6 +63,8 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   readonly consensus: Consensus;
   readonly delivery: DeliveryChecker;
   readonly snapshots: SnapshotsChecker;
+  /** Whether replicas begin with the store of a new cluster, or with that of an earlier release. */
+  hasRevisions = false;
   /** The command that is about to be requested. */
   readonly #command = new ByteWriter();
   readonly #replicas: ReplicasChecker;
@@ -165,19 +168,19 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   }
 
   /** Records the values of the store's keys, beginning with the first slot. */
-  recordWrites(hasRevisions: boolean): WrittenKeys {
-    this.#written ??= new WrittenKeys(hasRevisions);
+  recordWrites(): WrittenKeys {
+    this.#written ??= new WrittenKeys(this.hasRevisions);
     return this.#written;
   }
 
-  /** The store with which a replica begins: that of a new cluster, or that of an earlier release. */
+  /** The store with which a replica begins. */
   newStore(): StateMachine {
-    return this.#written?.hasRevisions === true ? newStore() : newKeyValueMachine();
+    return this.hasRevisions ? newStore() : newKeyValueMachine();
   }
 
   /** Records the changes and leases of a store with revisions, beginning with the first slot. */
   recordStore(now: () => number, report: Report): RecordedStore {
-    this.#store ??= new RecordedStore(now, report, this.#reached);
+    this.#store ??= new RecordedStore(this.hasRevisions, now, report, this.#reached);
     return this.#store;
   }
 

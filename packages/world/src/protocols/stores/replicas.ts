@@ -20,10 +20,10 @@ export type SnapshotPace = Pick<
  * Snapshots after a number of applied bytes. They are frequent, so that logs are trimmed and learners that are behind
  * need a snapshot.
  */
-export function drawPaceByBytes(randomness: Randomness): SnapshotPace {
+export function drawPaceByBytes(randomness: Randomness, longValues = false): SnapshotPace {
   return {
     snapshotBytes: randomness.pick([200, 2000, 20_000]),
-    snapshotPartBytes: drawPartBytes(randomness.stream("parts")),
+    snapshotPartBytes: drawPartBytes(randomness.stream("parts"), longValues),
   };
 }
 

@@ -2,7 +2,7 @@
  * The common part of the simulations for all protocols that replicate a state machine: clients, replicas, and the
  * condition for the end of a run.
  */
-import type { Address } from "@synod/protocol";
+import { limits, type Address } from "@synod/protocol";
 import type { Cast, Life, Setting } from "../../protocol.ts";
 import type { Tally } from "../../base/tally.ts";
 import type { ServiceMessage } from "@synod/protocol";
@@ -11,6 +11,8 @@ import type { Person, PersonSurroundings } from "../../protocol.ts";
 import { drawCrowd, newSessionCrowd, type CrowdOptions } from "./crowd.ts";
 import { drawLockCrowd, realLockParts, type LockParts } from "./lock-crowd.ts";
 import { keyValueWorkload } from "../../workloads/key-value.ts";
+import { drawLongValues } from "../../workloads/long-values.ts";
+import type { Workload } from "../../workloads/workload.ts";
 import type { ChosenSlots, ReplicaCheckers } from "./replica-checkers.ts";
 import type { Replicas } from "./replicas.ts";
 import { openRoleLog, type RoleLogParts } from "./role-log.ts";
@@ -31,6 +33,9 @@ export interface StoreOptions<Message, Entry> {
 
 const roles = ["proposer", "acceptor", "learner"] as const;
 
+/** The probability that replicas begin with the store of a new cluster. The others have that of an earlier release. */
+const newStoreChance = 0.85;
+
 /** Creates the common part. A protocol adds its roles, their watcher, and the number of nodes that it can lose. */
 export function storeCast<Message, Entry>({
   setting,
@@ -42,20 +47,23 @@ export function storeCast<Message, Entry>({
   locks = realLockParts,
   revisions,
 }: StoreOptions<Message, Entry>) {
-  const { randomness, workload = keyValueWorkload } = setting;
+  const { randomness } = setting;
+  const { access } = clients;
+  const mayHaveRevisions = access().answers === 1 && access().unordered !== true;
+  const { earlierStore = !randomness.stream("new-store").chance(newStoreChance) } = setting;
+  checkers.hasRevisions = mayHaveRevisions && !earlierStore;
+  const workload = setting.workload ?? drawWorkload(setting, checkers.hasRevisions);
   const { people, thinkMicroseconds } = drawCrowd(randomness.stream("crowd"));
   const newSessionPerson = newSessionCrowd({
     ...clients,
     workload: checkers.watchedWorkload(workload),
     thinkMicroseconds,
   });
-  const { access } = clients;
   const lockCrowd = drawLockCrowd({
     setting,
     checkers,
     access,
     parts: locks,
-    mayHaveRevisions: access().answers === 1,
   });
   // The checker of watches does not follow a store whose revisions begin during the run.
   const others =
@@ -82,6 +90,11 @@ export function storeCast<Message, Entry>({
     unsettled: (isUp: (address: Address) => boolean) => replicas.unsettled(nodes, isUp),
     finalCheck: () => checkers.finish(),
   };
+}
+
+function drawWorkload({ randomness, longValues, machine }: Setting, hasRevisions: boolean): Workload {
+  if (!longValues || machine !== undefined) return keyValueWorkload;
+  return drawLongValues(randomness.stream("long-values"), hasRevisions ? limits.largeStoredBytes : limits.storedBytes);
 }
 
 /** The condition for a stable leader: if a quorum hears it, it remains the leader, even if nothing happens. */

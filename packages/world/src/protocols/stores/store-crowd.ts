@@ -11,7 +11,7 @@ import { StoreCalls } from "./store-calls.ts";
 import type { StorePersonOptions } from "./store-person.ts";
 
 /** The probability that a run without locks has such clients. */
-const chance = 0.4;
+const chance = 0.6;
 
 /** The functions that these clients use. All are real, unless an exhibit of the museum replaces one. */
 export interface StoreParts {
@@ -40,6 +40,7 @@ export function drawStoreCrowd({ setting, checkers, access, parts }: StoreCrowdO
     askReplica,
     access: access(),
     store,
+    longValues: setting.longValues,
     newCalls: ({ session }) => new StoreCalls(checkers.watchedSession(session)),
     report,
     reached: (name) => reached.count(name),

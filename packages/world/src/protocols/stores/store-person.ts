@@ -8,6 +8,7 @@ import { isExpected, type StoreCalls } from "./store-calls.ts";
 
 export interface StorePersonOptions extends ProcessPersonOptions {
   readonly store: RecordedStore;
+  readonly longValues: boolean;
   readonly newCalls: (process: ClientProcess) => StoreCalls;
   readonly report: Report;
   readonly reached: (name: string) => void;

@@ -1,10 +1,12 @@
 /** Draws transactions of every kind, including those that the store must refuse. */
-import type { Comparison, KeyRange, Operation, Transaction } from "@synod/machines";
+import type { Comparison, KeyRange, Operation, RangeRequest, Transaction } from "@synod/machines";
 import type { Randomness } from "../../base/randomness.ts";
 
 const encoder = new TextEncoder();
 const keys = ["s/a", "s/b", "s/c", "s/ca"].map((key) => encoder.encode(key));
 const ends = ["s/b", "s/c", "s/d"].map((key) => encoder.encode(key));
+/** All keys that such transactions write. */
+const allKeys: KeyRange = { key: encoder.encode("s/"), end: encoder.encode("t") };
 
 /** What a client knows. Its leases may have ended, and its revision may be compacted. */
 export interface Knowledge {
@@ -29,6 +31,21 @@ function drawRange(randomness: Randomness): KeyRange {
   return { key: randomness.pick(keys), end: randomness.chance(0.3) ? randomness.pick(ends) : undefined };
 }
 
+function drawRangeRequest(randomness: Randomness, { revision }: Knowledge): RangeRequest {
+  const recent = (): number => Math.max(0, revision - randomness.integer(0, randomness.pick([3, 30])));
+  const bound = (): number => (randomness.chance(0.1) ? recent() : 0);
+  const by = randomness.pick(["key", "key", "version", "createRevision", "modRevision", "value"] as const);
+  return {
+    ...(randomness.chance(0.5) ? drawRange(randomness) : allKeys),
+    revision: randomness.pick([0, 0, 0, recent(), recent(), revision + 20]),
+    limit: randomness.pick([0, 0, 1, 2]),
+    order: { by, descending: randomness.chance(0.3) },
+    keysOnly: randomness.chance(0.2),
+    countOnly: randomness.chance(0.1),
+    ...{ minModRevision: bound(), maxModRevision: bound(), minCreateRevision: bound(), maxCreateRevision: bound() },
+  };
+}
+
 function drawComparison(randomness: Randomness, { leases, revision, value }: Knowledge): Comparison {
   const target = randomness.pick(["value", "version", "createRevision", "modRevision", "lease"] as const);
   const recent = Math.max(0, revision - randomness.integer(0, 5));
@@ -47,14 +64,14 @@ function drawOperation(randomness: Randomness, known: Knowledge, depth: number):
   const kind = randomness.pick(["put", "put", "put", "delete", "range", "transaction"] as const);
   if (kind === "transaction" && depth < 2) return { kind, transaction: drawTransaction(randomness, known, depth + 1) };
   if (kind === "delete") return { kind, ...drawRange(randomness), previous: randomness.chance(0.5) };
-  if (kind === "range")
-    return { kind, ...drawRange(randomness), revision: randomness.pick([0, 0, known.revision, known.revision + 20]) };
+  if (kind === "range") return { kind, ...drawRangeRequest(randomness, known) };
   const [keepValue, keepLease] = [randomness.chance(0.1), randomness.chance(0.1)];
   return {
     kind: "put",
     key: randomness.pick(keys),
     value: known.value,
     lease: randomness.pick([0n, 0n, ...known.leases]),
+    previous: randomness.chance(0.5),
     keepValue,
     keepLease,
   };
