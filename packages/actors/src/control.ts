@@ -129,6 +129,8 @@ export interface WorkerControl {
   answer(client: Endpoint, text: string): void;
   /** Uses these keys for new connections. */
   renew(tls: TlsKeys): void;
+  /** Reports the present addresses of other nodes. */
+  locate(addresses: Readonly<Record<number, string>>): void;
   /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
   stop(node: number): Promise<void>;
   /** Stops all roles, and closes their storage and the connections. */
@@ -151,6 +153,8 @@ export interface WorkerNotice {
   readonly message: string;
   /** For a failure: the cause may disappear, as when the disk is full, so the storage is worth trying again. */
   readonly mayPass?: boolean;
+  /** For a failure: the role has lost its promises, so the node must be replaced. */
+  readonly isLost?: boolean;
 }
 
 /** A question of a client to this node, separate from the protocol. */
@@ -166,6 +170,8 @@ export interface Question {
 /** The kind of an event that the supervisor reports. */
 export type NoticeEvent =
   | "started"
+  | "waiting"
+  | "members"
   | "ended"
   | "connected"
   | "disconnected"

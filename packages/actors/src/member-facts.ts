@@ -2,7 +2,13 @@
  * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import { StoreWithMachines, Versions, type MachineDefinition, type StateMachine } from "@synod/machines/internal";
+import {
+  builtInMachines,
+  StoreWithMachines,
+  Versions,
+  type MachineDefinition,
+  type StateMachine,
+} from "@synod/machines/internal";
 import { storeFormat, type QuotaWish } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
@@ -14,8 +20,15 @@ export class MemberFacts {
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
 
-  /** @param node the number of this node, if the others are in other processes */
-  constructor(wish: QuotaWish | undefined, node?: number) {
+  /** The facts of a member that has not greeted this node. */
+  readonly #assumed: Facts | undefined;
+
+  /**
+   * @param node the number of this node, if the others are in other processes
+   * @param isPeer every peer has the first version of each built-in machine, and a wiped peer needs one of them to return
+   */
+  constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
+    this.#assumed = isPeer ? new Versions(builtInMachines.filter(({ version }) => version === 1)).facts : undefined;
     this.own = { store: storeFormat, ...wish, node };
     this.#greeted = node === undefined ? undefined : new Map([[node, this.own]]);
   }
@@ -23,7 +36,7 @@ export class MemberFacts {
   /** The facts of each member; undefined for one that has not greeted this node. */
   get all(): readonly (Facts | undefined)[] {
     const greeted = this.#greeted;
-    return greeted === undefined ? [this.own] : this.#members.map((node) => greeted.get(node));
+    return greeted === undefined ? [this.own] : this.#members.map((node) => greeted.get(node) ?? this.#assumed);
   }
 
   /** The replica of this node runs this machine, and its cluster began with these members. */

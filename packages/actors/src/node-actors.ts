@@ -130,7 +130,7 @@ export class NodeActors {
     const { network } = this.#settings;
     const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(network)}` : "";
     const mayPass = reason === "full" || reason === "io";
-    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass });
+    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost: reason === "corrupt" });
   }
 }
 

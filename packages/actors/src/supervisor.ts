@@ -60,6 +60,8 @@ export interface SupervisorSettings {
   readonly onQuestion?: Answering;
   /** Called when a removed node has ended for good. */
   readonly onRemoved?: (node: number) => void;
+  /** Called when a role has lost its promises. */
+  readonly onLost?: (why: string) => void;
   /** Called when a thread has ended too often and stays down. */
   readonly onGivenUp?: (why: string) => void;
 }
@@ -333,9 +335,18 @@ export class Supervisor {
     for (const [, thread] of this.#threads()) yield* thread.renew(tls);
   });
 
+  /** Reports the present addresses of other nodes. */
+  readonly locate = Effect.fnUntraced(
+    { self: this },
+    function* (this: Supervisor, addresses: Readonly<Record<number, string>>) {
+      for (const [, thread] of this.#threads()) yield* thread.locate(addresses);
+    },
+  );
+
   #handleNotice(child: Child, notice: WorkerNotice): void {
     if (notice.kind === "failed") {
       child.failed.set(notice.role, notice.message);
+      if (notice.isLost === true) this.#settings.onLost?.(notice.message);
       if (notice.mayPass === true && child.retriedStart !== child.starts) {
         child.retriedStart = child.starts;
         runFork(Effect.forkIn(this.#retry(child), this.#scope));

@@ -24,6 +24,8 @@ export interface ActorThread {
   readonly snapshot: Effect.Effect<void, ActorError>;
   /** Sends the answer to a question of a client. */
   readonly answer: (client: Endpoint, text: string) => Effect.Effect<void, ActorError>;
+  /** Reports the present addresses of other nodes. */
+  readonly locate: (addresses: Readonly<Record<number, string>>) => Effect.Effect<void, ActorError>;
   /** Renews the keys for the network. */
   readonly renew: (tls: TlsKeys) => Effect.Effect<void, ActorError>;
   /**
@@ -84,6 +86,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     snapshot: ask((remote) => remote.snapshot()),
     answer: (client, text) => ask((remote) => remote.answer(client, text)),
     renew: (tls) => ask((remote) => remote.renew(tls)),
+    locate: (addresses) => ask((remote) => remote.locate(addresses)),
     kill: leave("kill"),
     ended,
   };

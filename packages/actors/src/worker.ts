@@ -26,7 +26,7 @@ const settings: ThreadSettings = workerData;
 const ports = new MessagePortTransport({ bell: settings.bell });
 /** Records the applied commands, to compare them with those of other nodes. */
 const applied = settings.network && new AppliedValues();
-const facts = new MemberFacts(settings.quota, settings.network && settings.node);
+const facts = new MemberFacts(settings.quota, settings.network && settings.node, settings.network?.isPeer);
 const link = settings.network && (await openLink(settings.network));
 const transport = link?.transport ?? ports;
 const protocol = await loadProtocol(settings.protocol);
@@ -139,6 +139,9 @@ const control: WorkerControl = {
   },
   renew(tls) {
     link?.renew(tls);
+  },
+  locate(addresses) {
+    link?.locate(addresses);
   },
   async stop(node) {
     const stopped = nodes.get(node)?.stop();

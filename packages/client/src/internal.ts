@@ -6,3 +6,4 @@ export type { RangePage } from "@synod/machines";
 export { continued } from "./key-value/changes.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
+export { requireKnown, type Known } from "./base/known-options.ts";

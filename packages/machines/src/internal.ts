@@ -8,3 +8,4 @@ export { inProgramOnly, setDefinitionLoader } from "./defined/registry.ts";
 export { StoreWithMachines, type MachinesHost } from "./defined/store-with-machines.ts";
 export { Versions } from "./defined/versions.ts";
 export { encodeCheck, encodeHalted, isOfClient, type Check } from "@synod/replica/internal";
+export { peerNames } from "./peer-names.ts";

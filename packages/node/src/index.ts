@@ -7,5 +7,7 @@ export type { Sources } from "./config/sources.ts";
 export { clientVariables, nodeVariables, type ClientFlag, type NodeFlag } from "./config/variables.ts";
 export { readTextFile } from "./config/text-file.ts";
 export { readKeys, watchKeys } from "./keys.ts";
-export * from "./node.ts";
+export { keysFromSecret } from "./certificates/secret.ts";
+export { joinCluster, type JoinOptions } from "./peers/join.ts";
+export { etcdUrlOf, makeNodeFolder, Node, type NodeError, type NodeOptions, type NodeStatus } from "./node.ts";
 export * from "./observe/log-line.ts";

@@ -8,11 +8,11 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { unwatchFile, watchFile } from "node:fs";
 import { createSecureContext } from "node:tls";
-import { checkNodeFiles } from "./certificates/certificate-files.ts";
+import { checkCertificateFiles, checkNodeFiles } from "./certificates/certificate-files.ts";
 import type { CertificateFiles, NodeConfig } from "./config/node-config.ts";
 
 /** A node and its certificate files. */
-export type KeyHolder = Pick<NodeConfig, "cluster" | "node" | "tls">;
+export type KeyHolder = Pick<NodeConfig, "cluster" | "node" | "tls" | "isPeer">;
 
 /** How often the files are checked, in milliseconds. */
 const lookMs = 10_000;
@@ -53,8 +53,8 @@ export function watchKeys(
 }
 
 /** @throws Error when the files do not belong to the node, or are not valid now */
-function keysOf(files: CertificateFiles, holder: Pick<KeyHolder, "cluster" | "node">): TlsKeys {
-  const { texts, faults } = checkNodeFiles(files, holder);
+function keysOf(files: CertificateFiles, holder: Omit<KeyHolder, "tls">): TlsKeys {
+  const { texts, faults } = holder.isPeer === true ? checkCertificateFiles(files) : checkNodeFiles(files, holder);
   if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
   const { authority = "", certificate, key } = texts;
   // OpenSSL checks more than the code above, such as the length of the key.

@@ -45,6 +45,8 @@ export interface NodeOptions {
   readonly onRemoved?: () => void;
   /** Called when the thread of the roles has ended too often and stays down. Only a new process can help. */
   readonly onGivenUp?: (why: string) => void;
+  /** Only for the peer that runs the node. */
+  readonly peer?: { readonly answer: (question: unknown) => Promise<unknown>; readonly onLost: (why: string) => void };
 }
 
 export type NodeError = ConfigurationError | StorageError | ActorError;
@@ -61,11 +63,19 @@ export interface NodeStatus {
 
 const abilities = [revisionsAbility, storeFormat];
 
+const supervisors = new WeakMap<Node, Supervisor>();
+
+/** Tells a node the present addresses of other nodes. A thread that has just ended gets them with the next call. */
+export function locate(node: Node, addresses: Readonly<Record<number, string>>): Promise<void> {
+  return runPromise(Effect.ignore(supervisors.get(node)?.locate(addresses) ?? Effect.void));
+}
+
 export class Node implements AsyncDisposable {
   readonly config: NodeConfig;
   readonly #supervisor: Supervisor;
   readonly #backups: Backups;
   readonly #observedAt: () => Place | undefined;
+  #peer: NodeOptions["peer"];
   #close: () => Promise<void> = async () => undefined;
 
   private constructor(
@@ -118,8 +128,11 @@ export class Node implements AsyncDisposable {
       access: plan.access,
       listen: config.listen,
       advertise: showPlace(config.advertise),
+      isPeer: config.isPeer,
       nodes: Object.fromEntries(
-        Object.entries({ ...config.joined, ...config.nodes }).map(([number, place]) => [number, showPlace(place)]),
+        Object.entries(config.isPeer ? { [node]: config.advertise } : { ...config.joined, ...config.nodes }).map(
+          ([number, place]) => [number, showPlace(place)],
+        ),
       ),
       tls: keys,
       tokens: config.clients.tokens,
@@ -128,6 +141,7 @@ export class Node implements AsyncDisposable {
     const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
     observer.shows(keys);
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
+    const whenStarted = Promise.withResolvers<Node>();
     const running = yield* Deferred.make<Supervisor>();
     const renew = (renewed: TlsKeys): void => {
       observer.shows(renewed);
@@ -147,8 +161,8 @@ export class Node implements AsyncDisposable {
       onNotice,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
-      // Clients can connect only when `started` is set.
-      onQuestion: (question) => started.answer(question),
+      ...(options.peer && { onLost: options.peer.onLost }),
+      onQuestion: async (question) => (await whenStarted.promise).answer(question),
     });
     yield* Deferred.succeed(running, supervisor);
     observer.watch(supervisor);
@@ -165,6 +179,9 @@ export class Node implements AsyncDisposable {
       (opened) => Effect.sync(() => opened.close()),
     );
     const started = new Node(config, supervisor, backups, observedAt);
+    started.#peer = options.peer;
+    supervisors.set(started, supervisor);
+    whenStarted.resolve(started);
     return started;
   });
 
@@ -192,8 +209,11 @@ export class Node implements AsyncDisposable {
 
   /** Answers a question of a client to this node. Question and answer are JSON. */
   async answer({ text, may }: Question): Promise<string | undefined> {
-    const { id, ask, backup } = readQuestion(text);
+    const question = readQuestion(text);
+    const { id, ask, backup } = question;
     if (ask === "status") return JSON.stringify({ id, answer: await this.status() });
+    if (ask === "peer" && this.#peer !== undefined)
+      return JSON.stringify({ id, answer: await this.#peer.answer(question) });
     const refuse = (why: string): string => JSON.stringify({ id, refused: `node ${this.config.node} ${why}` });
     if (ask !== "backup") return refuse(`does not know the question ${nameSaid(ask)}`);
     if (may !== "administer") return refuse("gives backups only to clients with the `administer` permission");

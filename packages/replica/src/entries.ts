@@ -140,9 +140,14 @@ export function isRead(command: Uint8Array): boolean {
  * @param calls a complete entry, or a read that a `QueryWriter` has written
  */
 export function hasCallOfKind(calls: Uint8Array, isEntry: boolean, kinds: ReadonlySet<number>): boolean {
+  return hasCall(calls, isEntry, (at) => kinds.has(calls[at] ?? -1));
+}
+
+/** Like `hasCallOfKind`, with a test for the offset at which a call begins. */
+export function hasCall(calls: Uint8Array, isEntry: boolean, matches: (at: number) => boolean): boolean {
   let at = isEntry ? (callsStarts.get(calls[4]) ?? calls.length) : queryStartBytes;
   for (; at + 4 < calls.length; at += 4 + u32(calls, at)) {
-    if (u32(calls, at) > 0 && kinds.has(calls[at + 4] ?? -1)) return true;
+    if (u32(calls, at) > 0 && matches(at + 4)) return true;
   }
   return false;
 }

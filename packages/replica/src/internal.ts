@@ -1,7 +1,7 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export * from "./index.ts";
 export type { DueCommand, DueHost, NodeFacts } from "./due-commands.ts";
-export { encodeCheck, encodeDue, firstCommandKind, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
+export { encodeCheck, encodeDue, firstCommandKind, hasCall, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
 export { encodeHalted } from "./replies.ts";
 export { messageOf } from "./error-message.ts";
 export { LastWrites } from "./last-writes.ts";

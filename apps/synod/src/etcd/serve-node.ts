@@ -33,7 +33,7 @@ export const serveNode = Effect.fnUntraced(function* (
           store: cluster.client({ replica: node }),
           history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes },
           tls: shown && tlsOptionsOf(shown),
-          permissionOf: permissionsOf(own),
+          permissionOf: permissionsOf(config.isPeer ? undefined : own),
           cluster: clusterSource({
             name,
             node,

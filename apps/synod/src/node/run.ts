@@ -1,6 +1,7 @@
 /** `synod node`: runs one node of a cluster until it is stopped. */
 import { formatNotice, loadNodeConfig, logFormats, Node, nodeVariables } from "@synod/node";
 import type { LogFormat, Notice, NodeFlag } from "@synod/node";
+import { hasPeers, loadPeerConfig } from "@synod/node/internal";
 import { showPlace } from "@synod/transports/network";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
@@ -9,6 +10,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { failNode, ProgramError } from "../failure.ts";
 import { configFile, flagsOf, typedFlags } from "./flags.ts";
+import { runPeer } from "./run-peer.ts";
 
 const log = Flag.Literals("log", logFormats).pipe(
   Flag.withDescription("The format of the log on stderr: text (the default) or json"),
@@ -20,6 +22,7 @@ const run = Effect.fnUntraced(function* (
   flags: Partial<Record<NodeFlag, string>>,
   format: LogFormat,
 ) {
+  if (hasPeers({ file, flags })) return yield* runPeer(yield* loadPeerConfig({ file, flags }), format);
   const config = yield* loadNodeConfig({ file, flags });
   const { node, listen, data } = config;
   const over = yield* Deferred.make<void, ProgramError>();
@@ -63,6 +66,10 @@ export const nodeCommand = Command.make(
   Command.withDescription("Run one node of a cluster until SIGINT or SIGTERM stops it"),
   Command.withShortDescription("runs one node of a cluster"),
   Command.withExamples([
+    {
+      command: "synod node --peers a.example,b.example,c.example --secret-file secret --data /var/lib/synod",
+      description: "The same command on each of three machines forms a cluster",
+    },
     { command: "synod node --config D/node1/node.yaml", description: "Runs a node from synod init" },
   ]),
 );

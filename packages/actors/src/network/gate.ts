@@ -75,7 +75,8 @@ export class NodeGate implements Gate {
         throw new EndpointTaken("other clients already use these numbers");
       const client = this.#clientOf(about, peer);
       this.#clients.set(endpoint, client);
-      return { about: { ...this.#about, access: this.#options.access, may: client.may }, ...clientBounds };
+      const { access, isPeer } = this.#options;
+      return { about: { ...this.#about, access, isPeer, may: client.may }, ...clientBounds };
     }
     this.#checkNode(endpoint, about, peer);
     checkDirection(nodeOf(endpoint), this.#options.node);
@@ -121,7 +122,7 @@ export class NodeGate implements Gate {
     const node = nodeOf(endpoint);
     if (endpoint !== endpointOfNode(node))
       throw new Refused(`endpoint ${endpoint} is not a node`, { reason: "malformed" });
-    if (tls !== undefined) {
+    if (tls !== undefined && !this.#isOfPeer(certificate)) {
       const identity = certificate && identityOf(certificate);
       if (identity === undefined || !("node" in identity) || identity.node !== node) {
         const shown = unbelieved === undefined ? "has no certificate for it" : `shows ${unbelieved}`;
@@ -177,6 +178,10 @@ export class NodeGate implements Gate {
     );
   }
 
+  #isOfPeer(certificate: Peer["certificate"]): boolean {
+    return this.#options.isPeer === true && certificate !== undefined && identityOf(certificate) === undefined;
+  }
+
   #checkCluster(cluster: unknown): void {
     if (cluster === this.#options.cluster) return;
     throw new Refused(`it belongs to the cluster ${nameSaid(cluster)}, this node belongs to ${this.#options.cluster}`);
@@ -186,6 +191,7 @@ export class NodeGate implements Gate {
     const { tls, tokens } = this.#options;
     if (about["cluster"] !== undefined) this.#checkCluster(about["cluster"]);
     if (tls === undefined) return { name: "anybody", may: "administer" };
+    if (this.#isOfPeer(certificate)) return { name: "a peer", may: "administer" };
     const identity = certificate && identityOf(certificate);
     if (identity !== undefined) {
       this.#checkCluster(identity.cluster);

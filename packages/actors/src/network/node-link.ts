@@ -3,7 +3,7 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import { hasLeaderCommand, isOfClient, isRead } from "@synod/machines/internal";
+import { hasCommandOf, hasLeaderCommand, isOfClient, isRead, peerNames } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand, nodeOf, roleOf, type Address } from "@synod/protocol";
 import type { AppliedValues } from "@synod/driver";
@@ -210,8 +210,9 @@ export class NodeLink {
     const isStore = this.#options.machine === storeMachine;
     if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
     if (client.may === "administer") return true;
-    const reachesAccounts = isStore && needsAdministration(message);
-    return !reachesAccounts && permissions.indexOf(client.may) >= permissions.indexOf(needed);
+    const namesPeers = message.command instanceof Uint8Array && hasCommandOf(message.command, peerNames.name);
+    const administers = isStore && (namesPeers || needsAdministration(message));
+    return !administers && permissions.indexOf(client.may) >= permissions.indexOf(needed);
   }
 
   /** Counts a message that is sent to another process. */
@@ -235,6 +236,11 @@ export class NodeLink {
       asked,
       denied,
     };
+  }
+
+  /** The peer of this node has found other nodes at these addresses. */
+  locate(addresses: Readonly<Record<number, string>>): void {
+    for (const [node, address] of Object.entries(addresses)) this.#book.setReported(Number(node), address);
   }
 
   renew(tls: TlsKeys): void {

@@ -1,7 +1,12 @@
 /** Tells operators what to do about a node that has lost its promises. */
 import type { NodeNetwork } from "./settings.ts";
 
-export function remedyFor({ rejoins, isFixed = false }: Pick<NodeNetwork, "rejoins" | "isFixed">): string {
+export function remedyFor({
+  rejoins,
+  isFixed = false,
+  isPeer,
+}: Pick<NodeNetwork, "rejoins" | "isFixed" | "isPeer">): string {
+  if (isPeer === true) return "its peer replaces it by a new node, as soon as a majority of the members runs";
   if (rejoins) {
     return "remove its data folder and start it with --joining true: it joins again, and gets the state from the others";
   }

@@ -22,6 +22,8 @@ export interface NodeNetwork {
   readonly rejoins: boolean;
   /** Whether the protocol has no way to replace a node. */
   readonly isFixed?: boolean | undefined;
+  /** Whether the node belongs to a peer. Every certificate of the authority that names no identity then is that of a peer. */
+  readonly isPeer?: boolean | undefined;
   /** How clients use the protocol. It is sent to them in the greeting. */
   readonly access: Access;
   readonly listen: Place;

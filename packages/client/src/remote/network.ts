@@ -25,7 +25,7 @@ import {
 } from "@synod/transports/network";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
-import { randomUUID } from "node:crypto";
+import { randomUUID, X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers";
 import type { ClientPlace } from "../base/client-base.ts";
@@ -286,7 +286,7 @@ export class ClientNetwork {
       },
       recognise: (welcome, peer) => {
         const known = readKnown(welcome);
-        if (tls !== undefined) checkNode(welcome, known.cluster, peer);
+        if (tls !== undefined) checkNode(welcome, known.cluster, peer, tls);
         if (this.#known !== undefined && known.cluster !== this.#known.cluster) {
           throw new Refused(
             `it belongs to the cluster ${known.cluster}, and other endpoints to ${this.#known.cluster}`,
@@ -349,12 +349,19 @@ function readKnown({ about }: Welcome): Known {
 }
 
 /** A client must send its requests only to nodes of its own cluster. @throws Refused */
-function checkNode({ endpoint }: Welcome, cluster: string, { certificate }: Peer): void {
+function checkNode({ endpoint, about }: Welcome, cluster: string, { certificate }: Peer, own: TlsKeys): void {
   const identity = certificate && identityOf(certificate);
+  if (certificate !== undefined && identity === undefined && about["isPeer"] === true && isOfPeers(own)) return;
   if (identity !== undefined && "node" in identity && identity.cluster === cluster) {
     if (endpointOfNode(identity.node) === endpoint) return;
   }
   throw new Refused("its certificate belongs to another node");
+}
+
+/** Whether these keys are for a cluster of peers, whose certificates name no node. */
+function isOfPeers({ authority, certificate }: TlsKeys): boolean {
+  if (certificate === undefined) return new X509Certificate(authority).subject.startsWith("CN=Synod peers");
+  return identityOf(new X509Certificate(certificate)) === undefined;
 }
 
 function readObject(text: string): Readonly<Record<string, unknown>> {

@@ -12,8 +12,8 @@
  *     reply to version       version u32, or 0 | why it is not higher: a value
  *     outcome                0 u8 | the answer; or 1 u8 | the error
  */
-import { hasCallOfKind, utf8Bytes } from "@synod/replica/internal";
-import type { ByteReader, ByteWriter } from "@synod/wire";
+import { hasCall, hasCallOfKind, utf8Bytes } from "@synod/replica/internal";
+import { byteString, u32, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { ErrorClasses } from "./definition.ts";
 import { errorFrom } from "./errors.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
@@ -108,4 +108,13 @@ const leaderKinds: ReadonlySet<number> = new Set([callKind.time, callKind.activa
 /** Whether a client's request contains a command that only a leader may propose. */
 export function hasLeaderCommand(request: Uint8Array): boolean {
   return hasCallOfKind(request, true, leaderKinds);
+}
+
+/** Whether a request contains a command for this machine. */
+export function hasCommandOf(request: Uint8Array, machine: string): boolean {
+  return hasCall(request, true, (at) => {
+    const end = at + 5 + machine.length;
+    if (request[at] !== callKind.command || end > request.length) return false;
+    return u32(request, at + 1) === machine.length && byteString(request, at + 5, end) === machine;
+  });
 }

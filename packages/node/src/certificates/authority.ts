@@ -21,9 +21,13 @@ const holderDays = 730;
 
 /** A new authority, which signs its own certificate. It is valid for ten years. */
 export function newAuthority(cluster: string, now = new Date()): CertifiedKey {
-  const subject = nameOf(`Synod cluster ${cluster}`);
+  return authorityOf(`Synod cluster ${cluster}`, newKeys(), now);
+}
+
+/** Authorities with the same name and keys accept each other's certificates. */
+export function authorityOf(name: string, keys: KeyPair, now = new Date()): CertifiedKey {
+  const subject = nameOf(name);
   const { keyCertSign, cRLSign } = asn1.KeyUsageFlags;
-  const keys = newKeys();
   const extensions = [
     extension(asn1.id_ce_basicConstraints, new asn1.BasicConstraints({ cA: true, pathLenConstraint: 0 })),
     extension(asn1.id_ce_keyUsage, new asn1.KeyUsage(keyCertSign | cRLSign)),
@@ -45,6 +49,25 @@ export function newCertificate(
   now = new Date(),
 ): CertifiedKey {
   const uri = new asn1.GeneralName({ uniformResourceIdentifier: identityUri(identity) });
+  return certifyNewKey(authority, subjectOf(identity), [uri], hosts, now);
+}
+
+/** A certificate without an identity. Peers give its holder all permissions. */
+export function newPeerCertificate(
+  authority: CertifiedKey,
+  hosts: readonly [string, ...string[]],
+  now = new Date(),
+): CertifiedKey {
+  return certifyNewKey(authority, nameOf("peer"), [], hosts, now);
+}
+
+function certifyNewKey(
+  authority: CertifiedKey,
+  subject: asn1.Name,
+  uris: readonly asn1.GeneralName[],
+  hosts: readonly string[],
+  now: Date,
+): CertifiedKey {
   const names = hosts.map(
     (host) => new asn1.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: plainAddress(host) }),
   );
@@ -53,9 +76,8 @@ export function newCertificate(
     extension(asn1.id_ce_basicConstraints, new asn1.BasicConstraints()),
     extension(asn1.id_ce_keyUsage, new asn1.KeyUsage(asn1.KeyUsageFlags.digitalSignature)),
     extension(asn1.id_ce_extKeyUsage, bothEnds, false),
-    extension(asn1.id_ce_subjectAltName, new asn1.SubjectAlternativeName([uri, ...names]), false),
+    extension(asn1.id_ce_subjectAltName, new asn1.SubjectAlternativeName([...uris, ...names]), false),
   ];
-  const subject = subjectOf(identity);
   const keys = newKeys();
   const certificate = certify({ subject, publicKey: keys.publicKey, extensions }, issuerOf(authority), now);
   return { certificate, key: pemOf(keys) };

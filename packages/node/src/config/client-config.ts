@@ -2,7 +2,7 @@
  * The configuration of a client, from a file, the environment and flags: how it finds the cluster, and how it
  * identifies itself.
  */
-import type { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/cluster/errors";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
@@ -11,7 +11,8 @@ import { checkCertificateFiles, type CheckedFiles } from "../certificates/certif
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
 import type { CertificateFiles } from "./node-config.ts";
 import type { Settings } from "./settings.ts";
-import { nothingGiven, readSources, type Sources } from "./sources.ts";
+import { nothingGiven, readSources, showCause, type Sources } from "./sources.ts";
+import { readTextFile } from "./text-file.ts";
 import { clientVariables, type ClientFlag } from "./variables.ts";
 import { place, plainOr, text, written } from "./written.ts";
 
@@ -32,6 +33,7 @@ const clientFields = {
     ),
     written(endpoints, readPlaces),
   ]).pipe(Schema.annotateKey({ messageMissingKey: endpoints })),
+  secretFile: Schema.optional(text("expected the file with the secret of the peers")),
   tls: plainOr(
     Schema.Struct({
       authority: text("expected the file with the authority's certificate"),
@@ -61,6 +63,9 @@ export const loadClientConfig = Effect.fnUntraced(function* (
     const { where } = settings.originOf(["node"]);
     yield* failWithAll([`${where}: this is the configuration of a node; the one for clients is synod.yaml`]);
   }
+  const secret = (sources.environment ?? process.env)["SYNOD_SECRET"] || undefined;
+  if ("secretFile" in settings.all || (secret !== undefined && !("tls" in settings.all)))
+    return yield* withSecret(settings, secret, misspelt);
   const { whole, sound, faults } = check(clientFields, settings);
   const files = filesOf(sound, settings);
   const checked = files && checkCertificateFiles(files);
@@ -73,6 +78,23 @@ export const loadClientConfig = Effect.fnUntraced(function* (
     tls: checked === undefined ? "plain" : { authority: "", ...checked.texts },
     token: whole.token,
   };
+});
+
+/** The client of peers makes its certificate from their secret. */
+const withSecret = Effect.fnUntraced(function* (
+  settings: Settings,
+  secret: string | undefined,
+  misspelt: readonly string[],
+) {
+  const { sound, faults } = check({ endpoints: clientFields.endpoints, secretFile: clientFields.secretFile }, settings);
+  yield* failWithAll([...misspelt, ...faults]);
+  const { keysFromSecret } = yield* Effect.promise(() => import("../certificates/secret.ts"));
+  const file = sound.secretFile && resolve(settings.originOf(["secretFile"]).folder, sound.secretFile);
+  const tls = yield* Effect.try({
+    try: () => keysFromSecret(file ? readTextFile(file) : (secret ?? "")),
+    catch: (cause) => new ConfigurationError({ message: `${file ?? "SYNOD_SECRET"}: ${showCause(cause)}` }),
+  });
+  return { endpoints: (sound.endpoints ?? []).map(showPlace), tls };
 });
 
 /**
@@ -118,9 +140,6 @@ function* credentialConflicts({ tls, token }: Partial<ClientSettings>): Generato
 
 function* fileConflicts(files: ClientFiles | undefined, checked: CheckedFiles | undefined): Generator<Conflict> {
   if (files === undefined || checked === undefined) return;
-  const { identity, faults } = checked;
+  const { faults } = checked;
   for (const [file, message] of faults) yield [["tls", file], message];
-  if (faults.length === 0 && files.certificate !== undefined && identity === undefined) {
-    yield [["tls", "certificate"], `${files.certificate}: expected the certificate of a client of Synod`];
-  }
 }

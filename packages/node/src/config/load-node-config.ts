@@ -44,7 +44,7 @@ export function loadNodeConfigPromise(sources: Sources<NodeFlag>): Promise<NodeC
 const incomplete = Effect.die(new Error("the configuration is incomplete, but no fault was reported"));
 
 /** The configuration with absolute paths, and with defaults that follow from other settings. */
-function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft {
+export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft {
   const { node, nodes, listen, clients } = sound;
   const { data, tls, etcdTls, machine, advertise = nodes?.[node ?? 0] } = sound;
   const { observe = listen && { host: "127.0.0.1", port: listen.port === 0 ? 0 : listen.port + 1 } } = sound;

@@ -11,6 +11,8 @@ export interface NodeConfig {
   readonly node: number;
   /** Whether the node joins a running cluster. It has no vote until the members have added it. */
   readonly joining: boolean;
+  /** Set for the node of a peer, whose certificate names no identity. */
+  readonly isPeer?: boolean | undefined;
   /** The addresses of the nodes with which the cluster began, by number. */
   readonly nodes: Readonly<Record<number, Place>>;
   /** The known addresses of nodes that joined later. At least one is needed if none of `nodes` is left. */
@@ -69,4 +71,21 @@ export interface ClientToken {
   readonly may: Permission;
   /** The SHA-256 of the secret in lower-case hexadecimal, so that the file does not contain the secret itself. */
   readonly sha256: string;
+}
+
+/** The configuration of a peer: a process that finds the others, and gives its node a cluster and a number by itself. */
+export interface PeerConfig extends Omit<
+  NodeConfig,
+  "cluster" | "node" | "joining" | "isPeer" | "nodes" | "joined" | "advertise" | "tls"
+> {
+  /** The addresses of all peers, including this one. A name may have several addresses. */
+  readonly peers: readonly Place[];
+  /** Identifies the peer when it has lost its folder. By default its entry in `peers`, or else the name of its host. */
+  readonly name?: string | undefined;
+  /** The number of peers; by default the number of entries in `peers`, if there are several. */
+  readonly size?: number | undefined;
+  /** The address at which others reach this peer; by default the one at which it finds itself. */
+  readonly advertise?: Place | undefined;
+  /** The secret from which all peers make their certificates, certificates of your own, or "plain". */
+  readonly tls: { readonly secretFile: string } | { readonly secret: string } | CertificateFiles | "plain";
 }

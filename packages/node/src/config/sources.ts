@@ -64,7 +64,7 @@ export function readSources(
   return { settings, unread, misspelt: misspeltIn(environment), isEmpty };
 }
 
-const allNames = ["SYNOD_CONFIG", ...[...nodeVariables, ...clientVariables].map(variableName)];
+const allNames = ["SYNOD_CONFIG", "SYNOD_SECRET", ...[...nodeVariables, ...clientVariables].map(variableName)];
 
 /**
  * Finds variables whose names are almost right. Others are ignored, because they may belong to someone else: for a

@@ -8,6 +8,12 @@ const network = [
     value: "plain",
     about: "Use no TLS: anybody on the network can read and change the data",
   },
+  {
+    name: "secret-file",
+    path: ["secretFile"],
+    value: "FILE",
+    about: "The file with the secret from which peers and their clients make their certificates",
+  },
   { name: "certificate", path: ["tls", "certificate"], value: "FILE", about: "The node's or client's own certificate" },
   { name: "key", path: ["tls", "key"], value: "FILE", about: "The key of the certificate" },
   {
@@ -20,6 +26,25 @@ const network = [
 
 /** The variables of a node. Later ones take precedence. */
 export const nodeVariables = [
+  {
+    name: "peers",
+    path: ["peers"],
+    value: "HOST[:PORT],...",
+    form: "list",
+    about: "All nodes, including this one. They form a cluster, and replace a node that has lost its data",
+  },
+  {
+    name: "name",
+    path: ["name"],
+    value: "NAME",
+    about: "The name of this peer. Default: its entry in peers, or its host",
+  },
+  {
+    name: "size",
+    path: ["size"],
+    value: "NUMBER",
+    about: "The number of peers, if a name in peers has several addresses",
+  },
   { name: "cluster", path: ["cluster"], value: "UUID", about: "The name of the cluster" },
   { name: "node", path: ["node"], value: "NUMBER", about: "The number of this node" },
   { name: "joining", path: ["joining"], value: "true", about: "Whether the node joins a running cluster" },

@@ -9,6 +9,8 @@ export type LogFormat = (typeof logFormats)[number];
 /** What each event means to an operator: information, a problem to look at soon, or one to solve now. */
 export const levels: Readonly<Record<NoticeEvent, Level>> = {
   started: "info",
+  waiting: "warn",
+  members: "info",
   ended: "info",
   connected: "info",
   disconnected: "warn",

@@ -194,6 +194,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       leaderships: this.#election.leaderships,
       membership: membership.number,
       members: membership.members.join(","),
+      highestNode: membership.highest,
     };
   }
 

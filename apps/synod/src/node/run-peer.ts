@@ -1,0 +1,32 @@
+/** `synod node --peers`: runs a peer until it is stopped. */
+import { ConfigurationError } from "@synod/cluster";
+import { formatNotice, type LogFormat, type NodeConfig, type Notice, type PeerConfig } from "@synod/node";
+import { Peer } from "@synod/node/internal";
+import { errorMessage } from "@synod/storage";
+import * as Deferred from "effect/Deferred";
+import * as Effect from "effect/Effect";
+import { ProgramError } from "../failure.ts";
+
+export const runPeer = Effect.fnUntraced(function* (config: PeerConfig, format: LogFormat) {
+  const over = yield* Deferred.make<void, ProgramError>();
+  let node = 0;
+  const tell = (message: string, event: Notice["event"]): void =>
+    void process.stderr.write(`${formatNotice({ node, event, message }, format)}\n`);
+  const beside = Effect.fnUntraced(function* (ofNode: NodeConfig) {
+    node = ofNode.node;
+    if (ofNode.etcd === undefined) return;
+    const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
+    const serving = serveNode(ofNode, ofNode.etcd, (notice) => tell(notice, "started"));
+    yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
+  });
+  // The supervisor of the process, such as systemd, can start the peer again.
+  const onGivenUp = (message: string): void => void Deferred.doneUnsafe(over, new ProgramError({ message }));
+  yield* Effect.acquireRelease(
+    Effect.tryPromise({
+      try: () => Peer.start(config, { onNotice: tell, beside, onGivenUp }),
+      catch: (cause) => new ConfigurationError({ message: errorMessage(cause), cause }),
+    }),
+    (peer) => Effect.promise(() => peer.close().then(() => tell("the peer has stopped", "ended"))),
+  );
+  yield* Deferred.await(over);
+});

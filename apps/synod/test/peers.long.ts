@@ -1,0 +1,104 @@
+import type { KeyValueClient } from "@synod/client";
+import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { patiently, Peers } from "./peers.ts";
+
+const rounds = Number(process.env["SYNOD_TEST_ROUNDS"] ?? 1);
+const timeout = 300_000 * rounds;
+const deadlineMs = patiently.timeout;
+
+/** Writes numbers until it is stopped. A watch must report each of them once, in order. */
+function load(client: KeyValueClient): () => Promise<void> {
+  const over = new AbortController();
+  const seen: number[] = [];
+  let written = 0;
+  let isStopped = false;
+  const writing = (async () => {
+    const from = (await client.revision({ deadlineMs })) + 1;
+    void (async () => {
+      for await (const { changes } of client.changes({ prefix: "load/", from, signal: over.signal })) {
+        seen.push(...changes.map(({ record: { key } }) => Number(Buffer.from(key).subarray(5).toString())));
+      }
+    })();
+    for (; !isStopped; written++) await client.put(`load/${written}`, "", { deadlineMs });
+  })();
+  return async () => {
+    isStopped = true;
+    await writing;
+    await vi.waitFor(() => expect(seen).toEqual(Array.from({ length: written }, (_, index) => index)), patiently);
+    over.abort();
+    expect(await client.count("load/", { deadlineMs })).toBe(written);
+    expect(written).toBeGreaterThan(0);
+  };
+}
+
+async function formed(count = 3): Promise<Peers> {
+  const peers = await Peers.of(count);
+  for (const peer of [2, 0, 1]) peers.start(peer);
+  expect((await peers.settled()).toSorted()).toEqual([1, 2, 3]);
+  return peers;
+}
+
+test(
+  "each peer in turn returns with an empty folder under load, and two wiped ones form no second cluster",
+  { timeout },
+  async () => {
+    const peers = await formed();
+    await using cluster = await peers.connect();
+    const stopLoad = load(cluster.client());
+    for (let turn = 0; turn < 3 * rounds; turn++) {
+      await peers.wipe(turn % 3);
+      peers.start(turn % 3);
+      await vi.waitFor(() => expect(peers.logs[turn % 3]).toContain(`runs node ${4 + turn} `), patiently);
+      await peers.settled();
+    }
+    await stopLoad();
+
+    await peers.stop(2);
+    for (const peer of [0, 1]) await peers.wipe(peer);
+    for (const peer of [0, 1]) peers.start(peer);
+    await vi.waitFor(
+      async () => expect(await peers.readiness(0)).toContain("a new cluster needs every listed peer"),
+      patiently,
+    );
+    peers.start(2);
+    await vi.waitFor(() => expect(peers.logs[0]).toContain("only 1 of its 3 members run"), patiently);
+    for (const peer of [0, 1])
+      expect(readdirSync(peers.dataOf(peer)).filter((name) => name.startsWith("node-"))).toEqual([]);
+  },
+);
+
+test(
+  "a peer replaces a node with an old copy or a damaged folder, and lists grow and shrink the cluster",
+  { timeout },
+  async () => {
+    const peers = await formed(4);
+    await using cluster = await peers.connect();
+    await cluster.client().put("kept", "all the time", { deadlineMs });
+    const restart = async (peer: number, meanwhile: () => void, listed?: number[]): Promise<void> => {
+      await peers.stop(peer, "SIGTERM");
+      meanwhile();
+      peers.start(peer, listed);
+    };
+    const copy = join(peers.folder, "copy");
+    await restart(0, () => cpSync(peers.dataOf(0), copy, { recursive: true }));
+    const [, second] = await peers.settled();
+    await restart(0, () => {
+      rmSync(peers.dataOf(0), { recursive: true });
+      cpSync(copy, peers.dataOf(0), { recursive: true });
+    });
+    await vi.waitFor(() => expect(peers.logs[0]).toMatch(/old copy[^]*node 4 has replaced/), patiently);
+    await restart(1, () => writeFileSync(join(peers.dataOf(1), `node-${second}`, "cluster.json"), "damaged"));
+    await vi.waitFor(() => expect(peers.logs[1]).toContain(`node 5 has replaced node ${second}`), patiently);
+
+    const all = [0, 1, 2, 3];
+    peers.start(3, all);
+    await vi.waitFor(() => expect(peers.logs[3]).toContain("when most members have it in their list"), patiently);
+    for (const peer of [0, 1]) await restart(peer, () => undefined, all);
+    await peers.settled(all);
+    for (const peer of [0, 1, 3]) await restart(peer, () => undefined, [0, 1, 3]);
+    await peers.settled([0, 1, 3]);
+    expect(await cluster.client().get("kept", { deadlineMs })).toBe("all the time");
+  },
+);

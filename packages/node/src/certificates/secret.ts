@@ -1,0 +1,42 @@
+/** Makes certificates from a shared secret. All that know the secret derive the same key of an authority from it. */
+import type { TlsKeys } from "@synod/transports/network";
+import { createECDH, createHash, createPrivateKey, createPublicKey, scryptSync } from "node:crypto";
+import { authorityOf, newPeerCertificate, type CertifiedKey } from "./authority.ts";
+
+/** Anybody who reaches a port can test guesses against its certificate, without asking the node again. */
+export const minSecretLength = 16;
+
+/**
+ * New keys for a peer or client.
+ *
+ * @param secrets one on each line. The first one signs, and all are trusted, so that peers can change to a new one.
+ * @throws RangeError if a secret is too short
+ */
+export function keysFromSecret(secrets: string, hosts: readonly string[] = []): Required<TlsKeys> & CertifiedKey {
+  const lines = secrets
+    .split(/[\r\n]/)
+    .map((line) => line.trim())
+    .filter((line) => line !== "");
+  const [first, ...others] = lines;
+  if (first === undefined || lines.some(({ length }) => length < minSecretLength)) {
+    throw new RangeError(
+      `expected a secret of at least ${minSecretLength} characters; make one with: openssl rand -base64 32`,
+    );
+  }
+  const signer = authorityFrom(first);
+  const authority = [signer, ...others.map(authorityFrom)].map(({ certificate }) => certificate).join("");
+  return { authority, ...newPeerCertificate(signer, ["localhost", ...hosts]) };
+}
+
+function authorityFrom(secret: string): CertifiedKey {
+  const scalar = scryptSync(secret.normalize(), "synod authority 1", 32);
+  // The order of P-256 is a little below 2^256.
+  scalar[0] = (scalar[0] ?? 0) & 0x7f;
+  const curve = createECDH("prime256v1");
+  curve.setPrivateKey(scalar);
+  const point = curve.getPublicKey();
+  const [d, x, y] = [scalar, point.subarray(1, 33), point.subarray(33)].map((part) => part.toString("base64url"));
+  const privateKey = createPrivateKey({ format: "jwk", key: Object({ kty: "EC", crv: "P-256", d, x, y }) });
+  const name = `Synod peers ${createHash("sha256").update(point).digest("hex").slice(0, 16)}`;
+  return authorityOf(name, { privateKey, publicKey: createPublicKey(privateKey) });
+}

@@ -1,0 +1,127 @@
+/** The configuration of a peer, from its file, the environment and flags. */
+import type { ConfigurationError } from "@synod/cluster";
+import { maxAcceptors } from "@synod/protocol";
+import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import * as Schema from "effect/Schema";
+import { isIP } from "node:net";
+import { resolve } from "node:path";
+import { checkCertificateFiles } from "../certificates/certificate-files.ts";
+import { keysFromSecret } from "../certificates/secret.ts";
+import { defaultPort } from "../peers/own-place.ts";
+import { conflictsOf } from "./conflicts.ts";
+import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
+import { draftOf } from "./load-node-config.ts";
+import type { PeerConfig } from "./node-config.ts";
+import { nodeFields } from "./node-schema.ts";
+import { readSources, showCause, type Sources } from "./sources.ts";
+import { readTextFile } from "./text-file.ts";
+import { nodeVariables, type NodeFlag } from "./variables.ts";
+import { oneOf, text, wholeNumber, written } from "./written.ts";
+
+const expectedPeers = "expected HOST or HOST:PORT of all peers, such as a.example,b.example,c.example";
+
+const {
+  cluster: _cluster,
+  node: _node,
+  joining: _joining,
+  nodes: _nodes,
+  joined: _joined,
+  ...sharedFields
+} = nodeFields;
+
+const peerFields = {
+  ...sharedFields,
+  peers: Schema.Union([Schema.Array(written(expectedPeers, readPeer)), written(expectedPeers, readPeers)]).pipe(
+    Schema.annotateKey({ messageMissingKey: expectedPeers }),
+  ),
+  name: Schema.optional(
+    written("expected up to 253 letters, digits and . : _ -", (said) =>
+      /^[\w.:-]{1,253}$/.test(said) ? said : undefined,
+    ),
+  ),
+  size: Schema.optional(wholeNumber(1, maxAcceptors)),
+  secretFile: Schema.optional(text("expected the file with the secret")),
+  tls: Schema.optional(nodeFields.tls),
+  protocol: Schema.optional(oneOf(["multi"])),
+} as const;
+
+function readPeer(said: string): Place | undefined {
+  const host = said.toLowerCase().replace(/^\[(.*)\]$/, "$1");
+  const place = /^[\w.-]+$/.test(host) || isIP(host) !== 0 ? { host, port: defaultPort } : readPlace(host);
+  return place?.port === 0 || place?.host.includes("/") ? undefined : place;
+}
+
+function readPeers(said: string): readonly Place[] | undefined {
+  const places = said
+    .split(",")
+    .filter((each) => each.trim() !== "")
+    .map((each) => readPeer(each.trim()));
+  return places.every((each) => each !== undefined) ? places : undefined;
+}
+
+/** Whether the settings are those of a peer, and not of a node from `synod init`. */
+export function hasPeers(sources: Sources<NodeFlag>): boolean {
+  return "peers" in readSources(sources, nodeVariables).settings.all;
+}
+
+/**
+ * If the configuration is invalid, fails with one error that has a line for each fault.
+ *
+ * @param secret in place of a file with it; by default SYNOD_SECRET
+ */
+export const loadPeerConfig = Effect.fnUntraced(function* (
+  sources: Sources<NodeFlag>,
+  secret = (sources.environment ?? process.env)["SYNOD_SECRET"] || undefined,
+): Effect.fn.Return<PeerConfig, ConfigurationError> {
+  const { settings, unread, misspelt } = readSources(sources, nodeVariables);
+  if (unread.length > 0) yield* failWithAll([...unread, ...misspelt]);
+  const { sound, faults } = check(peerFields, settings);
+  const { peers, name, size, secretFile, tls: files, protocol: _, ...shared } = sound;
+  const draft = draftOf({ ...shared, ...(files && { tls: files }) }, settings);
+  const file = secretFile && resolve(settings.originOf(["secretFile"]).folder, secretFile);
+  const tls = file ? { secretFile: file } : (draft.tls ?? (secret === undefined ? undefined : { secret }));
+  const conflicts = [
+    ...(yield* conflictsOf({ ...draft, tls: undefined })),
+    ...peerConflicts(peers, size),
+    ...(faults.length > 0 && tls === undefined ? [] : keyConflicts(tls, file !== undefined && files !== undefined)),
+  ];
+  yield* failWithAll([...misspelt, ...faults, ...showConflicts(settings, conflicts)]);
+  const { data, listen, observe, clients } = draft;
+  if (!peers || !tls || !data || !listen || !observe || !clients)
+    return yield* Effect.die(new Error("a setting is missing"));
+  return { ...draft, peers, name, size, tls, data, listen, observe, clients, protocol: "multi" };
+});
+
+function* peerConflicts(peers: readonly Place[] | undefined, size: number | undefined): Generator<Conflict> {
+  if (peers === undefined) return;
+  const shown = peers.map(showPlace);
+  const twice = shown.find((each, index) => shown.indexOf(each) !== index);
+  if (twice !== undefined) yield [["peers"], `${twice} is listed twice`];
+  if (peers.length === 0 || peers.length > maxAcceptors)
+    yield [["peers"], `expected 1 to ${maxAcceptors} peers, got ${peers.length}`];
+  if (size !== undefined && size < peers.length)
+    yield [["size"], `expected at least the ${peers.length} entries of peers`];
+}
+
+function* keyConflicts(tls: PeerConfig["tls"] | undefined, hasBoth: boolean): Generator<Conflict> {
+  if (hasBoth) yield [["secretFile"], "expected a secret or the setting tls, got both; leave one of them out"];
+  if (tls === undefined)
+    yield [
+      ["secretFile"],
+      "missing; expected the secret that all peers share, certificates of your own, or tls: plain",
+    ];
+  if (tls === undefined || tls === "plain") return;
+  if ("key" in tls) {
+    const { faults, identity } = checkCertificateFiles(tls);
+    for (const [file, message] of faults) yield [["tls", file], message];
+    if (identity !== undefined)
+      yield [["tls", "certificate"], "it belongs to a cluster from synod init; peers need others"];
+    return;
+  }
+  try {
+    keysFromSecret("secret" in tls ? tls.secret : readTextFile(tls.secretFile));
+  } catch (cause) {
+    yield "secret" in tls ? [["secret"], showCause(cause)] : [["secretFile"], `${tls.secretFile}: ${showCause(cause)}`];
+  }
+}

@@ -1,0 +1,44 @@
+/** The name and address of a peer. It learns them by finding itself at one of the listed addresses. */
+import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import { isIP } from "node:net";
+import { hostname, networkInterfaces } from "node:os";
+import type { PeerConfig } from "../config/node-config.ts";
+import type { KeptRecord } from "./peer-folder.ts";
+import type { Asked } from "./questions.ts";
+
+export const defaultPort = 4400;
+
+export interface OwnPlace {
+  readonly name: string;
+  readonly address: Place;
+}
+
+/** Undefined while the peer cannot know them. */
+export function ownPlaceOf(config: PeerConfig, record: KeptRecord, found: Asked | undefined): OwnPlace | undefined {
+  const address = config.advertise ?? found?.place ?? stillValid(readPlace(record.address));
+  const name = config.name ?? record.name ?? (found && nameOf(found, config));
+  return address === undefined || name === undefined ? undefined : { name, address };
+}
+
+/** If a name in the list has several addresses, these may change, and only the host's own name stays. */
+function nameOf({ entry, place }: Asked, { peers }: PeerConfig): string {
+  const host = (peers.length > 1 && place === entry) || isIP(entry.host) !== 0 ? entry.host : hostname();
+  return (entry.port === defaultPort ? host : showPlace({ host, port: entry.port })).toLowerCase();
+}
+
+function stillValid(place: Place | undefined): Place | undefined {
+  if (place === undefined || isIP(place.host) === 0 || place.host.startsWith("127.")) return place;
+  const isOwn = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === place.host));
+  return isOwn ? place : undefined;
+}
+
+/** A single name may lead to fewer addresses than there are peers, so its addresses say nothing about the size. */
+export function sizeOf({ size, peers }: PeerConfig): number | undefined {
+  return size ?? (peers.length > 1 ? peers.length : undefined);
+}
+
+/** Whether the list may lead to this peer alone only because the others are not in the DNS yet. */
+export function needsSize(config: PeerConfig, addresses: number): boolean {
+  const host = config.peers[0]?.host ?? "";
+  return sizeOf(config) === undefined && addresses === 1 && isIP(host) === 0 && host !== "localhost";
+}

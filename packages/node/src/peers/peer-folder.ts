@@ -1,0 +1,79 @@
+/**
+ * The data folder of a peer:
+ *
+ *     peer.json      its record
+ *     node-N/        the data folder of its present node
+ *     former/        that of the node before, until the present one is a member
+ *     tls/           the certificates that it has made from the secret
+ */
+import { ConfigurationError } from "@synod/cluster";
+import type { PeerRecord } from "@synod/protocol/internal";
+import { isThere, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
+import { randomUUID } from "node:crypto";
+import { readdirSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { readJson, recordOf } from "./peer-state.ts";
+
+/** The peer's name and address at its last start, for a start at which it does not find itself. */
+export interface KeptRecord extends PeerRecord {
+  readonly name?: string | undefined;
+  readonly address?: string | undefined;
+}
+
+export class PeerFolder {
+  readonly #path: string;
+  record: KeptRecord;
+
+  /** @throws StorageError; ConfigurationError if the folder has other data */
+  constructor(path: string) {
+    this.#path = path;
+    if (isThere(join(path, "cluster.json"))) {
+      throw new ConfigurationError({
+        message: `${path} belongs to a cluster from synod init or synod up; start it without peers, or use another folder`,
+      });
+    }
+    const found = Object(readJson(readIfThere(join(path, "peer.json"))));
+    const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
+    const record = recordOf(found);
+    this.record = record
+      ? { ...record, name: text(found.name), address: text(found.address) }
+      : { token: randomUUID() };
+    // Without its record, a peer must not take its data for none.
+    if (record === undefined) this.keep({ hasOldData: this.#nodeFolders.length > 0 || isThere(join(path, "former")) });
+  }
+
+  /** @throws StorageError */
+  keep(change: Partial<KeptRecord>): void {
+    const record = { ...this.record, ...change };
+    writeWholeFile(join(this.#path, "peer.json"), `${JSON.stringify(record)}\n`);
+    this.record = record;
+  }
+
+  folderOf(node: number): string {
+    return join(this.#path, `node-${node}`);
+  }
+
+  /** The other nodes with which a node has been connected. */
+  metBy(node: number): readonly number[] {
+    return Object.keys(Object(readJson(readIfThere(join(this.folderOf(node), "disks.json"))))).map(Number);
+  }
+
+  /** Sets the folder of the last node aside. If that node never was a member, the one before stays instead. */
+  makeRoom(): void {
+    const former = join(this.#path, "former");
+    for (const name of this.#nodeFolders) {
+      if (isThere(former)) rmSync(join(this.#path, name), { recursive: true });
+      else renameSync(join(this.#path, name), former);
+    }
+    nodeFiles().syncFolder(this.#path);
+  }
+
+  /** The present node is a member, and has the state. */
+  dropFormer(): void {
+    rmSync(join(this.#path, "former"), { recursive: true, force: true });
+  }
+
+  get #nodeFolders(): readonly string[] {
+    return readdirSync(this.#path).filter((name) => /^node-\d+$/.test(name));
+  }
+}

@@ -1,0 +1,59 @@
+/** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
+import { nodeFiles, writeWholeFile } from "@synod/storage";
+import type { TlsKeys } from "@synod/transports/network";
+import { chmodSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
+import { join } from "node:path";
+import { checkCertificateFiles } from "../certificates/certificate-files.ts";
+import { keysFromSecret } from "../certificates/secret.ts";
+import type { CertificateFiles, PeerConfig } from "../config/node-config.ts";
+import { readTextFile } from "../config/text-file.ts";
+
+/** Certificates are valid for two years. */
+const renewalMs = 30 * 24 * 3_600_000;
+
+export class PeerKeys {
+  readonly files: CertificateFiles | "plain";
+  /** Undefined without TLS. The object stays the same, so that clients use renewed keys when they connect again. */
+  readonly keys: TlsKeys | undefined;
+  readonly #config: PeerConfig;
+  #made: { readonly secret: string; readonly at: number } | undefined;
+
+  /** @throws Error if the secret or the certificates cannot be used */
+  constructor(config: PeerConfig) {
+    const { tls, data } = config;
+    const file = (name: string): string => join(data, "tls", name);
+    this.#config = config;
+    const own = { authority: file("authority.pem"), certificate: file("certificate.pem"), key: file("key.pem") };
+    this.files = tls === "plain" || "key" in tls ? tls : own;
+    this.keys = tls === "plain" ? undefined : { authority: "" };
+    this.refresh();
+  }
+
+  /** Reads the secret or the certificates again, and returns whether the keys have changed. @throws Error */
+  refresh(): boolean {
+    const { files, keys } = this;
+    if (files === "plain" || keys === undefined) return false;
+    this.#renew(files);
+    const { texts, faults } = checkCertificateFiles(files);
+    if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
+    const hasChanged = texts.certificate !== keys.certificate || texts.authority !== keys.authority;
+    Object.assign(keys, texts);
+    return hasChanged;
+  }
+
+  #renew(files: CertificateFiles): void {
+    const { tls, data, peers, advertise } = this.#config;
+    if (tls === "plain" || "key" in tls) return;
+    const secret = "secret" in tls ? tls.secret : readTextFile(tls.secretFile);
+    if (secret === this.#made?.secret && Date.now() < this.#made.at + renewalMs) return;
+    // Clients of etcd check the name or address under which they call.
+    const addresses = Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []);
+    const hosts = [hostname(), ...[...peers, ...(advertise ? [advertise] : [])].map(({ host }) => host), ...addresses];
+    const made = keysFromSecret(secret, [...new Set(hosts)]);
+    nodeFiles().createFolder(join(data, "tls"));
+    chmodSync(join(data, "tls"), 0o700);
+    for (const name of ["authority", "key", "certificate"] as const) writeWholeFile(files[name], made[name] ?? "");
+    this.#made = { secret, at: Date.now() };
+  }
+}

@@ -1,0 +1,62 @@
+/** Reads the state of a peer from a file or from the network, where it may be anything. */
+import type { Founder, NodeView, PeerRecord, PeerState } from "@synod/protocol/internal";
+import { createHash } from "node:crypto";
+
+/** What a peer answers. */
+export interface PeerAnswer extends PeerState {
+  /** Identifies one run of its process. */
+  readonly instance: string;
+  /** The address at which others reach it. */
+  readonly address: string;
+}
+
+/** Undefined for text that is no JSON. */
+export function readJson(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? "");
+  } catch (failure) {
+    if (!(failure instanceof SyntaxError)) throw failure;
+    return undefined;
+  }
+}
+
+const isText = (value: unknown): value is string => typeof value === "string";
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+const isListOf = <Item>(value: unknown, is: (item: unknown) => item is Item): value is Item[] =>
+  Array.isArray(value) && value.every(is);
+const isFounder = (value: unknown): value is Founder => isText(Object(value).name) && isText(Object(value).token);
+
+export function recordOf(said: unknown): PeerRecord | undefined {
+  const { token, founders, node, hasOldData } = Object(said);
+  if (!isText(token)) return undefined;
+  if (founders === undefined && node === undefined) return { token, hasOldData: hasOldData === true };
+  return isListOf(founders, isFounder) && isCount(node) ? { token, founders, node } : undefined;
+}
+
+function viewOf(said: unknown): NodeView | undefined {
+  const { membership, members, highest, met } = Object(said);
+  const isValid = isCount(membership) && isCount(highest) && isListOf(members, isCount) && isListOf(met, isCount);
+  return isValid ? { membership, members, highest, met } : undefined;
+}
+
+export function answerOf(said: unknown): PeerAnswer | undefined {
+  const record = recordOf(said);
+  const { name, instance, address, size, listed, proposal, view } = Object(said);
+  if (record === undefined || !isText(name) || !isText(instance) || !isText(address) || !isListOf(listed, isText))
+    return undefined;
+  return {
+    ...{ ...record, name, instance, address, listed, view: viewOf(view) },
+    size: isCount(size) ? size : undefined,
+    proposal: isListOf(proposal, isFounder) ? proposal : undefined,
+  };
+}
+
+/** The name of the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as that of every new cluster. */
+export function clusterOf(founders: readonly Founder[]): string {
+  const hex = createHash("sha256")
+    .update(JSON.stringify(founders.map(({ name, token }) => [name, token])))
+    .digest("hex");
+  return [hex.slice(0, 8), hex.slice(8, 12), `8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
+    "-",
+  );
+}

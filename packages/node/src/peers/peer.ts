@@ -1,0 +1,366 @@
+/** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
+import { runPromise, type NoticeEvent } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import { inProgramOnly, peerNames } from "@synod/machines/internal";
+import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
+import { errorMessage, lockFolder, StorageError } from "@synod/storage";
+import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import * as Exit from "effect/Exit";
+import * as Scope from "effect/Scope";
+import { randomUUID } from "node:crypto";
+import { setTimeout } from "node:timers/promises";
+import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
+import { locate, makeNodeFolder, Node, type NodeOptions } from "../node.ts";
+import { serve } from "../observe/http.ts";
+import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
+import { PeerFolder } from "./peer-folder.ts";
+import { PeerKeys } from "./peer-keys.ts";
+import { nodeConfigOf, viewOf, withCluster } from "./peer-node.ts";
+import { clusterOf, type PeerAnswer } from "./peer-state.ts";
+import { askAll, listenForPeers, type Asked } from "./questions.ts";
+
+export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
+  /** Runs beside each node of the peer, until that node stops. */
+  readonly beside?: (config: NodeConfig) => Effect.Effect<void, never, Scope.Scope>;
+  /** False for a peer that may only join a cluster that exists. */
+  readonly mayFound?: boolean;
+}
+
+/** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
+const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
+/** A reason to wait is logged when it has lasted this long, and then again and again. */
+const [tellAfterMs, tellAgainMs] = [2000, 60_000];
+/** A change of members may wait for a large copy. The peer asks again afterwards. */
+const changeMs = 30_000;
+
+export class Peer implements AsyncDisposable {
+  readonly #config: PeerConfig;
+  readonly #options: PeerOptions;
+  readonly #folder: PeerFolder;
+  readonly #keys: PeerKeys;
+  readonly #role: PeerRole;
+  readonly #instance = randomUUID();
+  readonly #stopping = new AbortController();
+  readonly #hasNode = Promise.withResolvers<void>();
+  /** Ends the present pause. */
+  #woken = new AbortController();
+  #own: OwnPlace | undefined;
+  /** Contains what has the port: the node, or else the peer's own listener. */
+  #scope: Scope.Closeable | undefined;
+  #node: Node | undefined;
+  #isLost = false;
+  #waiting: { readonly reason: string; readonly since: number; tellAt: number } | undefined;
+  #ended: Promise<void> = Promise.resolve();
+
+  private constructor(config: PeerConfig, options: PeerOptions) {
+    this.#config = config;
+    this.#options = options;
+    this.#folder = new PeerFolder(config.data);
+    this.#keys = new PeerKeys(config);
+    this.#role = new PeerRole({ mayFound: options.mayFound ?? true });
+  }
+
+  /** Resolves when the peer answers other peers. Rejects with a ConfigurationError or a StorageError. */
+  static async start(config: PeerConfig, options: PeerOptions = {}): Promise<Peer> {
+    await inProgramOnly();
+    const lock = lockFolder(config.data);
+    try {
+      const peer = new Peer(config, options);
+      await peer.#listen();
+      peer.#ended = peer.#run().finally(() => lock.release());
+      return peer;
+    } catch (cause) {
+      lock.release();
+      if (cause instanceof StorageError || cause instanceof ConfigurationError) throw cause;
+      throw new ConfigurationError({ message: errorMessage(cause), cause });
+    }
+  }
+
+  /** The number of its node; 0 while it has none. */
+  get node(): number {
+    return this.#node?.config.node ?? 0;
+  }
+
+  /** What a client needs. Resolves when the peer first runs a node, and rejects if its node cannot start. */
+  async connection(): Promise<{ readonly endpoints: readonly string[]; readonly tls: TlsKeys | "plain" }> {
+    await this.#hasNode.promise;
+    const places = [...(this.#own ? [this.#own.address] : []), ...this.#config.peers];
+    return { endpoints: [...new Set(places.map(showPlace))], tls: this.#keys.keys ?? "plain" };
+  }
+
+  close(): Promise<void> {
+    this.#stopping.abort();
+    return this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    // Only `connection` reports this.
+    this.#hasNode.promise.catch(() => undefined);
+    try {
+      while (!signal.aborted) {
+        this.#woken = new AbortController();
+        const waitedMs = this.#note(await this.#round());
+        const pauseMs = waitedMs === undefined ? restMs : Math.min(maxPauseMs, waitedMs / 10);
+        await pause(minPauseMs, signal);
+        await pause(pauseMs, AbortSignal.any([signal, this.#woken.signal]));
+      }
+      this.#hasNode.reject(new ConfigurationError({ message: "the peer was closed before it became a member" }));
+    } catch (failure) {
+      this.#hasNode.reject(failure);
+      (this.#options.onGivenUp ?? ((why) => this.#tell(why, "threadEnded")))(errorMessage(failure));
+    } finally {
+      await this.#releasePort();
+    }
+  }
+
+  /** Returns why the peer is not settled; undefined if it is. */
+  async #round(): Promise<string | undefined> {
+    await this.#refreshKeys();
+    if (this.#isLost && this.#node !== undefined) await this.#listen();
+    this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
+    const asked = await askAll(
+      this.#config.peers,
+      this.#keys.keys,
+      this.#waiting === undefined && this.#node !== undefined,
+    );
+    const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
+    if (this.#node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
+    if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
+    const answered = asked.flatMap(({ answer, place }) =>
+      typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
+    );
+    const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
+    const { founders, node } = this.#folder.record;
+    if (founders !== undefined && node !== undefined && this.#node === undefined && !this.#isLost)
+      await this.#startNode(founders, node);
+    const running = answers.filter((each) => each.view !== undefined && each.instance !== this.#instance);
+    const own = await this.#state();
+    const ofCluster = (cluster: readonly Founder[] = []) =>
+      running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
+    if (this.#node !== undefined)
+      await locate(this.#node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
+    if (own.founders === undefined && needsSize(this.#config, asked.length))
+      return "its one name leads only to itself; set size to the number of peers";
+    const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(show);
+    const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
+    const round: Round = { own, answers, silent, isLost: this.#isLost, nowMs: performance.now() };
+    const isJoining = own.view?.members.includes(own.node ?? 0) === false;
+    const names = isJoining ? await this.#names(placesOf(founders), founders ?? []) : undefined;
+    const step = this.#role.step({ ...round, names });
+    const places = step.kind === "claim" ? placesOf(step.founders) : [this.#own.address, ...placesOf(founders)];
+    return this.#carryOut(step, places, running);
+  }
+
+  async #carryOut(
+    step: PeerStep,
+    places: readonly Place[],
+    running: readonly PeerAnswer[],
+  ): Promise<string | undefined> {
+    const { signal } = this.#stopping;
+    switch (step.kind) {
+      case "rest":
+        this.#folder.dropFormer();
+        return undefined;
+      case "wait":
+        return step.reason;
+      case "retire":
+        this.#lose("it is not a member any more");
+        return "its node has stopped";
+      case "found":
+        await this.#newNode(step.founders, step.node);
+        this.#tell(
+          `${step.founders.map(({ name }) => name).join(", ")} have formed the cluster ${clusterOf(step.founders)}`,
+          "members",
+        );
+        return "its node is starting";
+      case "claim": {
+        const members = running.find(({ view }) => view?.highest === step.highest)?.view?.members ?? [];
+        const claim = {
+          cluster: clusterOf(step.founders),
+          name: this.#own?.name ?? "",
+          members,
+          highest: step.highest,
+        };
+        const node = await withCluster(places, this.#keys.keys, (cluster) =>
+          cluster.clientOf(peerNames).claim(claim, { signal }),
+        ).catch(errorMessage);
+        if (typeof node === "string") return `the cluster has not given it a number: ${node}`;
+        await this.#newNode(step.founders, node);
+        return "its node is starting";
+      }
+      case "change": {
+        const { add, remove } = step;
+        const what =
+          add === 0
+            ? `node ${remove} is in no list of peers, and was removed`
+            : remove === 0
+              ? `node ${add} was added to the members`
+              : `node ${add} has replaced node ${remove}`;
+        const failure = await withCluster(places, this.#keys.keys, (cluster) =>
+          cluster.replace(remove, add, { signal, deadlineMs: changeMs }),
+        ).then(() => undefined, errorMessage);
+        if (failure === undefined) this.#tell(what, "members");
+        return failure === undefined ? "the members have changed" : `the members have not changed yet: ${failure}`;
+      }
+    }
+  }
+
+  /** Undefined if the cluster does not answer. The role then says so. */
+  #names(places: readonly Place[], founders: readonly Founder[]): Promise<ReadonlyMap<number, string> | undefined> {
+    const { signal } = this.#stopping;
+    return withCluster(places, this.#keys.keys, (cluster) =>
+      cluster.clientOf(peerNames).names(clusterOf(founders), { signal }),
+    ).catch(() => undefined);
+  }
+
+  async #newNode(founders: readonly Founder[], node: number): Promise<void> {
+    this.#folder.makeRoom();
+    await runPromise(makeNodeFolder(this.#nodeConfig(founders, node)));
+    // From here on, a missing folder is a lost one.
+    this.#folder.keep({ founders, node, name: this.#own?.name, hasOldData: undefined });
+    this.#isLost = false;
+    await this.#startNode(founders, node);
+  }
+
+  async #startNode(founders: readonly Founder[], number: number): Promise<void> {
+    const config = this.#nodeConfig(founders, number);
+    if (this.#folder.record.address !== showPlace(config.advertise))
+      this.#folder.keep({ address: showPlace(config.advertise) });
+    const scope = await this.#takePort();
+    const lose = (why: string): void => void (this.#scope === scope && this.#lose(why));
+    const options = {
+      ...this.#options,
+      onRemoved: () => lose("it was removed"),
+      peer: { answer: this.#answer, onLost: lose },
+    };
+    try {
+      this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
+    } catch (failure) {
+      if (!(failure instanceof StorageError && failure.reason === "corrupt")) throw failure;
+      lose(failure.message);
+    }
+    if (this.#isLost) return this.#listen();
+    await runPromise(Scope.provide(this.#options.beside?.(config) ?? Effect.void, scope));
+    this.#tell(
+      `${this.#own?.name} runs node ${number} at ${showPlace(config.advertise)}, with its data in ${config.data}`,
+      "started",
+    );
+    this.#hasNode.resolve();
+  }
+
+  #nodeConfig(founders: readonly Founder[], node: number): NodeConfig {
+    const advertise = this.#own?.address ?? this.#config.listen;
+    return nodeConfigOf(this.#config, {
+      founders,
+      node,
+      advertise,
+      data: this.#folder.folderOf(node),
+      tls: this.#keys.files,
+    });
+  }
+
+  /** The folder stays as it is until the cluster has given the peer a new number, because it may be the last copy. */
+  #lose(why: string): void {
+    if (!this.#isLost) this.#tell(`node ${this.#folder.record.node} cannot continue: ${why}`, "members");
+    this.#isLost = true;
+    this.#woken.abort();
+  }
+
+  /** Answers other peers and health checks while there is no node. */
+  async #listen(): Promise<void> {
+    const scope = await this.#takePort();
+    const listener = await listenForPeers(this.#config.listen, this.#keys.keys, this.#answer);
+    const pages = {
+      "/healthz": () => ({ status: 200, text: "ok" }) as const,
+      "/readyz": () => ({ status: 503, text: `not ready: ${this.#waiting?.reason ?? "it is starting"}` }) as const,
+    };
+    await runPromise(
+      Scope.addFinalizer(
+        scope,
+        Effect.sync(() => listener.close()),
+      ),
+    );
+    await runPromise(
+      Scope.provide(
+        serve(this.#config.observe, pages, (why) => this.#tell(why, "observe")),
+        scope,
+      ),
+    );
+  }
+
+  async #takePort(): Promise<Scope.Closeable> {
+    await this.#releasePort();
+    return (this.#scope = Scope.makeUnsafe());
+  }
+
+  async #releasePort(): Promise<void> {
+    const scope = this.#scope;
+    this.#scope = this.#node = undefined;
+    if (scope !== undefined) await runPromise(Scope.close(scope, Exit.void));
+  }
+
+  /** A running node follows the files by itself. */
+  async #refreshKeys(): Promise<void> {
+    let hasChanged = false;
+    try {
+      hasChanged = this.#keys.refresh();
+    } catch (failure) {
+      this.#tell(`${errorMessage(failure)}; the peer continues with its present certificate`, "certificate");
+    }
+    if (hasChanged && this.#node === undefined) await this.#listen();
+  }
+
+  readonly #answer = (question: unknown): Promise<PeerAnswer> => {
+    if (Object(question).isSettled !== true && this.#waiting === undefined) this.#woken.abort();
+    return this.#state();
+  };
+
+  /** Its name is empty until it has found itself. */
+  async #state(): Promise<PeerAnswer> {
+    const node = this.#isLost ? undefined : this.#node;
+    const view = node && (await viewOf(node, this.#folder.metBy(node.config.node)));
+    const { name = "", address = this.#config.listen } = this.#own ?? {};
+    const { listed, proposal } = this.#role;
+    const own = {
+      name,
+      address: showPlace(address),
+      instance: this.#instance,
+      size: sizeOf(this.#config),
+      listed,
+      proposal,
+    };
+    return { ...this.#folder.record, ...own, view: node === this.#node ? view : undefined };
+  }
+
+  /** Logs a reason that lasts. Returns how long the peer has had it. */
+  #note(reason: string | undefined): number | undefined {
+    const now = performance.now();
+    if (reason === undefined) return (this.#waiting = undefined);
+    if (this.#waiting?.reason !== reason) this.#waiting = { reason, since: now, tellAt: now + tellAfterMs };
+    if (now >= this.#waiting.tellAt) {
+      this.#waiting.tellAt = now + tellAgainMs;
+      this.#tell(`${this.#own?.name ?? "this peer"} waits: ${reason}`, "waiting");
+    }
+    return now - this.#waiting.since;
+  }
+
+  #tell(notice: string, event: NoticeEvent): void {
+    if (this.#options.onNotice === undefined) process.stderr.write(`${notice}\n`);
+    else this.#options.onNotice(notice, event);
+  }
+}
+
+function show({ place, answer }: Asked): string {
+  return `${showPlace(place)} (${typeof answer === "string" ? answer : answer.name || "it has not found itself in its list"})`;
+}
+
+/** Ends early when the signal aborts. */
+function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return setTimeout(ms, undefined, { signal }).catch(() => undefined);
+}

@@ -1,0 +1,128 @@
+/**
+ * Asks the listed addresses for the states of their peers. A peer asks as a client does, so a running node passes the
+ * question on like any other. While a peer has no node, it listens at the node's port itself.
+ */
+import { addressOf } from "@synod/protocol";
+import { errorMessage } from "@synod/storage";
+import {
+  drawClientNumbers,
+  endpointOfNode,
+  identityOf,
+  NetworkTransport,
+  Refused,
+  showPlace,
+} from "@synod/transports/network";
+import type { Peer, Place, TlsKeys } from "@synod/transports/network";
+import { randomUUID } from "node:crypto";
+import { lookup } from "node:dns/promises";
+import { clearTimeout, setTimeout } from "node:timers";
+import { answerOf, readJson, type PeerAnswer } from "./peer-state.ts";
+
+/** How long an address may take to answer, in milliseconds. */
+const answerMs = 2000;
+
+/** The answer at one address of an entry in the list, or why there is none. */
+export interface Asked {
+  readonly entry: Place;
+  /** The entry itself, unless its name has several addresses. */
+  readonly place: Place;
+  readonly answer: PeerAnswer | string;
+}
+
+/** @param isSettled false asks the other peers for a round of their own, because this one needs to be in their lists */
+export async function askAll(
+  peers: readonly Place[],
+  tls: TlsKeys | undefined,
+  isSettled: boolean,
+): Promise<readonly Asked[]> {
+  const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
+    const hosts = await addressesOf(entry.host).catch(errorMessage);
+    if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
+    const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
+    return Promise.all(places.map(async (place) => ({ entry, place, answer: await ask(place, tls, isSettled) })));
+  };
+  return (await Promise.all(peers.map(askEntry))).flat();
+}
+
+/** A host may have an address of each family, so only one family counts. */
+async function addressesOf(host: string): Promise<readonly string[]> {
+  const all = await lookup(host, { all: true });
+  const family = all.some((each) => each.family === 4) ? 4 : 6;
+  return [...new Set(all.filter((each) => each.family === family).map(({ address }) => address))];
+}
+
+async function ask(place: Place, tls: TlsKeys | undefined, isSettled: boolean): Promise<PeerAnswer | string> {
+  const { promise, resolve } = Promise.withResolvers<PeerAnswer | string>();
+  const transport: NetworkTransport = new NetworkTransport({
+    endpoint: addressOf("client", drawClientNumbers(Math.random)),
+    instance: randomUUID(),
+    tls,
+    gate: { introduce: () => ({ isPeer: true }), admit: refuse, recognise: (_, peer) => requirePeer(peer, tls) },
+    events: {
+      opened: (endpoint) => transport.say(endpoint, JSON.stringify({ id: 1, ask: "peer", isSettled })),
+      said(_, text) {
+        const { id, answer, refused } = Object(readJson(text));
+        if (id === 1)
+          resolve(
+            answerOf(answer) ?? (refused === undefined ? "its answer cannot be read" : "it was started without peers"),
+          );
+      },
+      refused: (_, why) => resolve(why.message),
+      closed: (_, why) => resolve(why),
+    },
+  });
+  const timer = setTimeout(resolve, answerMs, "it does not answer");
+  transport.dial(place);
+  try {
+    return await promise;
+  } finally {
+    clearTimeout(timer);
+    transport.close();
+  }
+}
+
+/** Answers other peers until the result is closed. Rejects when the port is in use. */
+export async function listenForPeers(
+  place: Place,
+  tls: TlsKeys | undefined,
+  answer: (question: unknown) => Promise<unknown>,
+): Promise<NetworkTransport> {
+  const transport: NetworkTransport = new NetworkTransport({
+    endpoint: endpointOfNode(1),
+    instance: randomUUID(),
+    tls,
+    gate: {
+      introduce: () => ({}),
+      recognise: refuse,
+      admit({ about }, peer) {
+        requirePeer(peer, tls);
+        if (about["isPeer"] !== true) throw new Refused("this peer waits to become a member; its log says why");
+        return { about: {} };
+      },
+    },
+    events: {
+      said(endpoint, text) {
+        void answer(readJson(text)).then((state) => transport.say(endpoint, JSON.stringify({ id: 1, answer: state })));
+      },
+    },
+  });
+  transport.receive(() => undefined);
+  try {
+    await transport.listen(place);
+    return transport;
+  } catch (failure) {
+    transport.close();
+    throw new Error(`cannot listen at ${showPlace(place)}: ${errorMessage(failure)}`, { cause: failure });
+  }
+}
+
+function requirePeer({ certificate }: Peer, tls: TlsKeys | undefined): void {
+  if (tls === undefined || (certificate !== undefined && identityOf(certificate) === undefined)) return;
+  throw new Refused("it has no certificate of a peer; all peers need the same secret or authority", {
+    reason: "identity",
+  });
+}
+
+function refuse(): never {
+  throw new Refused("this end only asks or only answers");
+}

@@ -1,0 +1,191 @@
+/**
+ * The rules by which peers form a cluster and repair it. They never decide what is chosen: a peer that may have forgotten a
+ * promise gets a new number (*Paxos Made Live* §5.1 lets such a node catch up before it votes), and every change of members
+ * goes through the log.
+ */
+import type { Founder, NodeView, PeerState, PeerStep, Round } from "./messages.ts";
+
+export interface PeerRules {
+  /** False for a peer that may only join a cluster that exists. */
+  readonly mayFound: boolean;
+}
+
+/** A removed node may be needed until its removal is in force, which takes a moment. */
+const leavingMs = 5000;
+
+const rest: PeerStep = { kind: "rest" };
+const wait = (reason: string): PeerStep => ({ kind: "wait", reason });
+
+/** A cluster, as the running nodes in a round show it. */
+interface Seen {
+  readonly founders: readonly Founder[];
+  /** The newest view. */
+  readonly view: NodeView;
+  /** The peers whose nodes run, and those among them that are members. */
+  readonly running: readonly PeerState[];
+  readonly members: readonly PeerState[];
+}
+
+export class PeerRole {
+  readonly #rules: PeerRules;
+  /** These two belong to the state with which the peer answers. They need not survive a restart. */
+  listed: readonly string[] = [];
+  proposal: readonly Founder[] | undefined;
+  /** The last proposal of this process, also while it proposes nothing. */
+  #proposed: readonly Founder[] | undefined;
+  #formerSinceMs: number | undefined;
+
+  constructor(rules: PeerRules) {
+    this.#rules = rules;
+  }
+
+  step(round: Round): PeerStep {
+    const { own, answers, isLost } = round;
+    this.listed = answers.map(({ name }) => name).toSorted();
+    this.proposal = undefined;
+    if (own.node !== undefined && !isLost) return this.#withNode(round, own.node);
+    const twice = this.listed.find((name, index) => this.listed[index + 1] === name);
+    if (twice !== undefined) return wait(`two peers have the name ${twice}; give each a name of its own`);
+    if (!this.listed.includes(own.name)) return wait("its own address is not among the peers");
+    const hasBelonged = [own, ...answers].some(({ founders, hasOldData }) => founders !== undefined || hasOldData);
+    return hasBelonged ? this.#join(round) : this.#form(round);
+  }
+
+  /**
+   * A peer that has answered as a new one may have founded a cluster since, with a peer that was wiped before it was asked.
+   * So nobody begins until all have seen the same founders.
+   */
+  #form(round: Round): PeerStep {
+    const { own, answers } = round;
+    if (!this.#rules.mayFound) return wait("it may only join a cluster that exists, and no listed peer belongs to one");
+    const lack = lackOf(round);
+    if (lack !== undefined) return wait(`a new cluster needs every listed peer, and ${lack}`);
+    const founders = answers
+      .map(({ name, token }) => ({ name, token }))
+      .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+    this.proposal = this.#proposed = founders;
+    const others = answers.filter(({ name, proposal }) => name !== own.name && !isSameCluster(proposal, founders));
+    if (others.length === 0) return { kind: "found", founders, node: this.listed.indexOf(own.name) + 1 };
+    const names = others.map(({ name }) => name).join(", ");
+    return wait(
+      `a new cluster needs the same list on all peers, and ${names} must still reach exactly ${this.listed.join(", ")}`,
+    );
+  }
+
+  #join(round: Round): PeerStep {
+    const { own, answers } = round;
+    const clusters =
+      own.founders === undefined ? answers.flatMap(({ founders }) => (founders ? [founders] : [])) : [own.founders];
+    const seen = clusters.flatMap((founders) => seenIn(round, founders) ?? []);
+    const isNew = own.founders === undefined && own.hasOldData !== true;
+    const begun =
+      clusters.find((founders) => isSameCluster(this.#proposed, founders)) ??
+      seen.find((each) => isLateFounder(round, each))?.founders;
+    if (isNew && begun !== undefined) return { kind: "found", founders: begun, node: placeOf(own, begun) };
+    const cluster = seen.find(({ members, view }) => 2 * members.length > view.members.length);
+    if (cluster === undefined) return wait(noMajority(round, seen[0]));
+    const listing = cluster.members.filter(({ listed }) => listed.includes(own.name));
+    if (2 * listing.length <= cluster.view.members.length)
+      return wait("it joins when most members have it in their list of peers");
+    return { kind: "claim", founders: cluster.founders, highest: cluster.view.highest };
+  }
+
+  #withNode(round: Round, node: number): PeerStep {
+    const { own, nowMs } = round;
+    const cluster = own.founders && seenIn(round, own.founders);
+    if (cluster === undefined) return wait("its node is starting");
+    const { members, highest } = cluster.view;
+    const isFormer = !members.includes(node) && node <= highest;
+    this.#formerSinceMs = isFormer ? (this.#formerSinceMs ?? nowMs) : undefined;
+    if (this.#formerSinceMs !== undefined)
+      return nowMs - this.#formerSinceMs < leavingMs ? wait("its node is no member") : { kind: "retire" };
+    return members.includes(node) ? shrink(round, cluster) : enter(round, cluster, node);
+  }
+}
+
+/** Why the answers are not those of all listed peers; undefined if they are. */
+function lackOf({ own: { size }, answers, silent }: Round): string | undefined {
+  if (silent.length > 0) return `there is no answer from ${silent.join("; ")}`;
+  return size === undefined || answers.length === size
+    ? undefined
+    : `the list leads to ${answers.length} peers, not to ${size}`;
+}
+
+function isSameCluster(one: readonly Founder[] | undefined, other: readonly Founder[]): boolean {
+  return (
+    one?.length === other.length &&
+    one.every(({ name, token }, at) => name === other[at]?.name && token === other[at].token)
+  );
+}
+
+function placeOf({ name, token }: Founder, founders: readonly Founder[]): number {
+  return founders.findIndex((each) => each.name === name && each.token === token) + 1;
+}
+
+function seenIn({ own, answers }: Round, founders: readonly Founder[]): Seen | undefined {
+  const all = [...answers.filter(({ name }) => name !== own.name), { ...own, listed: [] }];
+  const running = all.filter((each) => each.view !== undefined && isSameCluster(each.founders, founders));
+  const [view] = running.flatMap((each) => each.view ?? []).toSorted((one, other) => other.membership - one.membership);
+  // Two processes with copies of one folder are one member.
+  const members = view?.members.flatMap((member) => running.find(({ node }) => node === member) ?? []) ?? [];
+  return view && { founders, view, running, members };
+}
+
+/**
+ * Whether the others have begun a cluster with this peer before its restart. Its folder could also be an old copy from
+ * that time, so all other founders must say that they have never met the node.
+ */
+function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boolean {
+  const node = placeOf(own, founders);
+  if (node === 0 || view.membership > 0) return false;
+  return founders.every(({ token }) => {
+    const other = answers.find((each) => each.token === token);
+    return other !== undefined && (other.founders === undefined || other.view?.met.includes(node) === false);
+  });
+}
+
+function noMajority({ answers }: Round, cluster: Seen | undefined): string {
+  const survivors = answers
+    .filter(({ founders, hasOldData }) => founders !== undefined || hasOldData)
+    .map(({ name }) => name);
+  const running =
+    cluster === undefined
+      ? "none of its members runs"
+      : `only ${cluster.members.length} of its ${cluster.view.members.length} members run`;
+  return (
+    `a cluster exists, of which ${survivors.join(" and ") || "this peer"} has data, but ${running}, so it cannot accept this peer; ` +
+    "start the other members with their data folders; if most of these are lost, stop all peers and restore a backup"
+  );
+}
+
+/** The change that makes the node a member: in place of its former self, of a member that is not listed, or in addition. */
+function enter(round: Round, cluster: Seen, add: number): PeerStep {
+  const { own, answers, names } = round;
+  const { members } = cluster.view;
+  if (names === undefined) return wait("the cluster does not answer");
+  const nameOf = (node: number): string | undefined => cluster.founders[node - 1]?.name ?? names.get(node);
+  const former = members.find((node) => nameOf(node) === own.name);
+  if (former !== undefined) return { kind: "change", add, remove: former };
+  if (members.length < (own.size ?? Infinity)) return { kind: "change", add, remove: 0 };
+  // A member whose address is silent is still listed.
+  const unlisted =
+    lackOf(round) === undefined && members.find((node) => !answers.some(({ name }) => name === nameOf(node)));
+  if (unlisted) return { kind: "change", add, remove: unlisted };
+  return wait(
+    `the cluster has its ${members.length} members; this peer replaces one when all others answer, and that one is not listed`,
+  );
+}
+
+/** Removes a member, if all that remain run, have the same list without it, and want no more members than that. */
+function shrink(round: Round, { view, members }: Seen): PeerStep {
+  const { own, answers } = round;
+  const names = answers.map(({ name }) => name).toSorted();
+  const agree = answers.every(({ name, size, listed }) => {
+    const isMember = members.some((member) => member.name === name);
+    return isMember && size === names.length && (name === own.name || listed.join() === names.join());
+  });
+  // One peer is enough to ask for it.
+  if (!agree || lackOf(round) !== undefined || names[0] !== own.name) return rest;
+  const remove = view.members.findLast((node) => !answers.some((each) => each.node === node));
+  return remove === undefined ? rest : { kind: "change", add: 0, remove };
+}
