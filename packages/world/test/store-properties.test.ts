@@ -164,17 +164,27 @@ const withLease = (write: Write): Step => ({
   expected: ({ lease: id }) => ({ id, ttlSeconds: 10, remainingSeconds: 10, keys: [] }),
 });
 
-const steps = fc.oneof(
-  { arbitrary: transactions.map(transact), weight: 6 },
-  { arbitrary: puts.map(only).map(transact), weight: 6 },
-  { arbitrary: leaseIds.map((id) => withLease((command) => calls.encodeGrant(command, id, 10))), weight: 3 },
-  leaseIds.map((id) => withLease((command) => calls.encodeRenew(command, id))),
-  leaseIds.map((id) => withRevision((command) => calls.encodeRevoke(command, id))),
-  fc
-    .tuple(leaseIds, fc.nat({ max: 3 }))
-    .map((lease) => withRevision((command) => calls.encodeExpire(command, ...lease))),
-  numbers.map((revision) => withRevision((command) => calls.encodeCompact(command, revision + 1))),
-);
+/** Random transactions seldom read what they have just written. */
+const writesAndReads = fc.tuple(puts, requests).map(([put, request]): Transaction => {
+  const read = { kind: "range", ...request, key: bytes("a"), end: bytes("\0"), revision: 0 } as const;
+  return { compare: [], success: [read, put, read], failure: [] };
+});
+
+const steps = fc
+  .oneof(
+    { arbitrary: writesAndReads.map(transact), weight: 2 },
+    { arbitrary: transactions.map(transact), weight: 6 },
+    { arbitrary: puts.map(only).map(transact), weight: 6 },
+    { arbitrary: leaseIds.map((id) => withLease((command) => calls.encodeGrant(command, id, 10))), weight: 3 },
+    leaseIds.map((id) => withLease((command) => calls.encodeRenew(command, id))),
+    leaseIds.map((id) => withRevision((command) => calls.encodeRevoke(command, id))),
+    fc
+      .tuple(leaseIds, fc.nat({ max: 3 }))
+      .map((lease) => withRevision((command) => calls.encodeExpire(command, ...lease))),
+    numbers.map((revision) => withRevision((command) => calls.encodeCompact(command, revision + 1))),
+  )
+  // A failure shows the commands instead of the functions.
+  .map((step) => ({ ...step, [fc.toStringMethod]: () => fc.stringify(readCommand(written(step.write))) }));
 
 function expectRange(store: Store, model: StoreModel, request: PageRequest): void {
   const command = readCommand(written(transact(only({ kind: "range", ...request })).write));
