@@ -1,4 +1,5 @@
 /** What only Synod's own packages use. It may change in any release. */
+export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./machines/types.ts";
 export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export type { StoreStatus } from "@synod/store/internal";

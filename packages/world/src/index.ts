@@ -9,6 +9,9 @@ export { faultGroups, faultKinds, resolveFaults, usualFaults } from "./faults/ki
 export type { Fault, FaultGroup, FaultKind } from "./faults/fault.ts";
 export * from "./behaviour.ts";
 export * from "./former-names.ts";
+export { MachineTestError, testMachine, type MachineTest } from "./machines/test-machine.ts";
+export type { CallsOf, MachineCall } from "./machines/calls.ts";
+export type { Execution } from "./machines/observed-machine.ts";
 export * from "./nodes/memory.ts";
 export type { Lived } from "./nodes/process.ts";
 export * from "./protocol.ts";

@@ -10,7 +10,7 @@ import type { FileLayer, Log, StorageError } from "@synod/storage";
 import type { History, Model } from "@synod/linearizability";
 import type { Administration, MemberChange } from "./administration.ts";
 import type { Delicate } from "./faults/corner-cases.ts";
-import type { Part } from "./faults/fault.ts";
+import type { Fault, Part } from "./faults/fault.ts";
 import type { ClientBehaviour } from "./behaviour.ts";
 import type { Lies } from "./nodes/lies.ts";
 import type { Randomness } from "./base/randomness.ts";
@@ -202,6 +202,8 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   nodeAs?(part: Part): number | undefined;
   /** The situations for which faults may wait, by the names under which the run counts them; by default none. */
   readonly delicate?: Delicate;
+  /** Faults that happen besides the drawn ones, such as the restarts of an upgrade. */
+  readonly plannedFaults?: readonly Omit<Fault, "index">[];
   readonly people: number;
   /** The node near which a client is, so that partitions affect both. By default, clients reach all nodes. */
   siteOf?(client: Address): number;

@@ -71,6 +71,13 @@ export function firstState({ initial, migrate }: MachineDefinition, old: Machine
   return [change.asState(before === undefined ? initial() : migrate ? migrate(before as never) : before), change];
 }
 
+export interface TimerHost {
+  /** Receives errors of the user's code that no caller gets. */
+  readonly failed: (message: string) => void;
+  /** For the simulator: a timer of a machine has run, with this outcome. */
+  readonly timerRan?: (machine: string, timer: Timer, outcome: Uint8Array) => void;
+}
+
 export class RunningMachine {
   readonly #code: MachineDefinition;
   readonly #kept: MachineState;
@@ -106,7 +113,7 @@ export class RunningMachine {
   }
 
   /** Runs the timers whose time has come. Returns whether there were any. */
-  runTimers(failed: (message: string) => void): boolean {
+  runTimers({ failed, timerRan }: TimerHost): boolean {
     const { timers, lastTimer } = this.#kept;
     let count = 0;
     let failure: string | undefined;
@@ -117,7 +124,9 @@ export class RunningMachine {
       timer = timers.earliest
     ) {
       timers.remove(timer.id);
-      const outcome = this.command(timer.command, readValue(new ByteReader(timer.input)), new ByteWriter(16));
+      const reply = new ByteWriter(16);
+      const outcome = this.command(timer.command, readValue(new ByteReader(timer.input)), reply);
+      timerRan?.(this.#code.name, timer, reply.view());
       if (outcome !== undefined) failure ??= `${timer.command}: ${messageOf(outcome.thrown)}`;
       if (++count === timersAtOnce) break;
     }

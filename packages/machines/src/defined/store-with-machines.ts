@@ -14,7 +14,7 @@ import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { callKind, encodeActivate, type RunningVersion } from "./calls.ts";
 import type { MachineDefinition } from "./definition.ts";
 import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
-import { firstState, MachineState, RunningMachine } from "./running-machine.ts";
+import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
 import { fingerprintOf, Versions } from "./versions.ts";
 
@@ -25,10 +25,7 @@ const formatVersion = 1;
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
 
-export interface MachinesHost extends TimeSource {
-  /** Receives errors of the user's code that no caller gets. */
-  readonly failed: (message: string) => void;
-}
+export type MachinesHost = TimeSource & TimerHost;
 
 /** For programs that only read or convert a snapshot. */
 const noHost: MachinesHost = { wallClock: () => 0, random: () => 0, failed: () => undefined };
@@ -60,6 +57,11 @@ export class StoreWithMachines implements StateMachine {
   /** Whether a release without defined machines would apply the log in another way. */
   get hasMachines(): boolean {
     return this.#states.size > 0;
+  }
+
+  /** For the simulator: the time in the log, and the state of each machine. */
+  get contents(): { readonly now: number; readonly states: ReadonlyMap<string, MachineState> } {
+    return { now: this.#time.now, states: this.#states };
   }
 
   get fingerprint(): number {
@@ -212,7 +214,7 @@ export class StoreWithMachines implements StateMachine {
     this.#time.advance(command.integer("time"), command.integer("seed"));
     if (this.#timed.slot !== slot) this.#timed = { slot, machines: new Set() };
     for (const [name, { timers }] of this.#states) {
-      if (timers.size > 0 && this.#running(name).runTimers(this.#host.failed)) this.#timed.machines.add(name);
+      if (timers.size > 0 && this.#running(name).runTimers(this.#host)) this.#timed.machines.add(name);
     }
   }
 

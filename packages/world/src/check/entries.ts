@@ -26,7 +26,9 @@ export type ChosenEntry =
     }
   | { readonly kind: "close"; readonly bytes: Uint8Array; readonly client: number; readonly session: number }
   /** Commands that a replica has proposed because they were due, such as the expiry of a lease. */
-  | { readonly kind: "due"; readonly bytes: Uint8Array; readonly commands: readonly Uint8Array[] };
+  | { readonly kind: "due"; readonly bytes: Uint8Array; readonly commands: readonly Uint8Array[] }
+  /** A step in the comparison of replicas. It changes no state. */
+  | { readonly kind: "check"; readonly bytes: Uint8Array };
 
 /** @throws DecodeError when the value does not consist of entries */
 export function readEntries(value: Value): readonly ChosenEntry[] {
@@ -65,6 +67,8 @@ export function showEntry(entry: ChosenEntry): string {
       return `the closing of session ${entry.session}`;
     case "due":
       return `${entry.commands.length} due commands`;
+    case "check":
+      return "a step of a comparison";
   }
 }
 
@@ -81,7 +85,8 @@ function readEntry(bytes: Uint8Array): ChosenEntry {
   }
   if (kind === 3) return { kind: "close", bytes, client, session: reader.integer("session") };
   if (kind === 4) return { kind: "due", bytes, commands: readCommands(reader, reader.u32("command count")) };
-  if (kind !== 1) throw new DecodeError("entry kind", 4, `0 to 4, got ${kind}`);
+  if (kind === 5) return { kind: "check", bytes };
+  if (kind !== 1) throw new DecodeError("entry kind", 4, `0 to 5, got ${kind}`);
   const session = reader.integer("session");
   const sequence = reader.integer("sequence");
   const acknowledged = reader.integer("acknowledged");

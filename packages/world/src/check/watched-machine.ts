@@ -63,6 +63,18 @@ export class WatchedMachine implements StateMachine {
     return this.#machine.format;
   }
 
+  get fingerprint(): number {
+    return this.#machine.fingerprint ?? 0;
+  }
+
+  get failure(): StateMachine["failure"] {
+    return this.#machine.failure;
+  }
+
+  get migrations(): number {
+    return this.#machine.migrations ?? 0;
+  }
+
   /** The slots applied since the last call. */
   takeApplied(): AppliedSlot {
     const applied = {

@@ -66,6 +66,7 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
   const duration = drawDuration(plan, protocol, options, aims);
   const drawn = (): readonly Fault[] => drawSchedule(plan, options, cast, world.reach, duration, aims);
   const schedule = [...(options.schedule ?? drawn())];
+  for (const fault of cast.plannedFaults ?? []) schedule.push({ ...fault, index: schedule.length });
   const nodeAs = (part: Part): number | undefined => cast.nodeAs?.(part);
   planStrikes(schedule, { world, course, nodeAs, randomness, until: duration, only });
 

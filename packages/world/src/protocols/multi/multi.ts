@@ -5,10 +5,10 @@ import { addressOf, flexible, limits, majority, mayBeLost, leaderAccess, noSuchR
 import * as multi from "@synod/protocol/multi";
 import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
 import { Session, type SessionOptions } from "@synod/client";
-import { leavingBacking, Replication, type Backing, type ReplicationOptions } from "@synod/driver";
+import { leavingBacking, Replication, type Backing, type Front, type ReplicationOptions } from "@synod/driver";
 import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
-import type { Cast, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
+import type { Cast, Life, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import { administration, nodesAfter } from "./administration.ts";
 import { mostLater } from "./administrator.ts";
@@ -31,6 +31,7 @@ import { steadyLeader, storeCast } from "../stores/store-cast.ts";
 type MultiCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
 export type MultiProtocol = SimulatedProtocol<multi.Message, multi.Entry, multi.Delivery>;
 export type MultiReplicationOptions = ReplicationOptions<multi.Message, multi.Entry>;
+type MultiFront = Front<multi.Message, multi.Entry, multi.Delivery>;
 export type MultiRole = RoleMachine<multi.Message, multi.Entry, multi.Delivery>;
 
 /** The parts of a run of Multi-Paxos. All are real, unless an exhibit of the museum replaces one. */
@@ -41,8 +42,13 @@ export interface MultiParts extends RoleLogParts, LockParts, StoreParts {
   /** Observes a learner, between it and its driver. */
   learner(learner: multi.Learner, configuration: multi.Configuration, node: number, clock: Clock): MultiRole;
   snapshots(folder: string, files: FileLayer): SnapshotStore;
+  /** The state machine of a node, given the one that the run would use. */
+  machine(machine: ReplicaOptions["machine"], node: number): ReplicaOptions["machine"];
   replica(options: ReplicaOptions): Replica;
-  replication(options: MultiReplicationOptions): Backing<multi.Message, multi.Entry, multi.Delivery>;
+  replication(
+    options: MultiReplicationOptions & MultiFront,
+    life: Life,
+  ): Backing<multi.Message, multi.Entry, multi.Delivery>;
   /** Observes a session of a client. */
   session(options: SessionOptions): Session;
   /** The address of a client that has left and returns. */
@@ -60,6 +66,7 @@ const realParts: MultiParts = {
   acceptor: (configuration, node, clock) => new multi.Acceptor(configuration, node, clock),
   learner: (learner) => learner,
   snapshots: (folder, files) => new FileSnapshots(folder, files),
+  machine: (machine) => machine,
   replica: (options) => new Replica(options),
   replication: (options) => new Replication(options),
   session: (options) => new Session(options),
@@ -94,12 +101,19 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
   const replicas = new Replicas<multi.Message, multi.Entry>({
-    newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }, parts.replica),
+    newReplica: (node) =>
+      checkers.watchedReplica(
+        { machine: parts.machine(machine?.() ?? checkers.newStore(), node), node },
+        parts.replica,
+      ),
     replication: (options, life) =>
-      parts.replication({
-        ...proposingDue(options, life, checkers),
-        memberships: multi.firstMemberships(configuration),
-      }),
+      parts.replication(
+        {
+          ...proposingDue(options, life, checkers),
+          memberships: multi.firstMemberships(configuration),
+        },
+        life,
+      ),
     snapshots: parts.snapshots,
     pace: drawPaceByBytes(randomness, setting.longValues),
     reached,

@@ -159,6 +159,9 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         return reads.answers({ leader: node, ...message }, this.ballotOf(node), message.slot);
       case "Reconfigured":
         return copies.releases(`node ${node} reports a change of members as done`, message.from);
+      case "Request":
+        // The time for defined machines.
+        return this.#checkers.asked.asks(message.command);
       default:
         return;
     }

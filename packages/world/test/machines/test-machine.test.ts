@@ -1,0 +1,92 @@
+import { defineMachine, type CommandContext } from "@synod/machines";
+import { expect, test } from "vitest";
+import { testMachine } from "../../src/index.ts";
+import { checkOrder } from "../../src/machines/calls.ts";
+import { auctions, calls } from "./auctions.ts";
+
+interface Log {
+  last: number;
+}
+
+interface Parts {
+  initial?: () => Log;
+  migrate?: (state: Log) => Log;
+  write?: (state: Log, input: { id: number }, context: CommandContext) => unknown;
+  ring?: (state: Log, input: { id: number }) => unknown;
+  read?: (state: Log) => unknown;
+}
+
+/** Tests a correct machine in which some parts are replaced. */
+function testWith(parts: Parts, seeds: number | number[] = 2) {
+  const { initial = () => ({ last: 0 }), migrate, ring = () => 0, read = () => 0 } = parts;
+  const { write = (_state, input, { after }) => void after(86_400_000)["ring"]?.(input) } = parts;
+  const options = { name: "log", initial, commands: { write, ring }, queries: { read } };
+  const previous = migrate && defineMachine(import.meta, { ...options, version: 1 });
+  const machine = defineMachine(import.meta, { ...options, version: 2, ...(previous && { previous, migrate }) });
+  return testMachine(machine, { seeds, calls: (log, _random, id) => (id % 2 === 0 ? log.read() : log.write({ id })) });
+}
+
+test("a correct machine passes, with its timers and its upgrade", async () => {
+  const kinds = new Set<string>();
+  const answers: string[] = [];
+  await testMachine(auctions, {
+    seeds: 2,
+    calls: (machine, random, step) =>
+      step % 7 === 0 ? machine.open(`other ${step}`).answered((id) => answers.push(id)) : calls(machine, random, step),
+    invariant(state, { kind }) {
+      kinds.add(kind);
+      return [...state.values()].every(({ closings }) => closings <= 1);
+    },
+  });
+  expect([...kinds].sort()).toEqual(["command", "initial", "migrate", "timer"]);
+  expect(answers).toContainEqual(expect.stringMatching(/^other \d+$/));
+});
+
+let counter = 0;
+const inWrite = /the command write\(\{ id: \d+ \}\) is not deterministic: /.source;
+
+test.for<[string, Parts, string]>([
+  ["Date.now()", { write: (state) => void (state.last = Date.now()) }, `${inWrite}state.last is \\d+ in one run`],
+  ["Math.random()", { write: () => Math.random() }, `${inWrite}answer is 0.\\d+ in one run`],
+  ["a variable of the module", { write: (state) => void (state.last = ++counter) }, `${inWrite}state.last`],
+  ["a timer's delay", { write: (_state, _input, { after }) => after(Math.random())["ring"]?.() }, `${inWrite}timers`],
+  ["a timer", { ring: (state) => void (state.last = Date.now()) }, "the timer ring\\(\\{ id: \\d+ \\}\\) is not det"],
+  ["initial", { initial: () => ({ last: Date.now() }) }, "initial of version 2 is not deterministic: state.last"],
+  ["migrate", { migrate: () => ({ last: Math.random() }) }, "migrate of version 2 is not deterministic: state.last"],
+  ["a query", { read: () => Date.now() }, "the query read\\(\\) is not deterministic"],
+  ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring\\(\\{ id: \\d+ \\}\\) throws"],
+  ["a migration that throws", { migrate: () => JSON.parse("") }, "cannot begin: migrate failed"],
+])("reports %s", async ([, parts, message]) => {
+  await expect(testWith(parts)).rejects.toThrow(new RegExp(message));
+});
+
+test("the seed of an error repeats it", async () => {
+  const parts = { initial: () => ({ last: Date.now() + Math.random() }) };
+  const { message, seed } = await testWith(parts, [17]).catch((failure) => failure);
+  expect(message).toContain("Repeat this run with { seeds: [17] }");
+  await expect(testWith(parts, [seed])).rejects.toThrow(message);
+});
+
+test("names the command after which the invariant fails", async () => {
+  await expect(testMachine(auctions, { calls, seeds: [2], invariant: (state) => state.size < 2 })).rejects.toThrow(
+    /the invariant fails after the command open\("lot \d+"\)/,
+  );
+});
+
+test("refuses wrong options by name", async () => {
+  // @ts-expect-error there is no such option
+  await expect(testMachine(auctions, { calls, seed: 1 })).rejects.toThrow("there is no option seed");
+  await expect(testMachine(auctions, { calls, seeds: 0 })).rejects.toThrow("seeds: expected");
+  // @ts-expect-error the input has a type
+  await expect(testMachine(auctions, { calls: (machine) => void machine.open(1) })).rejects.toThrow("calls: expected");
+});
+
+test("an answer from a slot before an earlier answer is not linearizable", () => {
+  const call = (process: number, slot: number) => [
+    { process, type: "invoke", f: "read", key: "", value: "read()", time: process } as const,
+    { process, type: "ok", f: "read", key: "", value: { slots: [slot] }, time: process } as const,
+  ];
+  const reports: string[] = [];
+  checkOrder([...call(1, 5), ...call(2, 5), ...call(3, 4)], (_checker, message) => void reports.push(message));
+  expect(reports).toEqual([expect.stringContaining("read() is older than slot 5")]);
+});
