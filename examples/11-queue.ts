@@ -1,34 +1,34 @@
-// Workers do the jobs of a queue. One worker dies in the middle of a job, and another one does this job again.
+// A schedule adds jobs to a queue, and a worker does them. One job fails once, and another one fails every time.
 // Run it with `npx node examples/11-queue.ts`.
 import assert from "node:assert/strict";
 import { Cluster } from "synod";
 
 const cluster = await Cluster.start({ nodes: 3 });
-const client = cluster.client();
-for (const name of ["Ada", "Barbara", "Edsger", "Grace"]) await client.put(`queue/${name}`, `letter to ${name}`);
+const letters = cluster.queue<{ to: string }>("letters", { attempts: 2, backoffMs: 50 });
 
-const letters: string[] = [];
-async function work(firstJob: number) {
-  const store = cluster.client();
-  const { entries } = await store.entries("queue/");
-  // Each worker begins with a different job, so that it rarely waits for another worker.
-  for (const { key, value } of [...entries.slice(firstJob), ...entries.slice(0, firstJob)]) {
-    const lock = await store.lock(`locks/${key}`);
-    if ((await store.get(key)) !== undefined) {
-      letters.push(value);
-      await store.delete(key, { lock }); // The store refuses this if another worker has the lock by now.
-    }
-    await lock.release();
-  }
-}
+const written: string[] = [];
+const failures: unknown[] = [];
+const finished = Promise.withResolvers<void>();
+const finishIfDone = () => written.length === 2 && failures.length === 3 && finished.resolve();
+const worker = letters.work(
+  ({ data, attempt }) => {
+    if (data.to === "Nobody" || (data.to === "Grace" && attempt === 1)) throw new Error(`cannot reach ${data.to}`);
+    written.push(data.to);
+    finishIfDone();
+  },
+  { concurrency: 4, onError: (error) => failures.push(error) && finishIfDone() },
+);
 
-// This worker has a job, and then disappears without releasing it. The job becomes free a second later.
-const dying = cluster.client();
-await dying.lock("locks/queue/Edsger", { ttlMs: 1000 });
-dying.close();
+// Each instance of a service would call this, and each run starts on one of them. The ids keep later runs from adding duplicates.
+const schedule = await cluster.schedule("mailing", { cron: "* * * * * *" }, async () => {
+  for (const to of ["Ada", "Grace", "Nobody"]) await letters.add({ to }, { id: to });
+});
 
-await Promise.all([work(0), work(2)]);
-assert.deepEqual(letters.toSorted(), ["letter to Ada", "letter to Barbara", "letter to Edsger", "letter to Grace"]);
-assert.equal(await client.count("queue/"), 0);
-console.log(`written: ${letters.join(", ")}`);
+await finished.promise;
+await schedule.close();
+await worker.close();
+assert.deepEqual(written, ["Ada", "Grace"]);
+assert.deepEqual(await letters.counts(), { waiting: 0, delayed: 0, active: 0, dead: 1 });
+console.log(`written: ${written.join(", ")}`);
+for await (const { id, error } of letters.deadLetters()) console.log(`dead letter ${id}: ${error}`);
 await cluster.close();

@@ -182,6 +182,17 @@ export class LockLost extends Data.TaggedError("LockLost")<{
   }
 }
 
+/** A worker no longer has a job, and cannot complete it. Another attempt follows if the job has one left. */
+export class JobLost extends Data.TaggedError("JobLost")<{
+  readonly queue: string;
+  readonly id: string;
+  readonly reason: string;
+}> {
+  override get message(): string {
+    return `the job ${this.id} of the queue ${this.queue} is lost: ${this.reason}; stop its work, because it may run again`;
+  }
+}
+
 /** A value does not fit the schema of its collection. Nothing was written. */
 export class InvalidValue extends Data.TaggedError("InvalidValue")<{
   /** The key in the store, with the prefix of the collection. */

@@ -67,3 +67,8 @@ export * from "./transactions.ts";
 export type { Change, WatchOptions } from "./key-value/watching.ts";
 export type { ClientOf } from "./machines/types.ts";
 export { InvalidInput } from "@synod/machines";
+export type { CloseOptions } from "./jobs/handlers.ts";
+export type { AddedJob, AddOptions, DeadLetter, Job, JobCounts, JobOptions } from "./jobs/queue.ts";
+export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "./jobs/queue.ts";
+export type { Schedule, ScheduledRun, ScheduleOptions } from "./jobs/schedule.ts";
+export { QueueFull } from "@synod/machines/internal";

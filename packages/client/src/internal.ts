@@ -8,3 +8,4 @@ export { continued } from "./key-value/changes.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, type Known } from "./base/known-options.ts";
+export { JobClients } from "./jobs/job-clients.ts";

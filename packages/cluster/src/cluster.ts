@@ -23,8 +23,8 @@ import {
   TransactionClient,
 } from "@synod/client";
 import type { CallOptions, ChangeMade, AttachedClient, ClusterStatus, ClientPlace, MachineCodec } from "@synod/client";
-import type { ClientOf } from "@synod/client";
-import { MachineClients } from "@synod/client/internal";
+import type { ClientOf, Queue, QueueOptions, Schedule, ScheduledRun, ScheduleOptions } from "@synod/client";
+import { JobClients, MachineClients } from "@synod/client/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import * as Context from "effect/Context";
@@ -67,6 +67,7 @@ export class Cluster implements AsyncDisposable {
   readonly #roster: Roster;
   readonly #members: Members;
   readonly #machines = new MachineClients(() => this.#connect());
+  readonly #jobs = new JobClients(this.#machines, () => this.#connect());
   /**
    * Contains the plain messages if the members store nothing on disk, and otherwise only the positions of the readers.
    */
@@ -186,6 +187,29 @@ export class Cluster implements AsyncDisposable {
    */
   clientOf<Machine extends MachineDefinition>(machine: Machine): ClientOf<Machine> {
     return this.#machines.of(machine);
+  }
+
+  /**
+   * A job queue. It needs no set-up, and closes with the cluster.
+   *
+   * @example
+   * const mails = cluster.queue<{ to: string }>("mails");
+   * await mails.add({ to: "ada@example.com" });
+   * await using worker = mails.work(({ data }) => send(data.to), { concurrency: 10 });
+   */
+  queue<Data, Input = Data>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
+    return this.#jobs.queue(name, options);
+  }
+
+  /**
+   * Runs a handler at the times of a cron expression or an interval. Each run starts on one of the instances that have
+   * called this with the same name. Runs that were missed become one run.
+   *
+   * @example
+   * await using report = await cluster.schedule("report", { cron: "0 3 * * *" }, () => sendReport());
+   */
+  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+    return this.#jobs.schedule(name, options, handler);
   }
 
   /**

@@ -1,6 +1,11 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
-import { restoredParts, KeyValueMachine } from "@synod/store/internal";
-import { StoreWithMachines } from "./defined/store-with-machines.ts";
+import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
+import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
+import { ByteWriter, crc32c } from "@synod/wire";
+import { builtInMachines } from "./built-in.ts";
+import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.ts";
+import { writeValue } from "./defined/value-bytes.ts";
+import { peerNames } from "./peer-names.ts";
 
 /**
  * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
@@ -18,4 +23,30 @@ export function withoutSessions(
 ): Generator<Uint8Array, undefined> {
   const store = new KeyValueMachine();
   return restoredParts(parts, { machineName, slot, isCurrent, store, machine: new StoreWithMachines(store) });
+}
+
+/**
+ * The state of a backup for a protocol that runs no defined machines. Built-in machines that hold nothing are left out.
+ *
+ * @throws SnapshotMismatch if the state of a machine would be lost; DecodeError
+ */
+export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string): Iterable<Uint8Array> {
+  if (machineName !== storeMachine) return parts;
+  const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
+  const { states, store } = splitSnapshot(restOf(reader));
+  // The names of peers belong to the old cluster.
+  states.delete(peerNames.name);
+  for (const [machine, { state }] of states) {
+    const empty = builtInMachines.find((each) => each.name === machine)?.initial();
+    if (checksumOf(state) === checksumOf(empty)) continue;
+    const found = `the state of ${machine}, which only the protocols multi and cheap can run`;
+    throw new SnapshotMismatch("machine", found, "only the store");
+  }
+  return replicaParts({ name }, slot, sessions.capture(), store[Symbol.iterator]());
+}
+
+function checksumOf(value: unknown): number {
+  const bytes = new ByteWriter();
+  writeValue(bytes, value);
+  return crc32c(bytes.view());
 }

@@ -12,3 +12,9 @@ export { readValue as readPlainData, writeValue as writePlainData } from "./defi
 export { Versions } from "./defined/versions.ts";
 export { peerNames } from "./peer-names.ts";
 export { encodeCheck, encodeHalted, isOfClient, utf8Text, type Check } from "@synod/replica/internal";
+export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
+export { queues, requireJobSettings } from "./jobs/queues.ts";
+export type { DeadLetterPage, JobSettings, TakenJob, WorkerReport } from "./jobs/queues.ts";
+export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
+export { outputOf } from "./standard-schema.ts";
+export { withoutMachines } from "./backup.ts";

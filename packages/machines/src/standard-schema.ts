@@ -36,6 +36,11 @@ export function checkInput(schema: StandardSchema, input: unknown, call: string)
     result.catch(() => undefined);
     throw new TypeError(`the schema of ${call} is asynchronous, or has thrown; replicas need its result at once`);
   }
+  return outputOf(result, call);
+}
+
+/** @throws InvalidInput */
+export function outputOf<Output>(result: SchemaResult<Output>, call: string): Output {
   if (result.issues === undefined) return result.value;
   const keyOf = (step: PathStep): string => String(typeof step === "object" ? step.key : step);
   const issues = result.issues.slice(0, maxIssues);

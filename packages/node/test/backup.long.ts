@@ -101,6 +101,27 @@ test("a backup taken during writes contains all acknowledged ones, and a new clu
   expect(await client.get("young", patient)).toBe("yes");
 });
 
+test("a backup contains jobs, and a protocol without queues takes it only if there are none", async () => {
+  const old = await init({ nodes: 1 });
+  await startAll(old);
+  const before = await reach(old.client);
+  await before.client().put("key", "value", patient);
+  const queue = before.queue("mails");
+  await queue.add("data", { id: "one", ...patient });
+  const withJob = await save(before);
+  await queue.remove("one", patient);
+  const withoutJob = await save(before);
+
+  await expect(init({ protocol: "derecho", snapshot: withJob })).rejects.toThrow("the state of synod/queues");
+  const [same, other] = [
+    await init({ nodes: 1, snapshot: withJob }),
+    await init({ protocol: "derecho", snapshot: withoutJob }),
+  ];
+  await Promise.all([startAll(same), startAll(other)]);
+  expect(await (await reach(same.client)).queue("mails").counts(patient)).toMatchObject({ waiting: 1 });
+  expect(await (await reach(other.client)).client().get("key", patient)).toBe("value");
+});
+
 test("a cluster of any protocol can start with the state of another state machine", async () => {
   const module = fileURLToPath(new URL("../../cluster/test/machines.ts", import.meta.url));
   let snapshot: string | undefined;

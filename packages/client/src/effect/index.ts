@@ -6,3 +6,4 @@ export type { CollectionEffects } from "./collection.ts";
 export * from "./machine.ts";
 export * from "./multicast.ts";
 export { effectsOf, type EffectsOf } from "./defined-machine.ts";
+export { queueOf, scheduleOf, type QueueEffects } from "./jobs.ts";

@@ -13,6 +13,9 @@ import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
 import { ChangeRefused, NotPermitted } from "../errors.ts";
 import { KeyValueClient } from "../key-value/key-value.ts";
 import { leavable } from "../base/leavable.ts";
+import { JobClients } from "../jobs/job-clients.ts";
+import type { Queue, QueueOptions } from "../jobs/queue.ts";
+import type { Schedule, ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
@@ -70,6 +73,7 @@ export class RemoteCluster implements AsyncDisposable {
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
   readonly #machines = new MachineClients(() => this.#connection());
+  readonly #jobs = new JobClients(this.#machines, () => this.#connection());
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
 
@@ -112,6 +116,29 @@ export class RemoteCluster implements AsyncDisposable {
   /** The client of a machine from `defineMachine`, which the nodes must have. It closes with the cluster. */
   clientOf<Machine extends MachineDefinition>(machine: Machine): ClientOf<Machine> {
     return this.#machines.of(machine);
+  }
+
+  /**
+   * A job queue. It needs no set-up, and closes with the cluster.
+   *
+   * @example
+   * const mails = cluster.queue<{ to: string }>("mails");
+   * await mails.add({ to: "ada@example.com" });
+   * await using worker = mails.work(({ data }) => send(data.to), { concurrency: 10 });
+   */
+  queue<Data, Input = Data>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
+    return this.#jobs.queue(name, options);
+  }
+
+  /**
+   * Runs a handler at the times of a cron expression or an interval. Each run starts on one of the instances that have
+   * called this with the same name. Runs that were missed become one run.
+   *
+   * @example
+   * await using report = await cluster.schedule("report", { cron: "0 3 * * *" }, () => sendReport());
+   */
+  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+    return this.#jobs.schedule(name, options, handler);
   }
 
   /** A client of the state machine that the cluster runs, with the codec of its commands. */

@@ -130,16 +130,8 @@ export class StoreWithMachines implements StateMachine {
   }
 
   restore(parts: Iterable<Uint8Array>): void {
-    const reader = new PartsReader(parts);
-    const first = reader.raw(4, "snapshot start");
-    const hasMachines = new PartsReader([first]).u32("mark") === mark;
-    if (hasMachines && reader.u32("version") !== formatVersion) throw reader.error("version", `${formatVersion}`);
-    const time = hasMachines ? LogTime.read(reader) : new LogTime();
-    const states = new Map<string, MachineState>();
-    for (let left = hasMachines ? reader.u32("count of machines") : 0; left > 0; left--) {
-      states.set(reader.text("name of a machine"), MachineState.read(reader));
-    }
-    this.store.restore(hasMachines ? reader.rest() : after(first, reader.rest()));
+    const { time, states, store } = splitSnapshot(parts);
+    this.store.restore(store);
     this.#time = time;
     this.#states = states;
     this.#trials.clear();
@@ -259,6 +251,24 @@ export class StoreWithMachines implements StateMachine {
     if (code === undefined) throw lacksCode(name, state.version);
     return new RunningMachine(code, state, this.#time);
   }
+}
+
+/** Reads the machines of a snapshot. `store` is the rest of it. @throws DecodeError */
+export function splitSnapshot(parts: Iterable<Uint8Array>): {
+  readonly time: LogTime;
+  readonly states: Map<string, MachineState>;
+  readonly store: Iterable<Uint8Array>;
+} {
+  const reader = new PartsReader(parts);
+  const first = reader.raw(4, "snapshot start");
+  const hasMachines = new PartsReader([first]).u32("mark") === mark;
+  if (hasMachines && reader.u32("version") !== formatVersion) throw reader.error("version", `${formatVersion}`);
+  const time = hasMachines ? LogTime.read(reader) : new LogTime();
+  const states = new Map<string, MachineState>();
+  for (let left = hasMachines ? reader.u32("count of machines") : 0; left > 0; left--) {
+    states.set(reader.text("name of a machine"), MachineState.read(reader));
+  }
+  return { time, states, store: hasMachines ? reader.rest() : after(first, reader.rest()) };
 }
 
 function inputOf(call: ByteReader): unknown {

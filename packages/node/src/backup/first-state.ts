@@ -14,7 +14,7 @@ import {
 import { ConfigurationError } from "@synod/cluster";
 import { storeModuleOf } from "@synod/cluster/internal";
 import { withMemberships } from "@synod/driver";
-import { SnapshotMismatch, withoutSessions } from "@synod/machines";
+import { SnapshotMismatch, withoutMachines, withoutSessions } from "@synod/machines/internal";
 import { unchanged, type NodeRole } from "@synod/protocol";
 import { FileLog, FileSnapshots, nodeFiles, StorageError } from "@synod/storage";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
@@ -77,7 +77,9 @@ function refuse(why: string): Effect.Effect<never, ConfigurationError> {
 /** The state in the form in which a learner of the new cluster would write it. */
 function stateOf({ backup, folder, plan, machine }: FirstState, slot: number): Iterable<Uint8Array> {
   const isCurrent = storeModuleOf(plan, folder.cluster) !== keyValueModule;
-  const state = withoutSessions(backup.state(), machine, slot, isCurrent);
+  const runsMachines = plan.joiners !== undefined;
+  const kept = runsMachines ? backup.state() : withoutMachines(backup.state(), machine);
+  const state = withoutSessions(kept, machine, slot, isCurrent);
   return keepsMemberships(plan) ? withMemberships(unchanged, state) : state;
 }
 

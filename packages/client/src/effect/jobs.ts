@@ -1,0 +1,79 @@
+/** Queues and schedules for Effect programs. */
+import { InvalidInput, QueueFull } from "@synod/machines/internal";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import type * as Stream from "effect/Stream";
+import type { JobClients } from "../jobs/job-clients.ts";
+import type { AddedJob, AddOptions, DeadLetter, Job, JobCounts, QueueOptions, WorkOptions } from "../jobs/queue.ts";
+import type { ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
+import { call, isFailure, type Failure, type Reading } from "./call.ts";
+import { refusable } from "./store.ts";
+import { streamOf } from "./stream.ts";
+
+export interface QueueEffects<Data, Input = Data> {
+  add(data: Input, options?: Omit<AddOptions, "signal">): Effect.Effect<AddedJob, Failure | QueueFull | InvalidInput>;
+  /**
+   * Runs jobs until the scope closes, which waits for the running ones. An attempt fails if its effect does. The effect is
+   * interrupted if the worker loses the job.
+   */
+  work<Needs>(
+    handler: (job: Job<Data>) => Effect.Effect<unknown, unknown, Needs>,
+    options?: WorkOptions<Data>,
+  ): Effect.Effect<void, never, Needs | Scope.Scope>;
+  counts(options?: Reading): Effect.Effect<JobCounts, Failure>;
+  deadLetters(options?: Reading): Stream.Stream<DeadLetter<Input>, Failure>;
+  retry(id: string): Effect.Effect<boolean, Failure>;
+  remove(id: string): Effect.Effect<boolean, Failure>;
+}
+
+/** Like `cluster.queue(name, options)`, with effects and streams. */
+export function queueOf<Data, Input = Data>(
+  cluster: Pick<JobClients, "queue">,
+  name: string,
+  options?: QueueOptions<Data, Input>,
+): QueueEffects<Data, Input> {
+  const queue = cluster.queue(name, options);
+  return {
+    add: (data, adding) =>
+      refusable<AddedJob, QueueFull | InvalidInput>(
+        (signal) => queue.add(data, { ...adding, signal }),
+        [QueueFull, InvalidInput],
+      ),
+    work: (handler, working) =>
+      Effect.flatMap(promising(handler), (run) =>
+        Effect.acquireRelease(
+          Effect.sync(() => queue.work(run, working)),
+          (worker) => Effect.promise(() => worker.close()),
+        ),
+      ).pipe(Effect.asVoid),
+    counts: (reading) => call((signal) => queue.counts({ ...reading, signal })),
+    deadLetters: (reading) => streamOf(() => queue.deadLetters(reading), isFailure),
+    retry: (id) => call((signal) => queue.retry(id, { signal })),
+    remove: (id) => call((signal) => queue.remove(id, { signal })),
+  };
+}
+
+/** Like `cluster.schedule(name, options, handler)`. This instance takes part until the scope closes. */
+export function scheduleOf<Needs>(
+  cluster: Pick<JobClients, "schedule">,
+  name: string,
+  options: ScheduleOptions,
+  handler: (run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>,
+): Effect.Effect<{ readonly remove: Effect.Effect<void, Failure> }, Failure, Needs | Scope.Scope> {
+  return Effect.flatMap(promising(handler), (run) =>
+    Effect.acquireRelease(
+      call(() => cluster.schedule(name, options, run)),
+      (schedule) => Effect.promise(() => schedule.close()),
+    ),
+  ).pipe(Effect.map((schedule) => ({ remove: call((signal) => schedule.remove({ signal })) })));
+}
+
+/** The handler as a function that returns a promise. It runs with the services of the present fiber. */
+function promising<Task extends { readonly signal: AbortSignal }, Needs>(
+  handler: (task: Task) => Effect.Effect<unknown, unknown, Needs>,
+): Effect.Effect<(task: Task) => Promise<unknown>, never, Needs> {
+  return Effect.map(
+    Effect.context<Needs>(),
+    (context) => (task) => Effect.runPromiseWith(context)(handler(task), { signal: task.signal }),
+  );
+}

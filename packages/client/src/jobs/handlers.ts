@@ -1,0 +1,43 @@
+/** What workers and schedules have in common: they run a handler of the user, report its errors, and close gracefully. */
+import { inspect } from "node:util";
+import { admit } from "../base/admission.ts";
+import { requireKnown } from "../base/known-options.ts";
+
+export interface CloseOptions {
+  /** How long to wait for running handlers, in milliseconds; 30,000 by default. Then their signals fire. */
+  readonly deadlineMs?: number | undefined;
+}
+
+/** @throws TypeError, RangeError */
+export function closeDeadlineOf(options: CloseOptions | undefined): number {
+  requireKnown("close", options, { deadlineMs: true });
+  return admit({ deadlineMs: options?.deadlineMs ?? 30_000 });
+}
+
+/** @throws TypeError */
+export function requireFunction(name: string, value: unknown): void {
+  if (typeof value !== "function") throw new TypeError(`${name}: expected a function, got ${typeof value}`);
+}
+
+/** Handlers may throw anything. */
+export function textOf(error: unknown): string {
+  if (error instanceof Error) return `${error.name}: ${error.message}`;
+  return typeof error === "string" ? error : inspect(error);
+}
+
+/**
+ * Returns a function that passes errors to the user's `onError`, and never throws. Without one, or if that fails, it emits a
+ * warning of the process.
+ */
+export function reporterOf<About>(
+  subject: string,
+  onError: ((error: unknown, about?: About) => unknown) | undefined,
+): (error: unknown, about?: About) => void {
+  const warn = (error: unknown): void => process.emitWarning(`${subject}: ${textOf(error)}`, "SynodWarning");
+  if (onError === undefined) return warn;
+  requireFunction("onError", onError);
+  return (error, about) =>
+    void Promise.resolve()
+      .then(() => onError(error, about))
+      .catch(warn);
+}

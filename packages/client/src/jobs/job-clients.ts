@@ -1,0 +1,43 @@
+/** The queues and schedules of one cluster object. */
+import { queues, schedules } from "@synod/machines/internal";
+import { setImmediate } from "node:timers";
+import { resultOf } from "../base/routine.ts";
+import type { MachineClients } from "../machines/machine-clients.ts";
+import type { Connection } from "../session/connection.ts";
+import type { Link } from "./link.ts";
+import { Queue, type QueueOptions } from "./queue.ts";
+import { startSchedule, type Schedule, type ScheduledRun, type ScheduleOptions } from "./schedule.ts";
+
+export class JobClients {
+  readonly #machines: MachineClients;
+  readonly #connect: () => Connection;
+  #link: Link | undefined;
+
+  constructor(machines: MachineClients, connect: () => Connection) {
+    this.#machines = machines;
+    this.#connect = connect;
+  }
+
+  queue<Data, Input>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
+    return new Queue(this.#machines.of(queues), () => this.#linked(), name, options);
+  }
+
+  async schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+    return startSchedule(this.#machines.of(schedules), this.#linked(), name, options, handler);
+  }
+
+  /** Workers and schedules share a session of their own, so that their commands do not wait behind many new jobs. */
+  #linked(): Link {
+    if (this.#link !== undefined) return this.#link;
+    const connection = this.#connect();
+    const { session, time } = connection;
+    this.#link = {
+      session,
+      time,
+      isClosed: () => connection.isClosed,
+      requireRunning: (machine, signal) => resultOf(this.#machines.callsOf(machine).requireVersion(1, { signal })),
+      soon: (run) => void setImmediate(run),
+    };
+    return this.#link;
+  }
+}

@@ -1,0 +1,91 @@
+/** What workers and schedules need of a cluster. It consists of routines, so that the simulator runs the same code as programs. */
+import { encodeMachineCommand, encodeMachineQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import type { MachineDefinition, Outcome, SeenAnswer } from "@synod/machines/internal";
+import { answerTo, type Routine } from "../base/routine.ts";
+import type { Time } from "../base/time.ts";
+import type { AnswerOf, InputOf } from "../machines/types.ts";
+import type { Session } from "../session/session.ts";
+
+export interface Link {
+  readonly session: Pick<Session, "submitCommand" | "submitQuery">;
+  readonly time: Time;
+  readonly isClosed: () => boolean;
+  /** Waits until the cluster runs a machine, which a new cluster does after a moment. Throws the reason if it does not. */
+  readonly requireRunning: (machine: MachineDefinition, signal: AbortSignal) => Routine<void>;
+  /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
+  readonly soon: (run: () => void) => void;
+}
+
+/** How long a worker or schedule waits after a failed call. */
+export const pauseMs = 1000;
+
+/**
+ * Sends a command without a deadline. The session repeats it until it is answered, and runs it once. So the caller learns what
+ * it was given, also after a failover.
+ */
+export function* command<Machine extends MachineDefinition, Name extends keyof Machine["commands"] & string>(
+  { session }: Link,
+  machine: Machine,
+  name: Name,
+  input: InputOf<Machine["commands"][Name], undefined>[0],
+  signal: AbortSignal,
+): Routine<AnswerOf<Machine["commands"][Name]>> {
+  const outcome = yield* answerTo<Outcome>((resolve, reject) =>
+    session.submitCommand(
+      (call) => encodeMachineCommand(call, { machine: machine.name, name, input }),
+      readOutcome,
+      resolve,
+      reject,
+      { signal, deadlineMs: Infinity },
+    ),
+  );
+  return answerOf(outcome);
+}
+
+/** Asks for the present answer of a query, and then waits with long polls until `select` returns something for it. */
+export function* until<Machine extends MachineDefinition, Name extends keyof Machine["queries"] & string, Selected>(
+  { session }: Link,
+  query: { readonly machine: Machine; readonly name: Name; readonly input: string },
+  select: (answer: AnswerOf<Machine["queries"][Name]>) => Selected | undefined,
+  signal: AbortSignal,
+): Routine<Selected> {
+  for (let seen: SeenAnswer | undefined; ;) {
+    const reply = yield* answerTo<ReturnType<typeof readQueryReply>>((resolve, reject) =>
+      session.submitQuery(
+        (call) => encodeMachineQuery(call, { ...query, machine: query.machine.name }, seen),
+        readQueryReply,
+        resolve,
+        reject,
+        { signal, deadlineMs: Infinity, isPatient: seen !== undefined },
+      ),
+    );
+    const selected = reply.outcome && select(answerOf(reply.outcome));
+    if (selected !== undefined) return selected;
+    seen = reply;
+  }
+}
+
+/** Ends after this time, or when the signal fires. */
+export function pause({ time }: Link, milliseconds: number, signal: AbortSignal): Routine<void> {
+  return answerTo((resolve) => {
+    const end = (): void => {
+      stop();
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    const stop = time.every(milliseconds, end);
+    signal.addEventListener("abort", end);
+    if (signal.aborted) end();
+  });
+}
+
+/** For the loops of workers and schedules, which handle every failure of a call. */
+export function rethrow(failure: unknown): never {
+  throw failure;
+}
+
+function answerOf<Answer>(outcome: Outcome): Answer {
+  if ("error" in outcome) throw outcome.error;
+  // The replicas ran the function from which the type is inferred.
+  return outcome.answer as Answer;
+}

@@ -1,0 +1,47 @@
+/** The rules of schedules, as the text that the machine stores, and the times that follow from them. */
+import { jobLimits, requireText, requireWhole } from "@synod/machines/internal";
+import { Cron } from "croner";
+
+export interface Rule {
+  readonly cron?: string | undefined;
+  readonly timeZone?: string | undefined;
+  readonly everyMs?: number | undefined;
+}
+
+/** @throws TypeError, RangeError */
+export function encodeRule({ cron, timeZone, everyMs }: Rule): string {
+  if ((cron === undefined) === (everyMs === undefined))
+    throw new TypeError("schedule: expected either cron or everyMs");
+  if (cron === undefined) {
+    if (timeZone !== undefined) throw new TypeError("schedule: timeZone applies only to cron; leave it out");
+    requireWhole("everyMs", everyMs, 1);
+    return JSON.stringify({ everyMs });
+  }
+  requireText("cron", cron, jobLimits.ruleLength / 2);
+  // The default is not the local time zone, because the instances of a service may have different ones.
+  const rule = JSON.stringify({ cron, timeZone: timeZone ?? "UTC" });
+  nextTime(rule, Date.now());
+  return rule;
+}
+
+/** The first time of a rule after this one, in milliseconds since 1970. @throws RangeError */
+export function nextTime(rule: string, after: number): number {
+  const { cron = "", timeZone = "UTC", everyMs }: Rule = JSON.parse(rule);
+  if (everyMs !== undefined) return (Math.floor(after / everyMs) + 1) * everyMs;
+  try {
+    new Intl.DateTimeFormat("en", { timeZone });
+  } catch (cause) {
+    throw new RangeError(`timeZone: expected a name such as Europe/Berlin, got ${JSON.stringify(timeZone)}`, { cause });
+  }
+  const expected = `cron: expected an expression such as "0 3 * * *", got ${JSON.stringify(cron)}`;
+  // Croner would take this for a single date.
+  if (cron.includes(":")) throw new RangeError(expected);
+  let next: Date | null;
+  try {
+    next = new Cron(cron, { timezone: timeZone, mode: "5-or-6-parts" }).nextRun(new Date(after));
+  } catch (cause) {
+    throw new RangeError(`${expected} (${cause instanceof Error ? cause.message : String(cause)})`, { cause });
+  }
+  if (next === null) throw new RangeError(`cron: no date matches ${JSON.stringify(cron)}`);
+  return next.getTime();
+}

@@ -1,0 +1,247 @@
+/**
+ * The logic of a worker. It has at most one command under way, which reports outcomes, takes jobs and extends the lease of all
+ * its jobs. A worker without jobs writes nothing, and waits with a long poll.
+ */
+import { jobLimits, queues, type TakenJob, type WorkerReport } from "@synod/machines/internal";
+import { defaultDeadlineMs } from "../base/admission.ts";
+import { answerTo, run, Wait, type Routine } from "../base/routine.ts";
+import { Closed, CommandRefused, JobLost, Overloaded } from "../errors.ts";
+import { command, pause, pauseMs, rethrow, until, type Link } from "./link.ts";
+
+export interface WorkerSettings {
+  readonly queue: string;
+  readonly concurrency: number;
+  readonly visibilityTimeoutMs: number;
+  /** Starts a job, and calls `ended` once, with the error if it has failed. `lost` aborts if the worker loses the job. */
+  readonly start: (job: TakenJob, lost: AbortController, ended: (error?: string) => void) => void;
+  /** Receives lost jobs and failed calls. The worker continues. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** A job that the lease covers, as far as the worker knows. */
+interface Attempt {
+  readonly job: TakenJob;
+  readonly lost: AbortController;
+  /** Why it has failed. */
+  error?: string | undefined;
+}
+
+/** This many ids and errors fit into one command. */
+const maxOutcomes = 500;
+/** A worker extends its lease this often within the timeout. */
+const extensions = 3;
+/** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
+const trustedShare = 0.8;
+
+export class WorkerLoop {
+  readonly #link: Link;
+  readonly #settings: WorkerSettings;
+  /** Jobs that have not started, because the answer came so late that the lease must be extended first. */
+  #taken: TakenJob[] = [];
+  readonly #running = new Set<Attempt>();
+  /** Attempts whose outcome the cluster has not confirmed, beginning with the oldest. */
+  #ended: Attempt[] = [];
+  /** The number of handlers that have not returned, including those of lost jobs. */
+  #busy = 0;
+  #lease = 0;
+  /** When the last answered command was sent. The lease lasts at least the timeout from then. */
+  #extendedAt = 0;
+  #hasWaiting = false;
+  #isWatching = false;
+  #isMachineRunning = false;
+  #changed = new Wait();
+  #stopTicks: (() => void) | undefined;
+  /** Fires when the worker takes no more jobs. */
+  readonly #closing = new AbortController();
+  /** Fires when the worker sends no more commands. */
+  readonly #halted = new AbortController();
+  readonly #over = new Wait();
+
+  constructor(link: Link, settings: WorkerSettings) {
+    this.#link = link;
+    this.#settings = settings;
+    run(this.#work(), () => this.#over.end(), rethrow);
+  }
+
+  /** Takes no more jobs, and reports the running ones when they end. It gives up those that run longer than the deadline. */
+  *close(deadlineMs: number): Routine<void> {
+    this.#closing.abort();
+    this.#changed.end();
+    const { time } = this.#link;
+    const giveUpAt = time.now() + deadlineMs;
+    let haltAt = Infinity;
+    const stop = time.every(50, () => {
+      if (time.now() >= giveUpAt) this.#giveUpRunning("its worker was closed before it ended");
+      if (this.#running.size === 0) haltAt = Math.min(haltAt, time.now() + defaultDeadlineMs);
+      if (time.now() >= haltAt) this.#halt("its worker was closed, and did not reach the cluster");
+    });
+    yield this.#over;
+    stop();
+  }
+
+  *#work(): Routine<void> {
+    while (!this.#halted.signal.aborted) {
+      this.#changed = new Wait();
+      const isClosing = this.#closing.signal.aborted;
+      if (isClosing && this.#lease === 0) break;
+      const wantsJobs = this.#hasWaiting && this.#room > 0;
+      const mustExtend = this.#lease !== 0 && this.#leaseAge >= this.#settings.visibilityTimeoutMs / extensions;
+      if (wantsJobs || mustExtend || this.#ended.length > 0 || this.#taken.length > 0) yield* this.#report();
+      else {
+        if (!this.#hasWaiting && !this.#isWatching && !isClosing) run(this.#watch(), () => undefined, rethrow);
+        yield this.#changed;
+      }
+      yield* answerTo<void>((resolve) => this.#link.soon(resolve));
+    }
+    this.#halt("its worker was closed");
+  }
+
+  get #room(): number {
+    return this.#closing.signal.aborted ? 0 : this.#settings.concurrency - this.#busy - this.#taken.length;
+  }
+
+  get #leaseAge(): number {
+    return this.#link.time.now() - this.#extendedAt;
+  }
+
+  *#report(): Routine<void> {
+    const { queue, visibilityTimeoutMs: timeoutMs } = this.#settings;
+    const ended = this.#ended.slice(0, maxOutcomes);
+    const released = this.#closing.signal.aborted ? this.#taken : [];
+    const report: WorkerReport = {
+      queue,
+      lease: this.#lease,
+      timeoutMs,
+      completed: ended.filter(({ error }) => error === undefined).map(({ job }) => job.id),
+      failed: ended.flatMap(({ job, error }) => (error === undefined ? [] : [[job.id, error] as const])),
+      released: released.map(({ id }) => id),
+      wanted: this.#taken.length > 0 ? 0 : Math.min(this.#room, jobLimits.pageJobs),
+    };
+    const sentAt = this.#link.time.now();
+    try {
+      const { isLost, lease, jobs, hasWaiting } = yield* command(
+        this.#link,
+        queues,
+        "work",
+        report,
+        this.#halted.signal,
+      );
+      if (isLost) this.#loseAll("its visibility timeout has passed");
+      else this.#ended.splice(0, ended.length);
+      this.#taken = [...this.#taken.slice(released.length), ...jobs];
+      this.#hasWaiting = hasWaiting;
+      this.#extendedAt = sentAt;
+      this.#setLease(lease);
+    } catch (failure) {
+      // If the command may have run, the lease may cover jobs that the worker does not know. So the worker lets it expire.
+      if (!hasNotRun(failure)) this.#loseAll("its worker has lost its session");
+      return yield* this.#recover(failure, this.#halted.signal);
+    }
+    while (!this.#closing.signal.aborted && this.#leaseAge < timeoutMs / 2) {
+      const job = this.#taken.shift();
+      if (job === undefined) break;
+      this.#start(job);
+    }
+  }
+
+  *#watch(): Routine<void> {
+    const { signal } = this.#closing;
+    const query = { machine: queues, name: "hasWaiting", input: this.#settings.queue } as const;
+    this.#isWatching = true;
+    try {
+      if (!this.#isMachineRunning) yield* this.#link.requireRunning(queues, signal);
+      this.#isMachineRunning = true;
+      this.#hasWaiting = yield* until(this.#link, query, (hasWaiting) => hasWaiting || undefined, signal);
+    } catch (failure) {
+      yield* this.#recover(failure, signal);
+    }
+    this.#isWatching = false;
+    this.#changed.end();
+  }
+
+  *#recover(failure: unknown, signal: AbortSignal): Routine<void> {
+    if (failure instanceof Closed) return this.#halt("its cluster was closed");
+    if (signal.aborted) return;
+    const isBusy = hasNotRun(failure);
+    if (!isBusy) this.#settings.onError(failure);
+    yield* pause(this.#link, isBusy ? 10 : pauseMs, signal);
+  }
+
+  #start(job: TakenJob): void {
+    const attempt: Attempt = { job, lost: new AbortController() };
+    this.#running.add(attempt);
+    this.#busy += 1;
+    this.#settings.start(job, attempt.lost, (error) => {
+      this.#busy -= 1;
+      this.#end(attempt, error?.slice(0, jobLimits.errorLength));
+    });
+  }
+
+  #end(attempt: Attempt, error: string | undefined): void {
+    if (this.#running.delete(attempt)) {
+      attempt.error = error;
+      this.#ended.push(attempt);
+    }
+    this.#changed.end();
+  }
+
+  #setLease(lease: number): void {
+    this.#lease = lease;
+    if (lease !== 0) this.#stopTicks ??= this.#link.time.every(this.#tickMs, () => this.#tick());
+    else {
+      this.#stopTicks?.();
+      this.#stopTicks = undefined;
+    }
+  }
+
+  get #tickMs(): number {
+    return Math.min(250, this.#settings.visibilityTimeoutMs / 20);
+  }
+
+  #tick(): void {
+    if (this.#link.isClosed()) return this.#halt("its cluster was closed");
+    if (this.#leaseAge >= trustedShare * this.#settings.visibilityTimeoutMs) {
+      this.#giveUpRunning("its worker did not reach the cluster within visibilityTimeoutMs");
+    }
+    this.#changed.end();
+  }
+
+  /** Tells the handlers to stop, and lets their attempts fail. */
+  #giveUpRunning(reason: string): void {
+    for (const attempt of [...this.#running]) {
+      this.#running.delete(attempt);
+      attempt.error = reason;
+      this.#ended.push(attempt);
+      this.#tell(attempt, reason);
+      this.#changed.end();
+    }
+  }
+
+  #loseAll(reason: string): void {
+    const attempts = [...this.#running, ...this.#ended];
+    this.#running.clear();
+    this.#ended = [];
+    this.#taken = [];
+    this.#setLease(0);
+    for (const attempt of attempts) this.#tell(attempt, reason);
+  }
+
+  #tell({ job, lost }: Attempt, reason: string): void {
+    if (lost.signal.aborted) return;
+    const error = new JobLost({ queue: this.#settings.queue, id: job.id, reason });
+    lost.abort(error);
+    this.#settings.onError(error);
+  }
+
+  #halt(reason: string): void {
+    this.#loseAll(reason);
+    this.#closing.abort();
+    this.#halted.abort();
+    this.#changed.end();
+  }
+}
+
+function hasNotRun(failure: unknown): boolean {
+  if (failure instanceof Overloaded) return !failure.mayTakeEffect;
+  return failure instanceof CommandRefused && failure.outcome === "not-run";
+}
