@@ -14,14 +14,27 @@ let previous: Promise<unknown> = Promise.resolve();
 export async function importDefinitions(modules: readonly DefinitionsModule[]): Promise<readonly MachineDefinition[]> {
   const found: MachineDefinition[] = [];
   for (const module of modules) {
+    const key = JSON.stringify(module);
     // The thread has one loader, so the imports take turns.
-    const imported = imports.get(module.url) ?? previous.then(() => importModule(module));
-    imports.set(module.url, imported);
+    const imported = imports.get(key) ?? previous.then(() => importModule(module));
+    imports.set(key, imported);
     previous = imported;
     found.push(...(await imported));
   }
-  const byAge = found.toSorted((one, other) => one.version - other.version);
-  return [...new Map(byAge.map((each) => [each.name, each])).values()];
+  return newestOf(found);
+}
+
+/** A module may export a machine together with its earlier versions. */
+function newestOf(found: readonly MachineDefinition[]): readonly MachineDefinition[] {
+  const newest = new Map<string, MachineDefinition>();
+  for (const each of found.toSorted((one, other) => other.version - one.version)) {
+    if (!newest.has(each.name)) newest.set(each.name, each);
+    let known = newest.get(each.name);
+    while (known !== undefined && known !== each) known = known.previous;
+    if (known !== undefined) continue;
+    throw new TypeError(`two machines have the name ${each.name}; rename one, or make it the other's option previous`);
+  }
+  return [...newest.values()];
 }
 
 async function importModule({ url, machines, isProgram }: DefinitionsModule): Promise<readonly MachineDefinition[]> {

@@ -152,7 +152,7 @@ export class Node implements AsyncDisposable {
       plan: own,
       placement: "node",
       machine,
-      machines: modulesOf(machines),
+      machines: [...modulesOf(machines), ...(config.machines ?? []).map((url) => ({ url }))],
       network,
       folder: kept.folder,
       snapshotBytes,

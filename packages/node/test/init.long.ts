@@ -13,8 +13,9 @@ import { freePorts, identityOf } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { X509Certificate } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { newFolder } from "./folders.ts";
 import { changed, patient, soon, startNode } from "./patience.ts";
@@ -80,12 +81,36 @@ test.each<[Partial<InitOptions>, string]>([
   [{ protocol: "basic" }, "got basic: its clients find the nodes only in one process"],
   [{ quorums: { phase1: 1, phase2: 1 } }, "quorums do not intersect"],
   [{ machine: { module: "nowhere.js", factory: "newIt" } }, "there is no file"],
+  [{ machines: ["nowhere.js"] }, "there is no file"],
   [{ from: "/nowhere" }, "/nowhere/cluster.json: there is no such file"],
 ])("%j is refused, and leaves nothing behind", async (options, message) => {
   const dir = newFolder();
   await expect(init({ dir, ...options })).rejects.toThrow(message);
   expect(readdirSync(dir)).toEqual([]);
 });
+
+test.each<Partial<InitOptions>>([{ machines: ["ledger.mjs"] }, { machine: { module: "ledger.mjs", factory: "make" } }])(
+  "a project with %j can be moved",
+  async ({ machines, machine }) => {
+    const [project, moved] = [join(newFolder(), "project"), join(newFolder(), "moved")];
+    mkdirSync(project);
+    writeFileSync(
+      join(project, "ledger.mjs"),
+      `export const make = () => ({ name: "ledger/1", apply() {}, query() {}, snapshot: () => [], restore() {} });`,
+    );
+    await init({
+      dir: join(project, "D"),
+      machines: machines?.map((file) => join(project, file)),
+      machine: machine && { ...machine, module: join(project, machine.module) },
+    });
+    renameSync(project, moved);
+    await run(addNode(join(moved, "D"), 4, "127.0.0.1"));
+    for (const node of ["node1", "node4"]) {
+      const config = await load(join(moved, "D", node));
+      expect(config.machines ?? [config.machine?.url]).toEqual([pathToFileURL(join(moved, "ledger.mjs")).href]);
+    }
+  },
+);
 
 test("existing files are never overwritten", async () => {
   const dir = newFolder();

@@ -188,6 +188,13 @@ test.each([
     { machine: "machine: { module: a.js }" },
     ":6: machine.factory: missing; expected the name of the exported function that creates the state machine",
   ],
+  [{ machines: "machines: a.js" }, ':6: machines: expected a list of files, such as [machines.js]; got "a.js"'],
+  [{ machines: "machines:\n  - node.yaml\n  - a.js" }, ":8: machines.1: there is no file "],
+  [{ machines: "machines: [node.yaml]\nprotocol: fast" }, ":6: machines: expected the protocol multi or cheap"],
+  [
+    { machines: "machines: [node.yaml]\nmachine: { module: a.js, factory: b }" },
+    ":6: machines: they run beside the store, which machine replaces",
+  ],
   [
     { snapshotBytes: "snapshotBytes: 16 MiB" },
     ':6: snapshotBytes: expected a whole number of at least 1; got "16 MiB"',

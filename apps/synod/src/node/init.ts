@@ -47,7 +47,12 @@ export const initCommand = Command.make(
     snapshot: text("snapshot", "FILE", "A backup from synod snapshot, with whose state the new cluster begins"),
     protocol: text("protocol", "NAME", "The protocol. Default: multi"),
     quorums,
-    module: text("machine-module", "FILE", "The module with a state machine of your own. Default: the key-value store"),
+    machines: text(
+      "machines",
+      "FILE,...",
+      "Modules that export machines from defineMachine, which run beside the store",
+    ),
+    module: text("machine-module", "FILE", "The module with a state machine that runs in place of the store"),
     factory: text("machine-factory", "NAME", "The exported function of that module that creates the state machine"),
     json,
   },
@@ -65,6 +70,9 @@ export const initCommand = Command.make(
         snapshot: Option.getOrUndefined(asked.snapshot),
         protocol: Option.getOrUndefined(asked.protocol),
         quorums: Option.getOrUndefined(asked.quorums),
+        machines: Option.getOrUndefined(asked.machines)
+          ?.trim()
+          .split(/\s*,\s*/),
         machine: Option.getOrUndefined(Option.all({ module, factory })),
       });
       yield* Console.log(asJson ? JSON.stringify(made) : showCluster(made, Option.getOrUndefined(asked.from)));

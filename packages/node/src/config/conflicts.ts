@@ -1,7 +1,9 @@
 /** Finds settings that are valid by themselves but contradict each other. */
 import { checkOptions, type ClusterOptions } from "@synod/cluster";
+import { isThere } from "@synod/storage";
 import { showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
+import { fileURLToPath } from "node:url";
 import { checkNodeFiles } from "../certificates/certificate-files.ts";
 import type { Conflict } from "./faults.ts";
 import type { NodeConfig } from "./node-config.ts";
@@ -17,6 +19,7 @@ export const conflictsOf = Effect.fnUntraced(function* (draft: Draft) {
     ...membershipConflicts(draft, joining),
     ...placeConflicts(draft),
     ...(yield* planConflicts(draft)),
+    ...machineConflicts(draft, joining),
     ...tlsConflicts(draft),
   ];
 });
@@ -88,6 +91,16 @@ const planConflicts = Effect.fnUntraced(function* ({ protocol, nodes, quorums, r
   ];
   return refusals.filter((each) => each !== undefined);
 });
+
+function* machineConflicts({ machines = [], machine, protocol }: Draft, { joins }: Joining): Generator<Conflict> {
+  if (machines.length === 0) return;
+  if (!joins) yield [["machines"], `expected the protocol multi or cheap, which can run them; got ${protocol}`];
+  if (machine !== undefined)
+    yield [["machines"], "they run beside the store, which machine replaces; keep only one of the two"];
+  for (const [index, url] of machines.entries()) {
+    if (!isThere(new URL(url))) yield [["machines", index], `there is no file ${fileURLToPath(url)}`];
+  }
+}
 
 function* tlsConflicts({ tls, cluster, node }: Draft): Generator<Conflict> {
   if (tls === undefined || tls === "plain") return;

@@ -46,18 +46,17 @@ const incomplete = Effect.die(new Error("the configuration is incomplete, but no
 /** The configuration with absolute paths, and with defaults that follow from other settings. */
 export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft {
   const { node, nodes, listen, clients } = sound;
-  const { data, tls, etcdTls, machine, advertise = nodes?.[node ?? 0] } = sound;
+  const { data, tls, etcdTls, machines, machine, advertise = nodes?.[node ?? 0] } = sound;
   const { observe = listen && { host: "127.0.0.1", port: listen.port === 0 ? 0 : listen.port + 1 } } = sound;
   const absolute = (path: Path, file: string): string => resolve(settings.originOf(path).folder, file);
+  const urlOf = (path: Path, file: string): string => pathToFileURL(absolute(path, file)).href;
   return {
     ...sound,
     advertise,
     observe,
     data: data && absolute(["data"], data),
-    machine: machine && {
-      url: pathToFileURL(absolute(["machine", "module"], machine.module)).href,
-      factory: machine.factory,
-    },
+    machines: machines?.map((file) => urlOf(["machines"], file)),
+    machine: machine && { url: urlOf(["machine", "module"], machine.module), factory: machine.factory },
     tls:
       typeof tls !== "object"
         ? tls

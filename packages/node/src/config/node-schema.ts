@@ -86,6 +86,11 @@ export const nodeFields = {
     Schema.Record(Schema.String, wholeNumber(0, maxAcceptors)).annotate({ message: "expected the sizes by name" }),
   ),
   reads: Schema.optional(oneOf(["confirmed", "leased"])),
+  machines: Schema.optionalKey(
+    Schema.Array(text("expected the file of a module that exports machines")).annotate({
+      message: "expected a list of files, such as [machines.js]",
+    }),
+  ),
   machine: Schema.optional(
     Schema.Struct({
       module: text("expected the file of the module with the state machine"),

@@ -122,10 +122,17 @@ export const nodeVariables = [
   { name: "quorums", path: ["quorums"], value: "NAME=SIZE,...", form: "map", about: "Sizes of the quorums" },
   { name: "reads", path: ["reads"], value: "WORD", about: "How leaders answer reads: confirmed or leased" },
   {
+    name: "machines",
+    path: ["machines"],
+    value: "FILE,...",
+    form: "list",
+    about: "Modules that export machines from defineMachine, which run beside the store",
+  },
+  {
     name: "machine-module",
     path: ["machine", "module"],
     value: "FILE",
-    about: "The module with a state machine of your own",
+    about: "The module with a state machine that runs in place of the store",
   },
   {
     name: "machine-factory",

@@ -56,10 +56,10 @@ export const readAuthority = Effect.fnUntraced(function* (
   dir: string,
 ): Effect.fn.Return<AuthorityFolder, ConfigurationError> {
   const folder = join(dir, "authority");
-  const { cluster, protocol, nodes, joined, quorums, machine } = nodeFields;
+  const { cluster, protocol, nodes, joined, quorums, machines, machine } = nodeFields;
   const { settings, unread } = readSources({ file: join(folder, settingsName), environment: {} }, []);
   yield* failWithAll(unread);
-  const { whole, faults } = check({ cluster, protocol, nodes, joined, quorums, machine }, settings);
+  const { whole, faults } = check({ cluster, protocol, nodes, joined, quorums, machines, machine }, settings);
   yield* failWithAll(faults);
   if (whole === undefined)
     return yield* Effect.die(new Error("the settings are incomplete, but no fault was reported"));
@@ -72,6 +72,6 @@ export const readAuthority = Effect.fnUntraced(function* (
   const authority = { certificate: yield* read(certificateNames.certificate), key: yield* read(certificateNames.key) };
   const placesIn = (named: Readonly<Record<string, Place>> = {}): ReadonlyMap<number, Place> =>
     new Map(Object.entries(named).map(([node, place]) => [Number(node), place]));
-  const shared = { cluster: whole.cluster, protocol: whole.protocol, quorums: whole.quorums, machine: whole.machine };
+  const shared = { ...whole, quorums: whole.quorums, machine: whole.machine };
   return { settings: { ...shared, nodes: placesIn(whole.nodes), joined: placesIn(whole.joined) }, authority };
 });

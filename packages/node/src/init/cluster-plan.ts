@@ -7,7 +7,7 @@ import { checkOptions, keyValueModule, loadMachineName, type WholeFolder } from 
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
-import { resolve } from "node:path";
+import { join, relative, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { refusalOfProtocol } from "../config/protocols.ts";
 import type { ClusterSettings } from "./config-text.ts";
@@ -44,7 +44,7 @@ export const planNew = Effect.fnUntraced(function* (
     cluster: newClusterName(),
     protocol,
     quorums,
-    machine: machineOf(options),
+    ...modulesOf(options),
     nodes: places,
     joined: new Map(),
   };
@@ -69,21 +69,23 @@ export const planOfWhole = Effect.fnUntraced(function* (
   const places = yield* placesOf(nodes, hosts);
   const first = new Map(numbersTo(firstNodes).map((node) => [node, places.get(node) ?? nowhere(node)]));
   const joined = new Map([...places].filter(([node]) => node > firstNodes));
-  return { settings: { cluster, protocol, quorums, machine: machineOf(options), nodes: first, joined }, places };
+  return { settings: { cluster, protocol, quorums, ...modulesOf(options), nodes: first, joined }, places };
 });
 
 function refuse(message: string): ConfigurationError {
   return new ConfigurationError({ message });
 }
 
-function machineOf({ machine }: InitOptions): ClusterSettings["machine"] {
-  return machine && { ...machine, module: resolve(machine.module) };
+/** The paths are relative, so that the project can be moved or copied to another host. */
+function modulesOf({ dir, machines, machine }: InitOptions): Pick<ClusterSettings, "machines" | "machine"> {
+  const fromNode = (file: string): string => relative(join(dir, "node"), file).replaceAll(sep, "/");
+  return { machines: machines?.map(fromNode), machine: machine && { ...machine, module: fromNode(machine.module) } };
 }
 
 const checkMachine = Effect.fnUntraced(function* (options: InitOptions, { machine, protocol }: WholeFolder) {
   const { plan } = yield* checkOptions({ protocol });
   if (plan.service !== "store") return;
-  const asked = machineOf(options);
+  const asked = options.machine;
   const module = asked && { url: pathToFileURL(asked.module).href, factory: asked.factory };
   const name = yield* loadMachineName(module ?? keyValueModule);
   if (name === machine) return;

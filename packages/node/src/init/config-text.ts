@@ -8,7 +8,9 @@ export interface ClusterSettings {
   readonly protocol: string;
   /** Undefined for the default quorums. */
   readonly quorums: Readonly<Record<string, number>> | undefined;
-  /** Undefined for the key-value store. */
+  /** The files of modules, relative to the folder of a node or of the authority. These are in the same folder. */
+  readonly machines?: readonly string[] | undefined;
+  /** Undefined for the key-value store. Its file is relative in the same way. */
   readonly machine: { readonly module: string; readonly factory: string } | undefined;
   /** The first nodes of the cluster. */
   readonly nodes: ReadonlyMap<number, Place>;
@@ -32,7 +34,7 @@ const tls = `tls:
   authority: ${certificateNames.authority}
 `;
 
-export function clusterText({ cluster, protocol, quorums, machine, nodes, joined }: ClusterSettings): string {
+export function clusterText({ cluster, protocol, quorums, machines, machine, nodes, joined }: ClusterSettings): string {
   const later =
     joined.size === 0
       ? ""
@@ -43,8 +45,7 @@ ${placesText(joined)}`;
 # joining nodes send their address to the others.
 cluster: ${cluster}
 nodes:
-${placesText(nodes)}${later}protocol: ${protocol}
-${quorums === undefined ? "" : stringify({ quorums })}${machine === undefined ? "" : stringify({ machine })}`;
+${placesText(nodes)}${later}${stringify({ protocol, quorums, machines, machine })}`;
 }
 
 function placesText(places: ReadonlyMap<number, Place>): string {

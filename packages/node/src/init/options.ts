@@ -11,6 +11,8 @@ export interface InitOptions {
   readonly hosts?: Hosts;
   readonly protocol?: string | undefined;
   readonly quorums?: Readonly<Record<string, number>> | undefined;
+  /** The files of modules whose exported machines run beside the store. */
+  readonly machines?: readonly string[] | undefined;
   /** The file of the module with the state machine, and its factory function; the key-value store by default. */
   readonly machine?: { readonly module: string; readonly factory: string } | undefined;
   /** The data folder of a cluster that ran in one process. Its nodes continue in the new folders. */
