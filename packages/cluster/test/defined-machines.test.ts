@@ -1,8 +1,11 @@
 import { InvalidInput } from "@synod/client";
 import { defineMachine } from "@synod/machines";
 import * as Effect from "effect/Effect";
+import * as Schema from "effect/Schema";
 import * as Stream from "effect/Stream";
+import * as v from "valibot";
 import { afterAll, describe, expect, expectTypeOf, test } from "vitest";
+import { z } from "zod";
 import { effectsOf } from "../src/effect.ts";
 import { Cluster } from "../src/index.ts";
 import { account, auctions, TooLow } from "./auctions.ts";
@@ -36,6 +39,26 @@ describe("a defined machine", () => {
       "open" | "bid" | "close" | "extend" | "echo" | "draw" | "highest" | "auction" | "count"
     >();
     expect(Object.keys(client)).toHaveLength(9);
+  });
+
+  test("takes the types of inputs from zod, valibot and Effect Schema, also for queries", () => {
+    const base = { name: "typed", version: 1, initial: () => ({ sum: 0 }) };
+    const typed = defineMachine(import.meta, {
+      ...base,
+      inputs: {
+        add: v.pipe(v.string(), v.transform(Number)),
+        subtract: Schema.toStandardSchemaV1(Schema.NumberFromString),
+        times: z.number().default(1),
+      },
+      commands: { add: (state, n) => (state.sum += n), subtract: (state, n) => (state.sum -= n) },
+      queries: { times: (state, n) => state.sum * n },
+    });
+    const { add, subtract, times } = cluster.clientOf(typed);
+    expectTypeOf([add, subtract]).items.toExtend<(input: string) => Promise<number>>();
+    expectTypeOf(times).parameter(0).toEqualTypeOf<number | undefined>();
+    expectTypeOf(times).returns.toEqualTypeOf<Promise<number>>();
+    // @ts-expect-error A state of another form needs migrate.
+    defineMachine(import.meta, { ...base, version: 2, initial: () => ({ total: 0 }), previous: typed, commands: {} });
   });
 
   test("passes errors to the caller with their class and fields, and undoes the command", async () => {

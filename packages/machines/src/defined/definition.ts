@@ -69,6 +69,9 @@ export interface MachineDefinition<
   readonly migrate: ((state: never) => State) | undefined;
 }
 
+/** Without `migrate`, the next version gets the old state as it is. */
+type NeededMigration<OldState, State> = [OldState] extends [State] ? unknown : { readonly migrate: unknown };
+
 type Nothing = Record<never, never>;
 
 /**
@@ -90,7 +93,7 @@ export function defineMachine<
   State extends object,
   CommandName extends string,
   Commands extends Functions<State, Inputs, [context: CommandContext<CommandName>]>,
-  Queries extends Functions<State, Inputs, []> = Nothing & Functions<State, Nothing, []>,
+  Queries extends Readonly<Record<string, unknown>> = Nothing,
   Inputs extends Schemas = Nothing,
   Errors extends ErrorClasses = Nothing,
   OldState = never,
@@ -98,7 +101,8 @@ export function defineMachine<
   module: { readonly url?: string },
   options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
-  },
+    readonly queries?: Functions<State, NoInfer<Inputs>, []>;
+  } & NoInfer<NeededMigration<OldState, State>>,
 ): MachineDefinition<State, Commands, Queries, Inputs, Errors> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
   const { name, version, initial, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;
