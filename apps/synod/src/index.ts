@@ -7,7 +7,7 @@ import type { JoinOptions } from "@synod/node";
 
 export * from "@synod/client";
 export * from "@synod/cluster";
-export { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines";
+export { defineMachine, type CommandContext, type MachineDefinition, type MachineOptions } from "@synod/machines";
 export { jsonMachine, RefusalError, type JsonMachineOptions, type StateMachine } from "@synod/machines";
 
 /** A node inside your service, and a client of its cluster: see `joinCluster` of `synod/node`, which is loaded on demand. */

@@ -2,8 +2,8 @@
  * Clients of a cluster. There is one for each kind of service: `key-value/`, `messages/`, `transactions.ts`, `decrees.ts`
  * and `primary-backup.ts`. `base/` contains the common parts, and `session/` what a replicated state machine needs.
  */
-export { admit, type CallOptions, type QueryOptions } from "./base/admission.ts";
 export * from "./administrator.ts";
+export { admit, type CallOptions, type QueryOptions } from "./base/admission.ts";
 export type { Attempt } from "./key-value/attempt.ts";
 export type { Changes, ChangesOptions } from "./key-value/changes.ts";
 export * from "./session/connection.ts";

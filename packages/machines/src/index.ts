@@ -5,5 +5,10 @@ export { jsonMachine, type JsonMachineOptions } from "./json.ts";
 export { encodeJson, readJson } from "./json-text.ts";
 export { decodeState, encodeState } from "./state.ts";
 export { withoutSessions } from "./backup.ts";
-export { defineMachine, type CommandContext, type MachineDefinition } from "./defined/definition.ts";
+export {
+  defineMachine,
+  type CommandContext,
+  type MachineDefinition,
+  type MachineOptions,
+} from "./defined/definition.ts";
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";

@@ -1,0 +1,42 @@
+/** The names that are meant for users, in the order of docs/api.md. All other exports are for adapters, or for older programs. */
+
+export interface Section {
+  readonly title: string;
+  /** The entry point of the package `synod`, as a user imports it. */
+  readonly from: string;
+  readonly names: readonly string[];
+}
+
+const section = (title: string, from: string, names: string): Section => ({ title, from, names: names.split(/\s+/) });
+
+export const sections: readonly Section[] = [
+  section("Clusters", "synod", "Cluster ClusterOptions connect ConnectOptions RemoteCluster ClusterStatus"),
+  section("Nodes", "synod/node", "Node NodeOptions loadNodeConfigPromise loadClientConfigPromise"),
+  section("Machines", "synod", "defineMachine MachineOptions CommandContext"),
+  section(
+    "The store",
+    "synod",
+    `KeyValueClient CallOptions QueryOptions PutOptions WatchOptions Collection TransactionRequest`,
+  ),
+  section("Locks and elections", "synod", "Lock LockOptions Election"),
+  section("Effect", "synod", "ClusterService KeyValue keyValueLayer"),
+  section("Machines with Effect", "synod/cluster/effect", "effectsOf"),
+  section(
+    "Errors",
+    "synod",
+    `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
+    InvalidValue LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+  ),
+];
+
+/** Members that stay for older programs, that only Synod's own packages use, or that every error has. */
+export const hiddenMembers: ReadonlySet<string> = new Set([
+  "machineClient",
+  "ask",
+  "answer",
+  "free",
+  "over",
+  "options",
+  "_tag",
+  "message",
+]);
