@@ -72,6 +72,8 @@ const install = async ({ folder, trials, tarballs }: EmptyProject): Promise<read
     private: true,
     type: "module",
     dependencies: Object.fromEntries(trials.map(({ installs: { name } }) => [name, files.get(name)])),
+    // The examples need it.
+    devDependencies: trials.some(({ programs }) => programs !== undefined) ? { zod: "4" } : {},
     overrides: Object.fromEntries(files),
   };
   writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));

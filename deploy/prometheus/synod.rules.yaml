@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: >-
             The state machine of a node has failed: it does not answer, or cannot save snapshots.
-          action: The node's log has the error. Correct the module of the state machine, and restart its nodes one by one.
+          action: The node's log has the cause. A node that lacks the code of a machine needs a restart with it. A replica that differs from the majority repairs itself, but the cause remains. docs/machines.md describes each case.
 
       - alert: SynodNodesDiffer
         expr: synod_different_nodes > 0

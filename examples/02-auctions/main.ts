@@ -1,28 +1,34 @@
-// A state machine of your own in place of the key-value store: a bank ledger, with its data in a folder.
-// Run it with `npx node examples/02-ledger/main.ts`.
+// A state machine of your own, with a schema, an error, a timer and a subscription. It needs zod: `npm install zod`.
+// Run it with `npx node examples/02-auctions/main.ts`.
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Cluster, jsonCodec } from "synod";
-import type { Command } from "./ledger.ts";
+import { Cluster, InvalidInput } from "synod";
+import { auctions, TooLow } from "./auctions.ts";
 
-const data = await mkdtemp(join(tmpdir(), "synod-ledger-"));
-const machine = { url: new URL("./ledger.ts", import.meta.url), factory: "newLedger" };
+const data = await mkdtemp(join(tmpdir(), "synod-auctions-"));
 {
-  const cluster = await Cluster.start({ nodes: 3, data, machine });
-  const bank = cluster.machineClient(jsonCodec<Command, number, string, number>());
-  await bank.command({ kind: "deposit", account: "ada", cents: 500 });
-  await bank.command({ kind: "transfer", from: "ada", to: "bob", cents: 120 });
-  await assert.rejects(bank.command({ kind: "transfer", from: "bob", to: "ada", cents: 500 }), /not enough money/);
+  const cluster = await Cluster.start({ data, machines: [auctions] });
+  const house = cluster.clientOf(auctions);
+  // The commands of a client run in the order of the calls.
+  await Promise.all([
+    house.open({ id: "vase", ms: 3000 }),
+    house.bid({ id: "vase", cents: 500 }),
+    assert.rejects(house.bid({ id: "vase", cents: 300 }), TooLow),
+    assert.rejects(house.bid({ id: "vase", cents: 500.5 }), InvalidInput),
+  ]);
   await cluster.close();
 }
 {
-  // The same folder again: all accounts are still there.
-  const cluster = await Cluster.start({ nodes: 3, data, machine });
-  const bank = cluster.machineClient(jsonCodec<Command, number, string, number>());
-  assert.equal(await bank.query("ada"), 380);
-  console.log(`ada has ${await bank.query("ada")} cents, bob has ${await bank.query("bob")}`);
+  // The same folder again: the auction and its timer are still there.
+  const cluster = await Cluster.start({ data, machines: [auctions] });
+  for await (const auction of cluster.clientOf(auctions).auction.subscribe("vase")) {
+    if (auction?.isOpen) continue;
+    assert.equal(auction?.highest, 500);
+    console.log(`the vase is sold for ${auction.highest} cents`);
+    break;
+  }
   await cluster.close();
 }
 await rm(data, { recursive: true });
