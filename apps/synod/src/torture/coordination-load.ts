@@ -52,7 +52,7 @@ export async function useSemaphore({ cluster, tally, randomness, last }: Coordin
     tally.places += 1;
     taken.add(place);
     look();
-    await wait(randomness.integer(0, randomness.pick([300, 300, 5000])), last);
+    await wait(randomness.integer(0, randomness.pick([1000, 5000])), last);
     look();
     // Otherwise the client closes, and its place ends after its time to live.
     if (randomness.chance(0.8)) await place.release().catch(ignoreOutage);

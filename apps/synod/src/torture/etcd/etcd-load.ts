@@ -12,7 +12,7 @@ import { useKeys } from "./load/keys.ts";
 import { shareLeases, takeLocks } from "./load/leases.ts";
 import { enableLogins, useLogins } from "./load/logins.ts";
 import { maintain } from "./load/maintenance.ts";
-import { watchAll, watchSome } from "./load/watches.ts";
+import { streamMs, watchAll, watchSome } from "./load/watches.ts";
 import { Recorder, type EtcdTally } from "./recorder.ts";
 
 export interface EtcdLoadOptions {
@@ -33,7 +33,8 @@ const clients: readonly (readonly [name: string, count: number, work: Work])[] =
   ["keys", 6, useKeys],
   ["leases", 3, shareLeases],
   ["locks", 3, takeLocks],
-  ["watches", 4, watchSome],
+  ["watches", 3, (context) => watchSome(context, streamMs.long)],
+  ["resumes", 2, (context) => watchSome(context, streamMs.short)],
   ["maintenance", 1, maintain],
   ["logins", 1, useLogins],
 ];

@@ -11,8 +11,8 @@ import type { EtcdContext } from "./context.ts";
 import { drawKeys } from "./keys.ts";
 
 const progressMs = 700;
-/** A stream lasts for up to this time, so that it can outlast a fault. */
-const maxStreamMs = 20_000;
+/** How long a stream lasts at most. A long one can outlast a fault, and short ones make a watch resume often. */
+export const streamMs = { long: 20_000, short: 500 } as const;
 
 /** Reports each revision to the judge. No client compacts a revision that this watch has not received. */
 export async function watchAll(context: EtcdContext): Promise<void> {
@@ -20,7 +20,13 @@ export async function watchAll(context: EtcdContext): Promise<void> {
   using client = new EtcdClient(context, "root");
   const watch = { key: "\0", end: "\0", previous: true };
   while (!last.aborted) {
-    for await (const { changes, compacted } of responses(context, client, watch, recorder.revision + 1)) {
+    for await (const { changes, compacted } of responses(
+      context,
+      client,
+      watch,
+      recorder.revision + 1,
+      streamMs.long,
+    )) {
       if (compacted > 0) throw new Error(`revision ${compacted} is compacted, although no client has asked for that`);
       for (const [revision, all] of Map.groupBy(changes, (change) => change.revision)) {
         const judged = all.filter(({ key }) => contains(judgedKeys, key));
@@ -31,14 +37,20 @@ export async function watchAll(context: EtcdContext): Promise<void> {
 }
 
 /** Watches some keys from now on or from an earlier revision, until a compaction or chance ends the watch. */
-export async function watchSome(context: EtcdContext): Promise<void> {
+export async function watchSome(context: EtcdContext, maxStreamMs: number): Promise<void> {
   const { recorder, randomness, last } = context;
   using client = new EtcdClient(context, "writer");
   const follow = async (watch: Watch, start: number): Promise<void> => {
     let from = start;
     for (let streams = randomness.integer(1, 4); streams > 0 && !last.aborted; streams--) {
       const began = microseconds();
-      for await (const { isCreated, compacted, revision, changes } of responses(context, client, watch, from)) {
+      for await (const { isCreated, compacted, revision, changes } of responses(
+        context,
+        client,
+        watch,
+        from,
+        maxStreamMs,
+      )) {
         const received = { who: client.who, ended: microseconds() };
         if (compacted > 0) return recorder.add({ kind: "cancellation", ...received, from, compacted });
         if (isCreated && from > 0) continue;
@@ -77,6 +89,7 @@ async function* responses(
   client: EtcdClient,
   watch: Watch,
   from: number,
+  maxStreamMs: number,
 ): AsyncGenerator<WatchResponse> {
   const { randomness, recorder, last } = context;
   try {
