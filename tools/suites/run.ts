@@ -21,7 +21,7 @@ const unknown = [
   ...Object.keys(flags).flatMap((flag) => (["control", "build"].includes(flag) ? [] : `--${flag}`)),
 ];
 if (unknown.length > 0) fail(`unknown: ${unknown.join(" ")}\n${usage}`);
-const chosen = positionals.length > 0 ? positionals : suites;
+const chosen = suites.filter((name) => positionals.length === 0 || positionals.includes(name));
 
 showProgress("compiling the suites, which takes some minutes the first time");
 mustBuild(buildTests(chosen));
@@ -36,16 +36,17 @@ async function runSuites(isControl: boolean): Promise<void> {
   if (isControl) mustBuild(buildEtcd(etcd));
   const server = isControl ? { SUITES_ETCD: etcd } : { SUITES_SYNOD: join(root, "apps/synod/bin/synod.js") };
 
-  const rows = [[isControl ? "etcd" : "Synod", "passed", "failed", "seconds"]];
-  for (const suite of chosen) {
-    const began = performance.now();
+  const began = performance.now();
+  // The suites wait for their servers much of the time, so they run side by side.
+  const results = chosen.map(async (suite) => {
     const cases = await runTests(suite, { ...server, TMPDIR: folder }, (test) => showProgress(`${suite}: ${test}`));
     showProgress("");
     cases.forEach(printCase);
     const failed = cases.filter(({ passed }) => !passed).length;
     if (failed > 0) process.exitCode = 1;
-    rows.push([suite, cases.length - failed, failed, Math.round((performance.now() - began) / 1000)].map(String));
-  }
+    return [suite, cases.length - failed, failed, Math.round((performance.now() - began) / 1000)].map(String);
+  });
+  const rows = [[isControl ? "etcd" : "Synod", "passed", "failed", "seconds"], ...(await Promise.all(results))];
   console.log();
   for (const [name = "", ...figures] of rows)
     console.log(name.padEnd(12) + figures.map((each) => each.padStart(9)).join(""));
