@@ -24,6 +24,11 @@ import (
 	"synod/suites/servers"
 )
 
+func init() {
+	// With the default of 200 ms, most calls fail on a busy machine. The model must try both outcomes of each.
+	traffic.RequestTimeout = time.Second
+}
+
 func TestEtcdTraffic(t *testing.T) {
 	testTraffic(t, etcdTraffic{traffic.EtcdPutDeleteLease})
 }
