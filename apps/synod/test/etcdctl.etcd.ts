@@ -6,7 +6,7 @@ import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
@@ -59,3 +59,44 @@ test("etcdctl works with the certificates of the cluster, and the store is expor
   const refused = await runHere(["import", "--from-etcd", snapshot, ...client]);
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("does not begin like an etcd database") });
 });
+
+test("two machines and a witness serve clients of etcd while either machine is down, and listings name the witness", async () => {
+  const folder = newFolder();
+  const ports = await freePorts(5);
+  const hosts = [1, 2, 3].flatMap((node) => ["--host", `${node}=127.0.0.1:${ports[node - 1]}`]);
+  const made = await runHere(["init", "--protocol", "cheap", "--dir", folder, ...hosts]);
+  expect(made.stdout).toContain("node 3, the witness");
+  const etcdOf = (node: number): string => `127.0.0.1:${ports[node + 2]}`;
+  const start = async (node: number): Promise<Program> => {
+    const etcd = node === 3 ? [] : ["--etcd", etcdOf(node), "--etcd-tls", "plain"];
+    const program = new Program(
+      "node",
+      "--config",
+      join(folder, `node${node}`, "node.yaml"),
+      "--observe",
+      "127.0.0.1:0",
+      ...etcd,
+    );
+    await program.noticed(node === 3 ? /runs at/ : /clients of etcd are served/);
+    return program;
+  };
+  const at = (node: number, ...words: readonly string[]): Promise<string> =>
+    vi.waitFor(() => etcdctl(`--endpoints=${etcdOf(node)}`, ...words), { timeout: 60_000 });
+  const client = ["--config", join(folder, "client", "synod.yaml")];
+  const members = async (): Promise<string> => (await runHere(["members", ...client])).stdout;
+  const [first, second] = await Promise.all([start(1), start(2), start(3)]);
+
+  await at(1, "put", "city", "Vienna");
+  expect(await at(2, "member", "list")).toContain("node3-witness");
+  expect(await members()).toMatch(/^3 .* is the witness$/m);
+  expect((await runHere(["status", ...client])).stdout).toContain("witness: node 3");
+
+  await first.signal("SIGKILL");
+  expect(await at(2, "put", "city", "Graz", "--prev-kv")).toContain("OK");
+  await vi.waitFor(async () => expect(await members()).not.toMatch(/^1 /m), { timeout: 60_000 });
+  await start(1);
+  await vi.waitFor(async () => expect(await members()).toMatch(/^1 .* follows$/m), { timeout: 60_000 });
+  await at(2, "put", "city", "Linz");
+  await second.signal("SIGKILL");
+  expect(await at(1, "get", "city")).toBe("city\nLinz\n");
+}, 300_000);

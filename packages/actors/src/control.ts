@@ -129,6 +129,8 @@ export interface WorkerControl {
   answer(client: Endpoint, text: string): void;
   /** Uses these keys for new connections. */
   renew(tls: TlsKeys): void;
+  /** Makes another member the leader, if this node on a network leads. */
+  handOver(): Promise<void>;
   /** Reports the present addresses of other nodes. */
   locate(addresses: Readonly<Record<number, string>>): void;
   /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
@@ -172,6 +174,9 @@ export type NoticeEvent =
   | "started"
   | "waiting"
   | "members"
+  | "election"
+  | "snapshot"
+  | "catchingUp"
   | "ended"
   | "connected"
   | "disconnected"

@@ -102,6 +102,7 @@ export class Supervisor {
       ));
     const supervisor = new Supervisor(settings, yield* Effect.scope, signers);
     const failures = yield* supervisor.#spawnAll([...supervisor.#children]);
+    if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);
     return failure === undefined ? supervisor : yield* failure;
   });
@@ -199,6 +200,13 @@ export class Supervisor {
     this.#participants.set(participant.endpoint, participant);
     yield* atOnce(this.#threads().map((thread) => wireParticipant(participant, thread, this.#settings.paths)));
   });
+
+  /** A thread that has ended, or is blocked, has nothing to hand over. */
+  readonly #handOver: Effect.Effect<void> = Effect.suspend(() =>
+    Effect.forEach(this.#threads(), ([, { handOver }]) => Effect.raceFirst(Effect.ignore(handOver), pause(3000)), {
+      discard: true,
+    }),
+  );
 
   /** Each running thread once, even if several nodes share it. */
   #threads(): readonly Wired[] {

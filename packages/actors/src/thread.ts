@@ -24,6 +24,8 @@ export interface ActorThread {
   readonly snapshot: Effect.Effect<void, ActorError>;
   /** Sends the answer to a question of a client. */
   readonly answer: (client: Endpoint, text: string) => Effect.Effect<void, ActorError>;
+  /** Makes another member the leader, if this node on a network leads. */
+  readonly handOver: Effect.Effect<void, ActorError>;
   /** Reports the present addresses of other nodes. */
   readonly locate: (addresses: Readonly<Record<number, string>>) => Effect.Effect<void, ActorError>;
   /** Renews the keys for the network. */
@@ -86,6 +88,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     snapshot: ask((remote) => remote.snapshot()),
     answer: (client, text) => ask((remote) => remote.answer(client, text)),
     renew: (tls) => ask((remote) => remote.renew(tls)),
+    handOver: ask((remote) => remote.handOver()),
     locate: (addresses) => ask((remote) => remote.locate(addresses)),
     kill: leave("kill"),
     ended,

@@ -76,6 +76,11 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     protocol: settings.protocol,
     facts,
     notify: (message) => notify(settings.node, message),
+    statusOf: (role) =>
+      nodes
+        .get(settings.node)
+        ?.actors.find((actor) => actor.role === role)
+        ?.status() ?? {},
     ...(applied && { applied }),
     outdated: (failure) => stopRoles(failure, ({ role }) => !protocol.forgetful.includes(role)),
     differs: (failure) => stopRoles(failure, () => true),
@@ -139,6 +144,9 @@ const control: WorkerControl = {
   },
   renew(tls) {
     link?.renew(tls);
+  },
+  async handOver() {
+    await link?.handOver(host);
   },
   locate(addresses) {
     link?.locate(addresses);

@@ -59,6 +59,7 @@ export type { Held } from "./key-value/tenure.ts";
 export type { LockToken, WriteOptions } from "./key-value/write-options.ts";
 export { connect, RemoteCluster, type ConnectOptions } from "./remote/connect.ts";
 export * from "./remote/errors.ts";
+export type { CopyProgress, JoiningOptions } from "./remote/joining.ts";
 export * from "./session/session.ts";
 export type * from "./session/session-options.ts";
 export * from "./status.ts";

@@ -9,3 +9,4 @@ export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, type Known } from "./base/known-options.ts";
 export { JobClients } from "./jobs/job-clients.ts";
+export { witnessesOf } from "./prompt/witness-nodes.ts";

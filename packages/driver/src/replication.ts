@@ -99,6 +99,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   #writing: Outgoing | undefined;
   #incoming: Incoming | undefined;
   #snapshotsTaken = 0;
+  #snapshotsInstalled = 0;
   #snapshotsRefused = 0;
   #snapshotsWithoutRoom = 0;
   /** How many requests for a snapshot are declined after one did not fit on the disk. The number doubles each time. */
@@ -201,6 +202,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
       snapshotsTaken: this.#snapshotsTaken,
+      snapshotsInstalled: this.#snapshotsInstalled,
+      incomingBytes: this.#incoming?.sizeBytes ?? 0,
       snapshotsRefused: this.#snapshotsRefused,
       snapshotsWithoutRoom: this.#snapshotsWithoutRoom,
       sessions: this.#options.replica.sessions.size,
@@ -398,7 +401,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   }
 
   #part({ slot, offset, sizeBytes, bytes }: PartDelivery): void {
-    if (offset === 0) this.#incoming = { slot, parts: [] };
+    if (offset === 0) this.#incoming = { slot, sizeBytes, parts: [] };
     const incoming = this.#incoming;
     if (incoming?.slot !== slot) return this.#options.learner.refused();
     incoming.parts.push(bytes);
@@ -423,6 +426,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       }
       this.#comparisons?.installed(slot, appliedSlot);
       if (slot <= appliedSlot) learner.rewind?.(slot);
+      this.#snapshotsInstalled += 1;
       this.#settled = true;
       // This node needs its own snapshot soon, because its log may lack earlier slots.
       this.#bytesSince = Infinity;

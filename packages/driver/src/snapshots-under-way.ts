@@ -7,6 +7,7 @@ import type { SnapshotWriter } from "@synod/storage";
  */
 export interface Incoming {
   readonly slot: number;
+  readonly sizeBytes: number;
   readonly parts: Uint8Array[];
 }
 

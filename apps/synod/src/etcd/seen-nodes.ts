@@ -1,5 +1,6 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
 import { clusterStatusOf, type ClusterStatus, type RemoteCluster } from "@synod/client";
+import { witnessesOf } from "@synod/client/internal";
 import { membersOf } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import type { NodeConfig, NodeStatus } from "@synod/node";
@@ -23,6 +24,7 @@ export class SeenNodes {
   readonly #scheme: string;
   /** The last known addresses for clients of etcd, for nodes that do not answer now. */
   readonly #clientUrls = new Map<number, string>();
+  readonly #witnesses = new Set<number>();
 
   constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">) {
     this.#node = node;
@@ -69,6 +71,7 @@ export class SeenNodes {
       );
       if (status === undefined) return;
       if (status.etcd !== undefined) this.#clientUrls.set(node, status.etcd);
+      for (const witness of witnessesOf(status.roles)) this.#witnesses.add(witness);
       statuses.set(node, status);
       if (isOver || waitsForAll || !statuses.has(this.#node)) return;
       const hasLeader = statusOf(answers()).leader !== 0;
@@ -86,7 +89,7 @@ export class SeenNodes {
     const clientUrl = this.#clientUrls.get(node);
     return {
       node,
-      name: `node${node}`,
+      name: `node${node}${this.#witnesses.has(node) ? "-witness" : ""}`,
       peerUrls: [`${this.#scheme}://${this.#cluster.nodes.get(node)}`],
       clientUrls: clientUrl === undefined ? [] : [clientUrl],
     };

@@ -104,7 +104,9 @@ function showCluster({ nodes, client, authority }: NewCluster, from: string | un
   const isSpread = nodes.some(({ place }) => place.host !== "127.0.0.1");
   return [
     "wrote",
-    ...nodes.map(({ node, place, folder }) => line(folder, `node ${node}, at ${showPlace(place)}`)),
+    ...nodes.map(({ node, place, folder, isWitness }) =>
+      line(folder, `node ${node}, ${isWitness ? "the witness, " : ""}at ${showPlace(place)}`),
+    ),
     line(client, "a client that may do everything"),
     line(
       authority,

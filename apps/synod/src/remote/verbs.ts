@@ -2,9 +2,12 @@
  * Commands for a cluster whose nodes run elsewhere, other than those of its store. They work at the prompt and as
  * commands of the program.
  */
-import type { CallOptions, RemoteCluster } from "@synod/client";
+import type { CallOptions, CopyProgress, RemoteCluster } from "@synod/client";
+import { witnessesOf } from "@synod/client/internal";
+import * as Effect from "effect/Effect";
+import { openLine } from "../progress-line.ts";
 import { resolve } from "node:path";
-import { membersOf, parseNode, ShellError, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
+import { membersOf, parseNode, ShellError, showBytes, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
 import { writeBackup } from "./write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
@@ -63,11 +66,32 @@ async function changeMembers(
   options: CallOptions | undefined,
 ): Promise<void> {
   const [first = "", second = ""] = words;
-  if (change === "add" && words.length === 1) await cluster.add(parseNode(first), options);
+  if (change === "add" && words.length === 1) await replace(cluster, 0, parseNode(first), options);
   else if (change === "remove" && words.length === 1) await cluster.remove(parseNode(first), options);
   else if (change === "replace" && words.length === 2)
-    await cluster.replace(parseNode(first), parseNode(second), options);
+    await replace(cluster, parseNode(first), parseNode(second), options);
   else throw new ShellError("expected members, members add NODE, members remove NODE or members replace OLD NEW");
+}
+
+/** A terminal shows how much of the state the new node has. */
+async function replace(
+  cluster: RemoteCluster,
+  old: number,
+  node: number,
+  options: CallOptions | undefined,
+): Promise<void> {
+  const copy = Effect.flatMap(openLine(`waiting for node ${node}`), (show) =>
+    Effect.promise(() =>
+      cluster.replace(old, node, { ...options, onProgress: (progress) => show(showCopy(node, progress)) }),
+    ),
+  );
+  await Effect.runPromise(Effect.scoped(copy));
+}
+
+function showCopy(node: number, { slot, knownSlot, fetchedBytes, sizeBytes }: CopyProgress): string {
+  const part =
+    sizeBytes > 0 ? `${showBytes(fetchedBytes)} of ${showBytes(sizeBytes)}` : `${slot} of ${knownSlot} slots`;
+  return `node ${node} has ${part}`;
 }
 
 async function showMembers(cluster: RemoteCluster): Promise<Report> {
@@ -77,9 +101,17 @@ async function showMembers(cluster: RemoteCluster): Promise<Report> {
     address: cluster.nodes.get(node) ?? "unknown",
     leads: node === leader,
     running: roles.some((role) => role.node === node && role.running),
+    ...(witnessesOf(roles).includes(node) && { isWitness: true }),
   }));
-  const lines = members.map(
-    ({ node, address, leads, running }) => `${node}  ${address}  ${leads ? "leads" : running ? "follows" : "is down"}`,
-  );
+  const lines = members.map(({ node, address, leads, running, isWitness }) => {
+    const state = isWitness
+      ? `is the witness${running ? "" : ", and is down"}`
+      : leads
+        ? "leads"
+        : running
+          ? "follows"
+          : "is down";
+    return `${node}  ${address}  ${state}`;
+  });
   return { text: lines.join("\n"), data: { members } };
 }

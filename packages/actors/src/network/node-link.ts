@@ -5,8 +5,16 @@
  */
 import { hasCommandOf, hasLeaderCommand, isOfClient, isRead, peerNames } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
-import { isCommand, nodeOf, roleOf, type Address } from "@synod/protocol";
-import type { AppliedValues } from "@synod/driver";
+import {
+  isCommand,
+  nodeOf,
+  roleOf,
+  type Address,
+  type AnyMessage,
+  type NodeRole,
+  type RoleStatus,
+} from "@synod/protocol";
+import type { AppliedValues, Host } from "@synod/driver";
 import { errorCode, StorageError } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import { endpointOfNode, networkEndpointOf, NetworkTransport, Refused, showPlace } from "@synod/transports/network";
@@ -19,6 +27,8 @@ import type { NetworkNotice, NoticeEvent, Question } from "../control.ts";
 import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
 import { NodeGate } from "./gate.ts";
+import { handOver } from "./handover.ts";
+import { Progress } from "./progress.ts";
 import { KnownPlaces } from "./known-places.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
@@ -33,6 +43,8 @@ export interface NodeLinkOptions extends NodeNetwork {
   readonly outdated: (failure: StorageError) => void;
   /** Called when this node has applied other commands than a majority. All roles must stop. */
   readonly differs: (failure: StorageError) => void;
+  /** The status of a role of this node; empty if it does not run. */
+  readonly statusOf?: (role: NodeRole) => RoleStatus;
   /** Receives events for an operator, and questions of clients that are not part of the protocol. */
   readonly notify: (notice: NetworkNotice | Question) => void;
 }
@@ -72,6 +84,9 @@ const roundMs = 5000;
 /** After this many rounds, a node records that it still runs. */
 const noteRounds = 12;
 
+/** A slow machine installs a snapshot at least this fast. */
+const installedBytesPerSecond = 4 * 1024 * 1024;
+
 export class NodeLink {
   readonly transport: NetworkTransport;
   readonly #options: NodeLinkOptions;
@@ -86,6 +101,7 @@ export class NodeLink {
   readonly #agreement: Agreement | undefined;
   readonly #starts: NodeStarts;
   #timer: NodeJS.Timeout | undefined;
+  #progressTimer: NodeJS.Timeout | undefined;
   #rounds = 0;
   /** The current members; undefined while they are still the first ones. */
   #members: readonly number[] | undefined;
@@ -154,12 +170,16 @@ export class NodeLink {
       this.exchangeDigests();
       if (this.#rounds % noteRounds === 0) void this.recordRunning();
     }, roundMs).unref();
+    const { node, notify } = this.#options;
+    const progress = new Progress(node, (message, event) => notify({ kind: "network", event, message }));
+    this.#progressTimer = setInterval(() => this.#lookAtRoles(progress), 1000).unref();
     this.#book.addHints(this.#places.read());
     this.#reachAll();
   }
 
   close(): void {
     clearInterval(this.#timer);
+    clearInterval(this.#progressTimer);
     this.transport.close();
   }
 
@@ -238,6 +258,15 @@ export class NodeLink {
     };
   }
 
+  handOver(host: Host<AnyMessage>): Promise<void> {
+    return handOver(
+      host,
+      this.#options.node,
+      this.report().connectedNodes,
+      () => this.#options.statusOf?.("proposer") ?? {},
+    );
+  }
+
   /** The peer of this node has found other nodes at these addresses. */
   locate(addresses: Readonly<Record<number, string>>): void {
     for (const [node, address] of Object.entries(addresses)) this.#book.setReported(Number(node), address);
@@ -256,6 +285,16 @@ export class NodeLink {
     if (slots === undefined) return;
     const message = `node ${node} has applied other commands in ${slots} than node ${this.#options.node}`;
     this.#options.notify({ kind: "network", event: "different", message });
+  }
+
+  #lookAtRoles(progress: Progress): void {
+    const { statusOf } = this.#options;
+    if (statusOf === undefined) return;
+    const learner = statusOf("learner");
+    progress.look(statusOf("proposer"), learner);
+    // The thread sends nothing while it installs a snapshot.
+    const seconds = Math.floor(Number(learner["incomingBytes"] ?? 0) / installedBytesPerSecond);
+    if (seconds > 0) this.transport.announcePause(seconds);
   }
 
   #sayToNodes(said: Readonly<Record<string, unknown>>): void {

@@ -3,6 +3,7 @@
  */
 import type { ClusterStatus, RoleState } from "../status.ts";
 import type { RoleStatus } from "@synod/protocol";
+import { witnessesOf } from "./witness-nodes.ts";
 
 const headings = ["node", "role", "thread", "state", "ballot", "slots", "log", "syncs", "busy"] as const;
 
@@ -16,7 +17,10 @@ export function showStatus({ leader, roles }: ClusterStatus): string {
   const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("  "));
   const takeTurns = roles.some(({ report }) => report?.status.state === "member");
   const without = takeTurns ? `no leader: nodes ${members?.join(", ")} take turns` : "no leader";
-  return [...lines.map((line) => line.trimEnd()), leader === 0 ? without : `leader: node ${leader}`].join("\n");
+  const witnesses = witnessesOf(roles).map((node) => `witness: node ${node}`);
+  return [...lines.map((line) => line.trimEnd()), ...witnesses, leader === 0 ? without : `leader: node ${leader}`].join(
+    "\n",
+  );
 }
 
 /** The latest members that any role reports, where members can change. Former and future members may run as well. */

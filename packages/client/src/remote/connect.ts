@@ -24,6 +24,7 @@ import { MulticastClient, requireMember } from "../messages/multicast.ts";
 import { clusterStatusOf, type ClusterStatus, type RoleState } from "../status.ts";
 import { takeBackup } from "./backup.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
+import { whileCopying, type JoiningOptions } from "./joining.ts";
 import type { ClientNetwork } from "./network.ts";
 
 export interface ConnectOptions {
@@ -163,8 +164,8 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /** Adds a node, which must already run, to the members. Rejects with ChangeRefused, or as clients do. */
-  add(node: number, options?: CallOptions): Promise<ChangeMade> {
-    return this.#administer((administrator) => administrator.change({ add: node, remove: 0 }, options));
+  add(node: number, options?: JoiningOptions): Promise<ChangeMade> {
+    return this.replace(0, node, options);
   }
 
   /** Has a node voted out. */
@@ -173,8 +174,10 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /** Has a node, which runs already, take the place of another. */
-  replace(old: number, node: number, options?: CallOptions): Promise<ChangeMade> {
-    return this.#administer((administrator) => administrator.change({ add: node, remove: old }, options));
+  replace(old: number, node: number, options?: JoiningOptions): Promise<ChangeMade> {
+    const change = (each: CallOptions): Promise<ChangeMade> =>
+      this.#administer((administrator) => administrator.change({ add: node, remove: old }, each));
+    return whileCopying(change, () => this.ask(node, "status").then(readRoles), options);
   }
 
   /**

@@ -3,7 +3,7 @@
  * their certificates. Its data may come from a cluster that ran in one process.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { openWhole } from "@synod/cluster/parts";
+import { checkOptions, openWhole } from "@synod/cluster/parts";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -20,6 +20,8 @@ import type { InitOptions } from "./options.ts";
 
 /** A new folder, and the node for which it is. */
 export interface NodeFolder {
+  /** Set for a node of `cheap` that only votes, and has no copy of the state. */
+  readonly isWitness?: boolean;
   readonly node: number;
   readonly place: Place;
   readonly folder: string;
@@ -69,6 +71,11 @@ export const initCluster = Effect.fnUntraced(function* (
     yield* Effect.uninterruptible(Effect.tapError(whole.takeApart(data, dir), () => removeFolders(written)));
   }
 
-  const nodes = Array.from(places, ([node, place]) => ({ node, place, folder: folderOf(node) }));
+  const { plan } = yield* checkOptions({ protocol: settings.protocol, nodes: Object.keys(settings.nodes).length });
+  const witnesses = plan.nodes.filter(({ roles }) => !roles.includes("learner")).map(({ node }) => node);
+  const nodes = Array.from(places, ([node, place]) => ({
+    ...{ node, place, folder: folderOf(node) },
+    ...(witnesses.includes(node) && { isWitness: true }),
+  }));
   return { cluster, nodes, client: clientFolder, authority: join(dir, "authority") };
 });

@@ -31,8 +31,6 @@ export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
 const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
 /** A reason to wait is logged when it has lasted this long, and then again and again. */
 const [tellAfterMs, tellAgainMs] = [2000, 60_000];
-/** A change of members may wait for a large copy. The peer asks again afterwards. */
-const changeMs = 30_000;
 
 export class Peer implements AsyncDisposable {
   readonly #config: PeerConfig;
@@ -203,7 +201,7 @@ export class Peer implements AsyncDisposable {
               ? `node ${add} was added to the members`
               : `node ${add} has replaced node ${remove}`;
         const failure = await withCluster(places, this.#keys.keys, (cluster) =>
-          cluster.replace(remove, add, { signal, deadlineMs: changeMs }),
+          cluster.replace(remove, add, { signal }),
         ).then(() => undefined, errorMessage);
         if (failure === undefined) this.#tell(what, "members");
         return failure === undefined ? "the members have changed" : `the members have not changed yet: ${failure}`;

@@ -195,6 +195,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       membership: membership.number,
       members: membership.members.join(","),
       highestNode: membership.highest,
+      ...(membership.auxiliaries.length > 0 && { witnesses: membership.auxiliaries.join(",") }),
     };
   }
 

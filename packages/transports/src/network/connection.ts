@@ -2,7 +2,7 @@
  * A connection after the greeting. It carries frames in both directions, and limits how many bytes may wait for the
  * other end.
  */
-import { limits } from "@synod/protocol";
+import { limits, roleOf } from "@synod/protocol";
 import type { Socket } from "node:net";
 import type { Endpoint } from "../transport.ts";
 import { chunksOf, creditChunk, joinedBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
@@ -27,6 +27,9 @@ export interface ConnectionOptions {
 const creditPart = 64;
 /** A connection ends after this many ticks without a byte, because each end sends something at every tick. */
 const patienceTicks = 5;
+/** The text that announces a pause. Releases that do not know it take it for a report without news. */
+const pausePattern = /^\{"pauseSeconds":(\d{1,4})\}$/;
+const maxPauseTicks = 3600;
 
 /**
  * The largest number of bytes that the other end may have sent before they are taken here. Its path may have a higher
@@ -47,6 +50,8 @@ export class Connection {
   #heldBytes = 0;
   #untoldBytes = 0;
   #silentTicks = 0;
+  /** The rest of a pause that the other end has announced. */
+  #pauseTicks = 0;
   #isQuiet = true;
   #why: string | undefined;
 
@@ -106,6 +111,10 @@ export class Connection {
     return true;
   }
 
+  announcePause(seconds: number): void {
+    this.say(JSON.stringify({ pauseSeconds: Math.min(seconds, maxPauseTicks) }));
+  }
+
   /** Counts bytes of arrived frames as taken, so the other end may send as many again. */
   taken(sizeBytes: number): void {
     this.#heldBytes -= sizeBytes;
@@ -118,7 +127,8 @@ export class Connection {
    * arrived for some time.
    */
   tick(): void {
-    this.#silentTicks += 1;
+    if (this.#pauseTicks > 0) this.#pauseTicks -= 1;
+    else this.#silentTicks += 1;
     if (this.#silentTicks > patienceTicks) return this.close("nothing has arrived from the other end");
     if (this.#isQuiet || this.#untoldBytes > 0) this.#tellTaken();
     this.#isQuiet = true;
@@ -139,7 +149,11 @@ export class Connection {
     if (this.#socket.destroyed) return;
     this.#heldBytes += bytes.length;
     this.taken(bytes.length);
-    this.#options.heard(new TextDecoder().decode(bytes), this);
+    const text = new TextDecoder().decode(bytes);
+    const pause = pausePattern.exec(text);
+    // Only a node has snapshots to install.
+    if (pause === null || roleOf(this.endpoint) === "client") this.#options.heard(text, this);
+    else this.#pauseTicks = Number(pause[1]);
   }
 
   #arrive(frame: Uint8Array): void {

@@ -1,0 +1,68 @@
+/** Waits for a change of members as long as the copy of the state to the new node advances. */
+import type { CallOptions } from "../base/admission.ts";
+import type { RoleState } from "../status.ts";
+import { ChangeRefused, Timeout } from "../errors.ts";
+import { NotAnswered } from "./errors.ts";
+import { clearInterval, setInterval } from "node:timers";
+
+export interface CopyProgress {
+  /** The slots that the new node has applied, and those that it knows to be chosen. */
+  readonly slot: number;
+  readonly knownSlot: number;
+  /** The part of a snapshot that it has received, and its size; 0 while it receives none. */
+  readonly fetchedBytes: number;
+  readonly sizeBytes: number;
+}
+
+export interface JoiningOptions extends CallOptions {
+  /** Called about once a second. Without `deadlineMs`, the change fails only after 30 seconds without progress. */
+  readonly onProgress?: (progress: CopyProgress) => void;
+}
+
+/** A node does not answer while it installs a snapshot, which is at least this fast. */
+const installedBytesPerMs = 4096;
+
+/** @param rolesOfNew asks the new node for its status */
+export async function whileCopying<Done>(
+  change: (options: CallOptions) => Promise<Done>,
+  rolesOfNew: () => Promise<readonly RoleState[]>,
+  { onProgress, ...options }: JoiningOptions = {},
+): Promise<Done> {
+  let last = "";
+  /** The copy counts as advancing until this time. */
+  let advancesUntil = 0;
+  const look = async (): Promise<void> => {
+    const status = (await rolesOfNew()).find(({ role }) => role === "learner")?.report?.status;
+    if (status === undefined) return;
+    const [slot = 0, knownSlot = 0, fetchedBytes = 0, sizeBytes = 0] = [
+      "delivered",
+      "known",
+      "fetchedBytes",
+      "incomingBytes",
+    ].map((name) => Number(status[name] ?? 0));
+    if (last !== "" && last !== `${slot} ${fetchedBytes}`)
+      advancesUntil = performance.now() + sizeBytes / installedBytesPerMs;
+    last = `${slot} ${fetchedBytes}`;
+    onProgress?.({ slot, knownSlot, fetchedBytes, sizeBytes });
+  };
+  const timer = setInterval(() => void look().catch(ignoreSilence), 1000);
+  try {
+    for (;;) {
+      const since = performance.now();
+      try {
+        return await change(options);
+      } catch (failure) {
+        const isAboutCopy =
+          failure instanceof Timeout ||
+          (failure instanceof ChangeRefused && /new node|does not answer/.test(failure.reason));
+        if (!isAboutCopy || options.deadlineMs !== undefined || advancesUntil < since) throw failure;
+      }
+    }
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+function ignoreSilence(failure: unknown): void {
+  if (!(failure instanceof NotAnswered)) throw failure;
+}

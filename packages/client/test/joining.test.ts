@@ -1,0 +1,40 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { ChangeRefused } from "../src/errors.ts";
+import { whileCopying } from "../src/remote/joining.ts";
+import type { RoleState } from "../src/status.ts";
+
+vi.mock("node:timers", () => ({
+  setInterval: (job: () => void, ms: number) => setInterval(job, ms),
+  clearInterval: (timer: NodeJS.Timeout) => clearInterval(timer),
+}));
+afterEach(() => void vi.useRealTimers());
+
+test.each([
+  ["succeeds after 100 seconds of progress", 100, "done at 120"],
+  ["fails when the copy has stopped", 40, "failed at 90"],
+])("a change of members %s", async (_, copySeconds, expected) => {
+  vi.useFakeTimers();
+  const start = performance.now();
+  const seconds = (): number => (performance.now() - start) / 1000;
+  const roles = async (): Promise<readonly RoleState[]> => {
+    const status = { fetchedBytes: Math.min(copySeconds, seconds()), incomingBytes: 100 };
+    return [
+      {
+        node: 4,
+        role: "learner",
+        running: true,
+        failure: undefined,
+        report: { node: 4, role: "learner", thread: 1, status },
+      },
+    ];
+  };
+  const change = async (): Promise<string> => {
+    await new Promise((resolve) => setTimeout(resolve, 30_000));
+    if (copySeconds < 100 || seconds() < 100)
+      throw new ChangeRefused({ reason: "the new node has not caught up in time" });
+    return `done at ${seconds()}`;
+  };
+  const outcome = whileCopying(change, roles).catch(() => `failed at ${seconds()}`);
+  await vi.advanceTimersByTimeAsync(200_000);
+  expect(await outcome).toBe(expected);
+});
