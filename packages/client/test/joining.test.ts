@@ -3,10 +3,6 @@ import { ChangeRefused } from "../src/errors.ts";
 import { whileCopying } from "../src/remote/joining.ts";
 import type { RoleState } from "../src/status.ts";
 
-vi.mock("node:timers", () => ({
-  setInterval: (job: () => void, ms: number) => setInterval(job, ms),
-  clearInterval: (timer: NodeJS.Timeout) => clearInterval(timer),
-}));
 afterEach(() => void vi.useRealTimers());
 
 test.each([
@@ -34,7 +30,7 @@ test.each([
       throw new ChangeRefused({ reason: "the new node has not caught up in time" });
     return `done at ${seconds()}`;
   };
-  const outcome = whileCopying(change, roles).catch(() => `failed at ${seconds()}`);
+  const outcome = whileCopying(change, roles, {}, globalThis).catch(() => `failed at ${seconds()}`);
   await vi.advanceTimersByTimeAsync(200_000);
   expect(await outcome).toBe(expected);
 });

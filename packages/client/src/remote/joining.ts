@@ -3,7 +3,7 @@ import type { CallOptions } from "../base/admission.ts";
 import type { RoleState } from "../status.ts";
 import { ChangeRefused, Timeout } from "../errors.ts";
 import { NotAnswered } from "./errors.ts";
-import { clearInterval, setInterval } from "node:timers";
+import * as realTimers from "node:timers";
 
 export interface CopyProgress {
   /** The slots that the new node has applied, and those that it knows to be chosen. */
@@ -27,6 +27,7 @@ export async function whileCopying<Done>(
   change: (options: CallOptions) => Promise<Done>,
   rolesOfNew: () => Promise<readonly RoleState[]>,
   { onProgress, ...options }: JoiningOptions = {},
+  { setInterval, clearInterval }: Pick<typeof realTimers, "setInterval" | "clearInterval"> = realTimers,
 ): Promise<Done> {
   let last = "";
   /** The copy counts as advancing until this time. */
