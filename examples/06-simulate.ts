@@ -1,53 +1,27 @@
-// Tests a state machine in the simulator, which finds a bug that appears only under faults. Run it with `npx node examples/06-simulate.ts`.
+// Tests a state machine in the simulator, which finds a command that is not deterministic. Run it with `npx node examples/06-simulate.ts`.
 import assert from "node:assert/strict";
-import { jsonMachine, jsonWorkload, simulate, type Run, type StateMachine } from "synod/simulator";
+import { defineMachine, MachineTestError, testMachine } from "synod/simulator";
 
-type Command = { readonly add: number };
-type Counter = { total: number; additions: number };
-
-// A counter that also says how many additions there were.
-const counter = {
-  name: "counter/1",
-  initial: (): Counter => ({ total: 0, additions: 0 }),
-  apply(state: Counter, { add }: Command) {
-    state.total += add;
-    state.additions += 1;
-    return { total: state.total, additions: state.additions };
-  },
-  query: (state: Counter) => state.total,
-};
-const newCounter = () => jsonMachine(counter);
-
-// The same with a bug: it counts the additions in a variable outside its state. Snapshots do not contain this variable, so
-// a node that restarts from a snapshot begins at 0 again.
-const newForgetfulCounter = () => {
-  let additions = 0;
-  return jsonMachine({
-    ...counter,
-    apply(state: Counter, { add }: Command) {
-      state.total += add;
-      additions += 1;
-      return { total: state.total, additions };
+const seats = defineMachine(import.meta, {
+  name: "seats",
+  version: 1,
+  initial: () => new Map<number, { heldAt: number }>(),
+  commands: {
+    hold(state, seat: number, { after }) {
+      if (state.has(seat)) return false;
+      state.set(seat, { heldAt: Date.now() }); // the bug: each node has its own clock
+      after(600_000).release(seat);
+      return true;
     },
-  });
-};
-
-// The commands of the clients. The model gives the correct answers: those of the counter, one command at a time.
-const workload = jsonWorkload<Counter, Command>({
-  next: (randomness) => (randomness.chance(0.3) ? { query: null } : { command: { add: randomness.integer(1, 9) } }),
-  model: counter,
+    release: (state, seat: number) => state.delete(seat),
+  },
+  queries: { held: (state) => state.size },
 });
 
-const find = (machine: () => StateMachine, seeds: number, faults = ["all"]): Run | undefined => {
-  for (let seed = 1; seed <= seeds; seed++) {
-    const run = simulate({ seed, machine, workload, faults });
-    if (run.violation !== undefined) return run;
-  }
-  return undefined;
-};
+const result = await testMachine(seats, {
+  calls: (machine, random) => (random.chance(0.7) ? machine.hold(random.integer(1, 20)) : machine.held()),
+  invariant: (state) => state.size <= 20,
+}).catch((error: unknown) => error);
 
-assert(find(newForgetfulCounter, 10, ["none"]) === undefined, "without faults the bug has no effect");
-const found = find(newForgetfulCounter, 50);
-assert(found?.violation !== undefined, "with faults the checkers find it");
-console.log(`seed ${found.seed}: ${found.violation.checker}: ${found.violation.message}`);
-assert(find(newCounter, Math.max(found.seed, 5)) === undefined, "the correct counter passes the same seeds");
+assert(result instanceof MachineTestError);
+console.log(result.message);

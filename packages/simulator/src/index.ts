@@ -19,7 +19,14 @@ export {
   type Stored,
   type Verdict,
 } from "@synod/linearizability";
-export { encodeJson, jsonMachine, readJson, type JsonMachineOptions, type StateMachine } from "@synod/machines";
+export {
+  defineMachine,
+  encodeJson,
+  jsonMachine,
+  readJson,
+  type JsonMachineOptions,
+  type StateMachine,
+} from "@synod/machines";
 export { acquit, exhibits, mostSeeds, visit, type Acquittal, type Exhibit, type Visit } from "@synod/museum";
 export {
   Actor,

@@ -2,7 +2,14 @@
  * A deterministic simulation of whole clusters with the real roles, or with your own state machine. Faults are drawn
  * from a seed, and checkers outside the roles watch the run.
  */
-export { encodeJson, jsonMachine, readJson, type JsonMachineOptions, type StateMachine } from "@synod/machines";
+export {
+  defineMachine,
+  encodeJson,
+  jsonMachine,
+  readJson,
+  type JsonMachineOptions,
+  type StateMachine,
+} from "@synod/machines";
 export * from "./administration.ts";
 export { LockChecker, type HeldLock } from "./check/locks.ts";
 export { faultGroups, faultKinds, resolveFaults, usualFaults } from "./faults/kinds.ts";
