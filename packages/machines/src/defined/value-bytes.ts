@@ -25,6 +25,8 @@ export class ValueWriter {
   /** The containers that were found. Those from `#begun` on have not been looked into. */
   readonly #containers: object[] = [];
   #begun = 0;
+  /** The contents of the objects up to this number were read, so their changes no longer matter. */
+  #readThrough = -1;
   #items: readonly unknown[];
   #written = 0;
   #preserved: Map<object, readonly unknown[]> | undefined;
@@ -35,6 +37,7 @@ export class ValueWriter {
 
   /** Keeps what an object contains now, because it is about to change. */
   preserve(object: object): void {
+    if ((this.#numbers.get(object) ?? Infinity) <= this.#readThrough) return;
     this.#preserved ??= new Map();
     if (!this.#preserved.has(object)) this.#preserved.set(object, itemsOf(object, kindOf(object)));
   }
@@ -49,6 +52,7 @@ export class ValueWriter {
       const container = this.#containers[this.#begun++];
       if (container === undefined) return true;
       this.#items = this.#itemsOf(container, kindOf(container));
+      this.#readThrough = this.#numbers.get(container) ?? this.#readThrough;
       this.#written = 0;
       writer.u32(this.#items.length);
     }

@@ -12,15 +12,17 @@ export function arrayDraft(original: unknown[], drafts: Drafts): Draft {
 class Elements implements ProxyHandler<unknown[]> {
   readonly #original: unknown[];
   readonly #drafts: Drafts;
+  /** The places in these fields count from the beginning of the original. `shift` has removed those before `#start`. */
   readonly #written = new Map<number, unknown>();
-  #length: number;
-  /** The elements of the original from this index on were removed. */
+  #start = 0;
+  #end: number;
+  /** The elements of the original from this place on were removed. */
   #kept: number;
 
   constructor(original: unknown[], drafts: Drafts) {
     this.#original = original;
     this.#drafts = drafts;
-    this.#length = this.#kept = original.length;
+    this.#end = this.#kept = original.length;
   }
 
   static {
@@ -29,10 +31,13 @@ class Elements implements ProxyHandler<unknown[]> {
 
   get(original: unknown[], key: string | symbol): unknown {
     if (key === "length") return this.#length;
+    // The built-in method would move every element, and so make a draft of each.
+    if (key === "shift") return () => this.#shift();
     const index = indexOf(key);
     if (index === undefined) return key === "__proto__" ? undefined : Reflect.get(Array.prototype, key);
-    if (this.#written.has(index)) return this.#written.get(index);
-    return index < this.#kept ? this.#drafts.view(original[index]) : undefined;
+    const at = this.#start + index;
+    if (this.#written.has(at)) return this.#written.get(at);
+    return at < this.#kept ? this.#drafts.view(original[at]) : undefined;
   }
 
   has(_original: unknown[], key: string | symbol): boolean {
@@ -46,10 +51,10 @@ class Elements implements ProxyHandler<unknown[]> {
     if (index > this.#length + maxSkippedElements) {
       throw new RangeError(`an array of ${this.#length} elements cannot grow to ${index} at once; use a Map`);
     }
-    if (key === "length") this.#resize(index);
+    if (key === "length") this.#resize(this.#start + index);
     else {
-      this.#written.set(index, value);
-      this.#length = Math.max(this.#length, index + 1);
+      this.#written.set(this.#start + index, value);
+      this.#end = Math.max(this.#end, this.#start + index + 1);
     }
     return true;
   }
@@ -73,22 +78,34 @@ class Elements implements ProxyHandler<unknown[]> {
 
   prepare(own: (value: unknown) => unknown): (() => void) | undefined {
     const original = this.#original;
-    if (this.#written.size === 0 && this.#length === original.length && this.#kept === original.length)
-      return undefined;
+    const isWhole = this.#start === 0 && this.#end === original.length && this.#kept === original.length;
+    if (isWhole && this.#written.size === 0) return undefined;
     const written = Array.from(this.#written, ([index, value]) => [index, own(value)] as const);
     return () => {
       original.length = this.#kept;
-      while (original.length < this.#length) original.push(undefined);
+      while (original.length < this.#end) original.push(undefined);
       for (const [index, value] of written) original[index] = value;
+      if (this.#start > 0) original.splice(0, this.#start);
     };
   }
 
-  #resize(length: number): void {
+  get #length(): number {
+    return this.#end - this.#start;
+  }
+
+  #shift(): unknown {
+    if (this.#length === 0) return undefined;
+    const first = this.get(this.#original, "0");
+    this.#written.delete(this.#start++);
+    return first;
+  }
+
+  #resize(end: number): void {
     const written = this.#written;
-    if (this.#length - length < written.size) for (let at = length; at < this.#length; at++) written.delete(at);
-    else for (const index of written.keys()) if (index >= length) written.delete(index);
-    this.#length = length;
-    this.#kept = Math.min(this.#kept, length);
+    if (this.#end - end < written.size) for (let at = end; at < this.#end; at++) written.delete(at);
+    else for (const at of written.keys()) if (at >= end) written.delete(at);
+    this.#end = end;
+    this.#kept = Math.min(this.#kept, end);
   }
 }
 
