@@ -56,6 +56,7 @@ const viewWithoutProof: Exhibit = {
       step(from, { ...message, promises: message.promises.map((promise) => ({ ...promise, votes: [] })) });
     },
   })),
+  options: { nodes: 4, liars: 1, faults: ["equivocation", "partition", "loss"] },
 };
 
 const quorumOfTwoF: Exhibit = {

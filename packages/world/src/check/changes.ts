@@ -5,6 +5,7 @@
 import type { KeyChange, KeyRange, RevisionChanges } from "@synod/machines";
 import { byteString } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
+import { contains } from "./model/store-model.ts";
 import type { RecordedStore } from "./recorded-store.ts";
 import { showRecord } from "./store-answers.ts";
 
@@ -22,8 +23,8 @@ export class ChangesChecker {
     this.#store = store;
     this.#report = report;
     this.#who = who;
-    const [first, behind] = [byteString(key), end && byteString(end)];
-    this.#isWatched = (each) => each >= first && (behind === undefined || behind === "\0" || each < behind);
+    const keys = { key: byteString(key), end: end && byteString(end) };
+    this.#isWatched = (each) => contains(keys, each);
   }
 
   /** Where the next watch of this client must begin. */

@@ -13,6 +13,8 @@ interface Log {
   /** The values on the disk, by slot. A slot may have had several. */
   readonly values: Map<number, Value[]>;
   trimmedThrough: number;
+  /** The log says that it has the chosen values up to this slot. */
+  completeThrough: number;
 }
 
 export class CopiesChecker {
@@ -34,6 +36,20 @@ export class CopiesChecker {
   logs(node: number, slot: number, value: Value): void {
     const { values } = this.#logOf(node);
     values.set(slot, [...(values.get(slot) ?? []), value]);
+  }
+
+  /** A record in the log of a node says that the log is complete up to a slot. After a restart, the acceptor relies on it. */
+  claimsComplete(node: number, through: number): void {
+    const log = this.#logOf(node);
+    for (let slot = Math.max(log.trimmedThrough, log.completeThrough) + 1; slot <= through; slot++) {
+      if (this.#isLogged(node, slot)) continue;
+      const lacks = `but it lacks the chosen value of slot ${slot}`;
+      return this.#report(
+        "copies",
+        `the log of acceptor ${node} says that it is complete up to slot ${through}, ${lacks}`,
+      );
+    }
+    log.completeThrough = Math.max(log.completeThrough, through);
   }
 
   trims(node: number, through: number): void {
@@ -66,7 +82,10 @@ export class CopiesChecker {
   }
 
   #holds(node: number, slot: number): boolean {
-    if (slot <= this.#snapshotOf(node)) return true;
+    return slot <= this.#snapshotOf(node) || this.#isLogged(node, slot);
+  }
+
+  #isLogged(node: number, slot: number): boolean {
     const chosen = this.#consensus.chosen(slot);
     const { values, trimmedThrough } = this.#logOf(node);
     if (chosen === undefined || slot <= trimmedThrough) return false;
@@ -74,7 +93,7 @@ export class CopiesChecker {
   }
 
   #logOf(node: number): Log {
-    const log = this.#logs.get(node) ?? { values: new Map(), trimmedThrough: 0 };
+    const log = this.#logs.get(node) ?? { values: new Map(), trimmedThrough: 0, completeThrough: 0 };
     this.#logs.set(node, log);
     return log;
   }

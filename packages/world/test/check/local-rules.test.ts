@@ -8,6 +8,7 @@ import { CopiesChecker } from "../../src/check/copies.ts";
 import { CountedVotes } from "../../src/check/counted-votes.ts";
 import { checkAvailable } from "../../src/check/history.ts";
 import { ReadsChecker } from "../../src/check/reads.ts";
+import { StaleReadsChecker } from "../../src/check/stale-reads.ts";
 import { UnchangedBytes } from "../../src/check/unchanged-bytes.ts";
 import { audited } from "../../src/protocols/multi/audited-acceptor.ts";
 import { newReports, value } from "./reports.ts";
@@ -123,6 +124,14 @@ describe("enough disks must hold a chosen value", () => {
   });
 });
 
+test("a log may say that it is complete only if it has the chosen values", () => {
+  const { copies, choose, messages } = cluster();
+  choose(1, [1, 2]);
+  copies.claimsComplete(2, 1);
+  copies.claimsComplete(3, 1);
+  expect(messages()).toMatch(/^the log of acceptor 3 .* lacks the chosen value of slot 1$/);
+});
+
 test("a leader may count only the votes of its own ballot, even for a value that is chosen", () => {
   const { consensus, choose, report, messages } = cluster();
   const counted = new CountedVotes(consensus.electorates, report);
@@ -156,6 +165,21 @@ test("bytes must not change after they were sent, even within a list", () => {
   expect(reports).toEqual([
     { checker: "bytes", message: "3 bytes in a Chosen of acceptor 1 changed after they were sent" },
   ]);
+});
+
+test.each([
+  [50, /^$/],
+  [49, /answers a read at slot 0, but the next slot was chosen 50 ms ago/],
+])("a replica that lacks a slot of 50 ms ago answers a read that accepts %d ms", (ageMs, message) => {
+  const { report, messages } = cluster();
+  let now = 1000;
+  const reads = new StaleReadsChecker(() => now, report);
+  const read = { node: 1, client: addressOf("client", 101), query: value("q") };
+  reads.chosen(1);
+  now += 50_000;
+  reads.arrives(read, ageMs * 1000);
+  reads.answers(read, 0);
+  expect(messages()).toMatch(message);
 });
 
 test("no call may fail in a mild run", () => {

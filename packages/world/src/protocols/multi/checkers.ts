@@ -6,6 +6,7 @@ import { ConsensusChecker } from "../../check/consensus.ts";
 import { CopiesChecker } from "../../check/copies.ts";
 import { CountedVotes } from "../../check/counted-votes.ts";
 import { ReadsChecker } from "../../check/reads.ts";
+import { StaleReadsChecker } from "../../check/stale-reads.ts";
 import type { Setting } from "../../protocol.ts";
 import { drawMostSessions } from "../stores/crowd.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
@@ -13,6 +14,7 @@ import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
   readonly counted: CountedVotes;
   readonly reads: ReadsChecker;
+  readonly staleReads: StaleReadsChecker;
   readonly copies: CopiesChecker;
 
   constructor(configuration: multi.Configuration, setting: Setting) {
@@ -29,6 +31,7 @@ export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
     });
     this.counted = new CountedVotes(this.consensus.electorates, report);
     this.reads = new ReadsChecker(this.consensus, lease, report);
+    this.staleReads = new StaleReadsChecker(setting.now, report);
     this.copies = new CopiesChecker(this.consensus, (node) => this.snapshots.reportedOf(node), report);
   }
 }

@@ -5,6 +5,7 @@ import type { RoleRecovered } from "@synod/driver";
 import { CatchUpWatch, learnsEach } from "../stores/catch-up-watch.ts";
 import { FullDisks } from "./full-disks.ts";
 import { LeaderWatcher, type LeaderWatcherOptions } from "../stores/leader-watcher.ts";
+import { earlierBy } from "../stores/stale-reads.ts";
 import type { Part } from "../../faults/fault.ts";
 import type { MultiCheckers } from "./checkers.ts";
 import { MultiReached } from "./reached.ts";
@@ -60,8 +61,13 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
   }
 
   received(from: Address, to: Address, message: multi.Message): void {
-    if (message.kind === "Read")
-      this.#checkers.reads.arrives({ leader: nodeOf(to), client: from, query: message.query });
+    if (message.kind !== "Read" && message.kind !== "StaleRead") return;
+    const { reads, staleReads } = this.#checkers;
+    const read = { client: from, query: message.query };
+    if (message.kind === "StaleRead")
+      return staleReads.arrives({ node: nodeOf(to), ...read }, earlierBy(message.staleMs));
+    reads.arrives({ leader: nodeOf(to), ...read });
+    staleReads.arrives({ node: message.learner, ...read }, 0);
   }
 
   recovered(address: Address, entry: multi.Entry): void {
@@ -88,24 +94,31 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     switch (entry.kind) {
       case "Prepare":
         consensus.claims(showAddress(address), entry.from - 1);
+        copies.claimsComplete(node, entry.from - 1);
         return consensus.durablePromise(node, entry.ballot);
       case "Accept":
         consensus.durableVote(node, entry.ballot, entry.slot, entry.value);
         snapshots.holds(node, entry.slot, entry.value.length);
         copies.logs(node, entry.slot, entry.value);
+        this.#checkers.staleReads.chosen(consensus.chosenThrough);
         return this.#checkers.advance();
       case "Trim":
         this.#catchUp.keeps(address, entry);
         return copies.trims(node, entry.slot);
       case "Chosen":
         for (const [index, { value }] of entry.values.entries()) copies.logs(node, entry.from + index, value);
-        return this.#catchUp.keeps(address, entry);
+        this.#catchUp.keeps(address, entry);
+        return copies.claimsComplete(node, entry.from - 1);
     }
   }
 
   delivered(address: Address, delivery: multi.Delivery): void {
     this.#reached.delivered(delivery);
-    if (delivery.kind === "read") this.#fullDisks.reads(nodeOf(address));
+    if (delivery.kind === "read") {
+      const node = nodeOf(address);
+      this.#fullDisks.reads(node);
+      this.#checkers.staleReads.answers({ node, ...delivery }, this.#checkers.delivery.knownThrough(node));
+    }
     if (delivery.kind === "removed") {
       this.#reached.count("nodes-left");
       this.#checkers.copies.releases(`node ${nodeOf(address)} stops for good`, delivery.from);
