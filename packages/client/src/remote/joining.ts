@@ -3,7 +3,8 @@ import type { CallOptions } from "../base/admission.ts";
 import type { RoleState } from "../status.ts";
 import { ChangeRefused, Timeout } from "../errors.ts";
 import { NotAnswered } from "./errors.ts";
-import * as realTimers from "node:timers";
+import { performance } from "node:perf_hooks";
+import { clearInterval, setInterval } from "node:timers";
 
 export interface CopyProgress {
   /** The slots that the new node has applied, and those that it knows to be chosen. */
@@ -27,7 +28,7 @@ export async function whileCopying<Done>(
   change: (options: CallOptions) => Promise<Done>,
   rolesOfNew: () => Promise<readonly RoleState[]>,
   { onProgress, ...options }: JoiningOptions = {},
-  { setInterval, clearInterval }: Pick<typeof realTimers, "setInterval" | "clearInterval"> = realTimers,
+  time = { setInterval, clearInterval, performance: { now: () => performance.now() } },
 ): Promise<Done> {
   let last = "";
   /** The copy counts as advancing until this time. */
@@ -42,14 +43,14 @@ export async function whileCopying<Done>(
       "incomingBytes",
     ].map((name) => Number(status[name] ?? 0));
     if (last !== "" && last !== `${slot} ${fetchedBytes}`)
-      advancesUntil = performance.now() + sizeBytes / installedBytesPerMs;
+      advancesUntil = time.performance.now() + sizeBytes / installedBytesPerMs;
     last = `${slot} ${fetchedBytes}`;
     onProgress?.({ slot, knownSlot, fetchedBytes, sizeBytes });
   };
-  const timer = setInterval(() => void look().catch(ignoreSilence), 1000);
+  const timer = time.setInterval(() => void look().catch(ignoreSilence), 1000);
   try {
     for (;;) {
-      const since = performance.now();
+      const since = time.performance.now();
       try {
         return await change(options);
       } catch (failure) {
@@ -60,7 +61,7 @@ export async function whileCopying<Done>(
       }
     }
   } finally {
-    clearInterval(timer);
+    time.clearInterval(timer);
   }
 }
 

@@ -71,7 +71,7 @@ export const initCluster = Effect.fnUntraced(function* (
     yield* Effect.uninterruptible(Effect.tapError(whole.takeApart(data, dir), () => removeFolders(written)));
   }
 
-  const { plan } = yield* checkOptions({ protocol: settings.protocol, nodes: Object.keys(settings.nodes).length });
+  const { plan } = yield* checkOptions({ protocol: settings.protocol, nodes: settings.nodes.size });
   const witnesses = plan.nodes.filter(({ roles }) => !roles.includes("learner")).map(({ node }) => node);
   const nodes = Array.from(places, ([node, place]) => ({
     ...{ node, place, folder: folderOf(node) },

@@ -9,6 +9,7 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { locate, makeNodeFolder, Node, type NodeOptions } from "../node.ts";
