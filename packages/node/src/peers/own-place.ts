@@ -37,8 +37,8 @@ export function sizeOf({ size, peers }: PeerConfig): number | undefined {
   return size ?? (peers.length > 1 ? peers.length : undefined);
 }
 
-/** Whether the list may lead to this peer alone only because the others are not in the DNS yet. */
-export function needsSize(config: PeerConfig, addresses: number): boolean {
+/** Whether the DNS may leave out peers unnoticed. Those that it shows could then form a second cluster. */
+export function needsSize(config: PeerConfig): boolean {
   const host = config.peers[0]?.host ?? "";
-  return sizeOf(config) === undefined && addresses === 1 && isIP(host) === 0 && host !== "localhost";
+  return sizeOf(config) === undefined && isIP(host) === 0 && host !== "localhost";
 }

@@ -42,7 +42,7 @@ function viewOf(said: unknown): NodeView | undefined {
 export function answerOf(said: unknown): PeerAnswer | undefined {
   const record = recordOf(said);
   const { name, instance, address, size, listed, proposal, view } = Object(said);
-  if (record === undefined || !isText(name) || !isText(instance) || !isText(address) || !isListOf(listed, isText))
+  if (record === undefined || !isText(name) || !isText(instance) || !isText(address) || !isListOf(listed, isFounder))
     return undefined;
   return {
     ...{ ...record, name, instance, address, listed, view: viewOf(view) },

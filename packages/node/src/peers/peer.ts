@@ -144,8 +144,8 @@ export class Peer implements AsyncDisposable {
       running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
     if (this.#node !== undefined)
       await locate(this.#node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
-    if (own.founders === undefined && needsSize(this.#config, asked.length))
-      return "its one name leads only to itself; set size to the number of peers";
+    if (own.founders === undefined && needsSize(this.#config))
+      return "its one name may not lead to all peers; set size to the number of peers";
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(show);
     const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
     const round: Round = { own, answers, silent, isLost: this.#isLost, nowMs: performance.now() };
@@ -153,14 +153,10 @@ export class Peer implements AsyncDisposable {
     const names = isJoining ? await this.#names(placesOf(founders), founders ?? []) : undefined;
     const step = this.#role.step({ ...round, names });
     const places = step.kind === "claim" ? placesOf(step.founders) : [this.#own.address, ...placesOf(founders)];
-    return this.#carryOut(step, places, running);
+    return this.#carryOut(step, places);
   }
 
-  async #carryOut(
-    step: PeerStep,
-    places: readonly Place[],
-    running: readonly PeerAnswer[],
-  ): Promise<string | undefined> {
+  async #carryOut(step: PeerStep, places: readonly Place[]): Promise<string | undefined> {
     const { signal } = this.#stopping;
     switch (step.kind) {
       case "rest":
@@ -179,13 +175,8 @@ export class Peer implements AsyncDisposable {
         );
         return "its node is starting";
       case "claim": {
-        const members = running.find(({ view }) => view?.highest === step.highest)?.view?.members ?? [];
-        const claim = {
-          cluster: clusterOf(step.founders),
-          name: this.#own?.name ?? "",
-          members,
-          highest: step.highest,
-        };
+        const { members, highest } = step.view;
+        const claim = { cluster: clusterOf(step.founders), name: this.#own?.name ?? "", members, highest };
         const node = await withCluster(places, this.#keys.keys, (cluster) =>
           cluster.clientOf(peerNames).claim(claim, { signal }),
         ).catch(errorMessage);

@@ -10,12 +10,15 @@
  *     a member is in no list any more      it is removed
  */
 
-/** One of the peers with which a cluster begins. Its node has the number of its place among them, from 1. */
-export interface Founder {
+/** A peer with its present folder. Two processes may have one name, for example while a peer moves to another machine. */
+export interface PeerIdentity {
   readonly name: string;
   /** Identifies the peer's data folder. */
   readonly token: string;
 }
+
+/** One of the peers with which a cluster begins. Its node has the number of its place among them, from 1. */
+export type Founder = PeerIdentity;
 
 /** What a peer keeps in its data folder. */
 export interface PeerRecord {
@@ -43,8 +46,8 @@ export interface PeerState extends PeerRecord {
   readonly name: string;
   /** The number of members that it wants; undefined if it does not say. */
   readonly size?: number | undefined;
-  /** The names that have answered at its listed addresses in its last round, sorted. */
-  readonly listed: readonly string[];
+  /** The peers that have answered at its listed addresses in its last round, sorted by name. */
+  readonly listed: readonly PeerIdentity[];
   /** The founders with which it is willing to begin a cluster. */
   readonly proposal?: readonly Founder[] | undefined;
   /** Undefined unless its node runs, and has its promises. */
@@ -72,8 +75,8 @@ export type PeerStep =
   | { readonly kind: "wait"; readonly reason: string }
   /** Create the folder of this first node, record it, and start it. */
   | { readonly kind: "found"; readonly founders: readonly Founder[]; readonly node: number }
-  /** Take a number above `highest` from the log of this cluster, create its folder, record it, and start it. */
-  | { readonly kind: "claim"; readonly founders: readonly Founder[]; readonly highest: number }
+  /** Take a number above those of the view from the log of this cluster, create its folder, record it, and start it. */
+  | { readonly kind: "claim"; readonly founders: readonly Founder[]; readonly view: NodeView }
   /** Ask the leader for this change of members; 0 for no node. */
   | { readonly kind: "change"; readonly add: number; readonly remove: number }
   /** The node is no member and never will be. Stop it; it counts as lost. */

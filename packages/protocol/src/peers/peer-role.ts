@@ -3,7 +3,7 @@
  * promise gets a new number (*Paxos Made Live* §5.1 lets such a node catch up before it votes), and every change of members
  * goes through the log.
  */
-import type { Founder, NodeView, PeerState, PeerStep, Round } from "./messages.ts";
+import type { Founder, NodeView, PeerIdentity, PeerState, PeerStep, Round } from "./messages.ts";
 
 export interface PeerRules {
   /** False for a peer that may only join a cluster that exists. */
@@ -28,12 +28,12 @@ interface Seen {
 
 export class PeerRole {
   readonly #rules: PeerRules;
-  /** These two belong to the state with which the peer answers. They need not survive a restart. */
-  listed: readonly string[] = [];
+  /** These two belong to the state with which the peer answers. No field needs to survive a restart. */
+  listed: readonly PeerIdentity[] = [];
   proposal: readonly Founder[] | undefined;
   /** The last proposal of this process, also while it proposes nothing. */
-  #proposed: readonly Founder[] | undefined;
-  #formerSinceMs: number | undefined;
+  proposed: readonly Founder[] | undefined;
+  formerSinceMs: number | undefined;
 
   constructor(rules: PeerRules) {
     this.#rules = rules;
@@ -41,34 +41,32 @@ export class PeerRole {
 
   step(round: Round): PeerStep {
     const { own, answers, isLost } = round;
-    this.listed = answers.map(({ name }) => name).toSorted();
+    this.listed = identitiesOf(answers);
     this.proposal = undefined;
     if (own.node !== undefined && !isLost) return this.#withNode(round, own.node);
-    const twice = this.listed.find((name, index) => this.listed[index + 1] === name);
+    const twice = this.listed.find(({ name }, index) => this.listed[index + 1]?.name === name)?.name;
     if (twice !== undefined) return wait(`two peers have the name ${twice}; give each a name of its own`);
-    if (!this.listed.includes(own.name)) return wait("its own address is not among the peers");
+    if (placeOf(own, this.listed) === 0) return wait("its own address is not among the peers");
     const hasBelonged = [own, ...answers].some(({ founders, hasOldData }) => founders !== undefined || hasOldData);
     return hasBelonged ? this.#join(round) : this.#form(round);
   }
 
   /**
    * A peer that has answered as a new one may have founded a cluster since, with a peer that was wiped before it was asked.
-   * So nobody begins until all have seen the same founders.
+   * So nobody begins until all have proposed the same founders. That includes this peer's own answer: its proposal must
+   * stand during the whole round, or two peers could each begin with the proposal that the other has just given up.
    */
   #form(round: Round): PeerStep {
     const { own, answers } = round;
     if (!this.#rules.mayFound) return wait("it may only join a cluster that exists, and no listed peer belongs to one");
     const lack = lackOf(round);
     if (lack !== undefined) return wait(`a new cluster needs every listed peer, and ${lack}`);
-    const founders = answers
-      .map(({ name, token }) => ({ name, token }))
-      .toSorted((one, other) => (one.name < other.name ? -1 : 1));
-    this.proposal = this.#proposed = founders;
-    const others = answers.filter(({ name, proposal }) => name !== own.name && !isSameCluster(proposal, founders));
-    if (others.length === 0) return { kind: "found", founders, node: this.listed.indexOf(own.name) + 1 };
-    const names = others.map(({ name }) => name).join(", ");
+    const founders = this.listed;
+    this.proposal = this.proposed = founders;
+    const others = answers.filter(({ proposal }) => !isSameCluster(proposal, founders));
+    if (others.length === 0) return { kind: "found", founders, node: placeOf(own, founders) };
     return wait(
-      `a new cluster needs the same list on all peers, and ${names} must still reach exactly ${this.listed.join(", ")}`,
+      `a new cluster needs the same list on all peers, and ${namesOf(others)} must still reach exactly ${namesOf(founders)}`,
     );
   }
 
@@ -79,15 +77,15 @@ export class PeerRole {
     const seen = clusters.flatMap((founders) => seenIn(round, founders) ?? []);
     const isNew = own.founders === undefined && own.hasOldData !== true;
     const begun =
-      clusters.find((founders) => isSameCluster(this.#proposed, founders)) ??
+      clusters.find((founders) => isSameCluster(this.proposed, founders)) ??
       seen.find((each) => isLateFounder(round, each))?.founders;
     if (isNew && begun !== undefined) return { kind: "found", founders: begun, node: placeOf(own, begun) };
     const cluster = seen.find(({ members, view }) => 2 * members.length > view.members.length);
     if (cluster === undefined) return wait(noMajority(round, seen[0]));
-    const listing = cluster.members.filter(({ listed }) => listed.includes(own.name));
+    const listing = cluster.members.filter(({ listed }) => placeOf(own, listed) > 0);
     if (2 * listing.length <= cluster.view.members.length)
       return wait("it joins when most members have it in their list of peers");
-    return { kind: "claim", founders: cluster.founders, highest: cluster.view.highest };
+    return { kind: "claim", founders: cluster.founders, view: cluster.view };
   }
 
   #withNode(round: Round, node: number): PeerStep {
@@ -96,9 +94,9 @@ export class PeerRole {
     if (cluster === undefined) return wait("its node is starting");
     const { members, highest } = cluster.view;
     const isFormer = !members.includes(node) && node <= highest;
-    this.#formerSinceMs = isFormer ? (this.#formerSinceMs ?? nowMs) : undefined;
-    if (this.#formerSinceMs !== undefined)
-      return nowMs - this.#formerSinceMs < leavingMs ? wait("its node is no member") : { kind: "retire" };
+    this.formerSinceMs = isFormer ? (this.formerSinceMs ?? nowMs) : undefined;
+    if (this.formerSinceMs !== undefined)
+      return nowMs - this.formerSinceMs < leavingMs ? wait("its node is no member") : { kind: "retire" };
     return members.includes(node) ? shrink(round, cluster) : enter(round, cluster, node);
   }
 }
@@ -111,6 +109,14 @@ function lackOf({ own: { size }, answers, silent }: Round): string | undefined {
     : `the list leads to ${answers.length} peers, not to ${size}`;
 }
 
+function identitiesOf(answers: readonly PeerState[]): readonly PeerIdentity[] {
+  return answers.map(({ name, token }) => ({ name, token })).toSorted((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+function namesOf(peers: readonly PeerIdentity[]): string {
+  return peers.map(({ name }) => name).join(", ");
+}
+
 function isSameCluster(one: readonly Founder[] | undefined, other: readonly Founder[]): boolean {
   return (
     one?.length === other.length &&
@@ -118,8 +124,9 @@ function isSameCluster(one: readonly Founder[] | undefined, other: readonly Foun
   );
 }
 
-function placeOf({ name, token }: Founder, founders: readonly Founder[]): number {
-  return founders.findIndex((each) => each.name === name && each.token === token) + 1;
+/** Counts from 1; 0 if the peer is not among them. */
+function placeOf({ name, token }: PeerIdentity, peers: readonly PeerIdentity[]): number {
+  return peers.findIndex((each) => each.name === name && each.token === token) + 1;
 }
 
 function seenIn({ own, answers }: Round, founders: readonly Founder[]): Seen | undefined {
@@ -167,25 +174,29 @@ function enter(round: Round, cluster: Seen, add: number): PeerStep {
   const former = members.find((node) => nameOf(node) === own.name);
   if (former !== undefined) return { kind: "change", add, remove: former };
   if (members.length < (own.size ?? Infinity)) return { kind: "change", add, remove: 0 };
-  // A member whose address is silent is still listed.
-  const unlisted =
-    lackOf(round) === undefined && members.find((node) => !answers.some(({ name }) => name === nameOf(node)));
+  // A member whose address is silent is still listed, so only complete lists count. One wrong list must not be enough.
+  const lists = cluster.members.flatMap(({ listed, size }) => (listed.length === size ? [listed] : []));
+  const isUnlisted = (node: number): boolean => {
+    const lacksIt = (list: readonly PeerIdentity[]): boolean => !list.some(({ name }) => name === nameOf(node));
+    return lacksIt(answers) && 2 * lists.filter(lacksIt).length > members.length;
+  };
+  const unlisted = lackOf(round) === undefined && members.find(isUnlisted);
   if (unlisted) return { kind: "change", add, remove: unlisted };
   return wait(
-    `the cluster has its ${members.length} members; this peer replaces one when all others answer, and that one is not listed`,
+    `the cluster has its ${members.length} members; this peer replaces one when all others answer, and most members do not list that one`,
   );
 }
 
 /** Removes a member, if all that remain run, have the same list without it, and want no more members than that. */
 function shrink(round: Round, { view, members }: Seen): PeerStep {
   const { own, answers } = round;
-  const names = answers.map(({ name }) => name).toSorted();
+  const peers = identitiesOf(answers);
   const agree = answers.every(({ name, size, listed }) => {
     const isMember = members.some((member) => member.name === name);
-    return isMember && size === names.length && (name === own.name || listed.join() === names.join());
+    return isMember && size === peers.length && (name === own.name || namesOf(listed) === namesOf(peers));
   });
   // One peer is enough to ask for it.
-  if (!agree || lackOf(round) !== undefined || names[0] !== own.name) return rest;
+  if (!agree || lackOf(round) !== undefined || peers[0]?.name !== own.name) return rest;
   const remove = view.members.findLast((node) => !answers.some((each) => each.node === node));
   return remove === undefined ? rest : { kind: "change", add: 0, remove };
 }

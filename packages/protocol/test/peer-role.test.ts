@@ -1,0 +1,149 @@
+import { describe, expect, test } from "vitest";
+import { PeerRole, type NodeView, type PeerState, type PeerStep, type Round } from "../src/internal.ts";
+
+/** `a0` is the peer a with its first folder, and `a1` is a after a wipe. */
+const identity = (token: string) => ({ name: token.slice(0, 1), token });
+const list = (tokens: string) => tokens.split(" ").map(identity);
+const founders = list("a0 b0 c0");
+const view: NodeView = { membership: 0, members: [1, 2, 3], highest: 3, met: [1, 2, 3] };
+
+const fresh = (token: string, more: Partial<PeerState> = {}): PeerState => ({
+  ...{ ...identity(token), size: 3, listed: founders },
+  ...more,
+});
+const member = (token: string, node: number, more: Partial<PeerState> = {}): PeerState =>
+  fresh(token, { founders, node, view, ...more });
+const proposing = (token: string, tokens = "a0 b0 c0"): PeerState => fresh(token, { proposal: list(tokens) });
+const listing = (tokens: string, size = list(tokens).length) => ({ listed: list(tokens), size });
+const both = (more: Partial<PeerState>) => [member("a0", 1, more), member("b0", 2, more)];
+
+/** The round of a peer that has found itself, and has these answers from the others. */
+function roundOf(own: PeerState, others: readonly PeerState[], more: Partial<Round> = {}): Round {
+  return { own, answers: [own, ...others], silent: [], isLost: false, names: new Map(), nowMs: 0, ...more };
+}
+
+const newRole = (): PeerRole => new PeerRole({ mayFound: true });
+const waits = (words: string) => ({ kind: "wait", reason: expect.stringContaining(words) });
+const change = (add: number, remove: number): PeerStep => ({ kind: "change", add, remove });
+const rest: PeerStep = { kind: "rest" };
+const silent = { silent: ["an address"] };
+
+function table(rows: Readonly<Record<string, readonly [Round, object]>>): void {
+  test.each(Object.entries(rows))("%s", (_, [round, step]) => expect(newRole().step(round)).toEqual(step));
+}
+
+describe("a new peer among new peers", () => {
+  const others = [proposing("a0"), proposing("b0")];
+  table({
+    "founds when all have proposed the same": [roundOf(proposing("c0"), others), { kind: "found", founders, node: 3 }],
+    "proposes in one round, and founds only in a later one": [roundOf(fresh("c0"), others), waits("same list")],
+    "waits for a peer that has not proposed": [
+      roundOf(proposing("c0"), [proposing("a0"), fresh("b0")]),
+      waits("b must still reach exactly a, b, c"),
+    ],
+    "waits for a peer that has proposed an earlier folder": [
+      roundOf(proposing("c1", "a0 b0 c1"), others),
+      waits("a, b must still reach"),
+    ],
+    "waits for a silent address": [roundOf(proposing("c0"), [proposing("a0")], silent), waits("no answer from")],
+    "waits when the DNS lacks a peer": [
+      roundOf(proposing("c0", "a0 c0"), [proposing("a0", "a0 c0")]),
+      waits("2 peers, not to 3"),
+    ],
+    "waits when two have one name": [roundOf(fresh("c0"), [fresh("a0"), fresh("a1")]), waits("the name a")],
+    "does not take another peer of its name for itself": [
+      roundOf(fresh("c1"), [], { answers: [...others, proposing("c0")] }),
+      waits("its own address"),
+    ],
+  });
+
+  test("never founds if it may only join", () => {
+    expect(new PeerRole({ mayFound: false }).step(roundOf(proposing("c0"), others))).toEqual(waits("may only join"));
+  });
+});
+
+describe("a founder that the others have not waited for", () => {
+  const unmet = { view: { ...view, met: [] } };
+  const found = { kind: "found", founders, node: 3 };
+  table({
+    "founds after a restart if nobody has met its node": [
+      roundOf(fresh("c0"), [member("a0", 1, unmet), fresh("b0")]),
+      found,
+    ],
+    "takes a new number if one has met its node": [
+      roundOf(fresh("c0"), [member("a0", 1, unmet), member("b0", 2)]),
+      { kind: "claim", founders, view: expect.objectContaining({ highest: 3 }) },
+    ],
+    "waits for a founder that may have met its node": [
+      roundOf(fresh("c0"), [member("a0", 1, unmet)], silent),
+      waits("only 1 of its 3"),
+    ],
+  });
+
+  test("founds what this process has proposed", () => {
+    const role = newRole();
+    role.step(roundOf(fresh("c0"), [fresh("a0"), fresh("b0")]));
+    expect(role.step(roundOf(fresh("c0"), [member("a0", 1)], silent))).toEqual(found);
+  });
+});
+
+describe("a peer without a node beside a cluster", () => {
+  const claim = { kind: "claim", founders, view };
+  table({
+    "claims a number after a wipe": [roundOf(fresh("c1"), both(listing("a0 b0 c1"))), claim],
+    "claims a number when its node is lost": [
+      roundOf(member("c0", 3, { view: undefined }), both({}), { isLost: true }),
+      claim,
+    ],
+    "waits while the members list another peer of its name": [roundOf(fresh("c1"), both({})), waits("most members")],
+    "waits beside one running survivor": [
+      roundOf(fresh("c1"), [member("a0", 1), fresh("b1")]),
+      waits("only 1 of its 3"),
+    ],
+    "waits beside a survivor whose node does not run": [
+      roundOf(fresh("c1"), [member("a0", 1, { view: undefined }), fresh("b1")]),
+      waits("none of its members runs"),
+    ],
+    "waits beside data without a record": [
+      roundOf(fresh("c1"), [fresh("a1", { hasOldData: true }), fresh("b1")]),
+      waits("a has data"),
+    ],
+    "counts two copies of a folder as one member": [
+      roundOf(fresh("c1"), [member("a0", 1), member("b0", 1)]),
+      waits("only 1 of its 3"),
+    ],
+  });
+});
+
+describe("a node that is no member yet", () => {
+  const stays = waits("has its 3 members");
+  table({
+    "replaces its former self": [roundOf(member("c1", 4), both({})), change(4, 3)],
+    "is added if it wants more members": [roundOf(member("d0", 4, { size: 4 }), both({}), silent), change(4, 0)],
+    "replaces a member that most do not list": [roundOf(member("d0", 4), both(listing("a0 b0 d0"))), change(4, 3)],
+    "keeps a member that only its own list lacks": [roundOf(member("d0", 4), both(listing("a0 b0 c0 d0"))), stays],
+    "keeps a member that the others do not reach": [roundOf(member("d0", 4), both(listing("a0 b0 d0", 4))), stays],
+    "keeps a member that it does not reach": [roundOf(member("d0", 4), both(listing("a0 b0 d0")), silent), stays],
+  });
+
+  test("retires some time after a higher number has become a member", () => {
+    const role = newRole();
+    const others = both({ view: { ...view, membership: 1, members: [1, 2, 5], highest: 5 } });
+    const steps = [0, 4999, 5000].map((nowMs) => role.step(roundOf(member("c1", 4), others, { nowMs })).kind);
+    expect(steps).toEqual(["wait", "wait", "retire"]);
+  });
+});
+
+describe("a member", () => {
+  const two = listing("a0 b0");
+  const unreached = listing("a0 b0", 3);
+  const [a, b] = [member("a0", 1, two), member("b0", 2, two)];
+  table({
+    "removes a member that no remaining one lists": [roundOf(a, [b]), change(0, 3)],
+    "leaves that to the first of them": [roundOf(b, [a]), rest],
+    "keeps a member that another one lists": [roundOf(a, [member("b0", 2)]), rest],
+    "keeps a member that another one does not reach": [roundOf(a, [member("b0", 2, unreached)]), rest],
+    "keeps a member whose address is silent": [roundOf(a, [b], silent), rest],
+    "keeps a member that the DNS lacks": [roundOf(member("a0", 1, unreached), [member("b0", 2, unreached)]), rest],
+  });
+});
