@@ -141,6 +141,10 @@ describe("a member", () => {
   table({
     "removes a member that no remaining one lists": [roundOf(a, [b]), change(0, 3)],
     "leaves that to the first of them": [roundOf(b, [a]), rest],
+    "does not remove itself when its name leads to another machine": [
+      roundOf(a, [], { answers: [fresh("a1", two), b] }),
+      rest,
+    ],
     "keeps a member that another one lists": [roundOf(a, [member("b0", 2)]), rest],
     "keeps a member that another one does not reach": [roundOf(a, [member("b0", 2, unreached)]), rest],
     "keeps a member whose address is silent": [roundOf(a, [b], silent), rest],

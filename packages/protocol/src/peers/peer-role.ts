@@ -196,7 +196,7 @@ function shrink(round: Round, { view, members }: Seen): PeerStep {
     return isMember && size === peers.length && (name === own.name || namesOf(listed) === namesOf(peers));
   });
   // One peer is enough to ask for it.
-  if (!agree || lackOf(round) !== undefined || peers[0]?.name !== own.name) return rest;
+  if (!agree || lackOf(round) !== undefined || placeOf(own, peers) !== 1) return rest;
   const remove = view.members.findLast((node) => !answers.some((each) => each.node === node));
   return remove === undefined ? rest : { kind: "change", add: 0, remove };
 }
