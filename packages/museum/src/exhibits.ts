@@ -22,6 +22,7 @@ import { logErrorExhibits } from "./disks/log-errors.ts";
 import { logRoomExhibits } from "./disks/log-room.ts";
 import { logRecoveryExhibits } from "./disks/log-recovery.ts";
 import { logExhibits } from "./disks/log.ts";
+import { peerExhibits } from "./peers/peers.ts";
 import { ballotExhibits } from "./roles/proposer-ballots.ts";
 import { quorumExhibits } from "./roles/proposer-quorums.ts";
 import { sleepExhibits } from "./roles/sleep.ts";
@@ -82,6 +83,7 @@ const all: readonly Exhibit[] = [
   ...fastValueExhibits,
   ...historyExhibits,
   ...derechoExhibits,
+  ...peerExhibits,
 ];
 
 /** A directed search leaves out everything that its options do not ask for, because that would only delay it. */

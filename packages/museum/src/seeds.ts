@@ -1,7 +1,7 @@
 /**
  * Names of runs: the seed of a protocol, or of a known bug in it, with the options that differ from the defaults.
  */
-import { simulations, type Run, type RunOptions } from "@synod/world";
+import { resolveFaults, simulations, type FaultKind, type Run, type RunOptions } from "@synod/world";
 import { exhibits } from "./exhibits.ts";
 
 export const usualProtocol = "multi";
@@ -57,6 +57,11 @@ export function protocolOf(target: Target): string {
 /** The situations that its runs should reach regularly, by name. */
 export function situationsOf(target: Target): Readonly<Record<string, string>> {
   return find(target).simulation.situations;
+}
+
+/** The kinds of faults that these names of kinds and groups stand for in its runs. */
+export function faultsOf(target: Target, names: readonly string[]): readonly Pick<FaultKind, "name" | "group">[] {
+  return find(target).simulation.resolveFaults?.(names) ?? resolveFaults(names);
 }
 
 function find({ kind, name }: Target): Pick<(typeof exhibits)[number], "simulation" | "options"> {

@@ -53,6 +53,10 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^watch-continued-at-the-present$/, "changes"],
   [/^range-continued-after-compaction$/, "ranges"],
   [/^(timeout-taken-for-failure|session-of-an-earlier-process)$/, "linearizability", "once"],
+  [/^(founded-.*|damaged-record-taken-for-none)$/, "one-cluster"],
+  [/^(late-founder-from-an-old-copy|node-number-reused)$/, "node-numbers"],
+  [/^(unreachable-member-removed|member-replaced-for-one-list)$/, "removals"],
+  [/^peer-listed-by-name$/, "progress"],
 ];
 
 interface Found {

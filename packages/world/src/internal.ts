@@ -9,3 +9,6 @@ export {
   type Reply,
   type Version,
 } from "./check/model/store-model.ts";
+export { nameOf as nameOfPeer, type Answer } from "./peers/machine.ts";
+export { PeerWorld, type PeerParts } from "./peers/peer-world.ts";
+export { newPeersSimulation } from "./peers/simulation.ts";

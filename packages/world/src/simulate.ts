@@ -14,20 +14,12 @@ import { newPaxosCommitProtocol } from "./protocols/commit/paxos-commit.ts";
 import { newPrimaryBackupProtocol } from "./protocols/commit/primary-backup.ts";
 import { newThreePhaseProtocol } from "./protocols/commit/three-phase.ts";
 import { newTwoPhaseProtocol } from "./protocols/commit/two-phase.ts";
+import { newPeersSimulation } from "./peers/simulation.ts";
 import type { SimulatedProtocol } from "./protocol.ts";
 import { run, type Run } from "./run/run.ts";
+import type { Simulation } from "./run/simulation.ts";
 
-/** A protocol that can be simulated, without the types of its messages. */
-export interface Simulation {
-  readonly name: string;
-  /** A known limit that its runs may show; undefined for protocols without one. */
-  readonly knownFlaw: string | undefined;
-  /** The situations that its runs should reach regularly, by name. `Run.reached` counts them. */
-  readonly situations: Readonly<Record<string, string>>;
-  /** Checks the options and throws the same errors as `run`, without running anything. */
-  check(options: RunOptions): void;
-  run(options: RunOptions): Run;
-}
+export type { Simulation };
 
 export function simulationOf<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
   protocol: SimulatedProtocol<Message, Entry, Delivery>,
@@ -55,6 +47,7 @@ export const simulations: readonly Simulation[] = [
   simulationOf(newThreePhaseProtocol()),
   simulationOf(newPrimaryBackupProtocol()),
   simulationOf(newDerechoProtocol()),
+  newPeersSimulation(),
 ];
 
 export interface SimulateOptions extends RunOptions {

@@ -12,6 +12,7 @@ const situations: Readonly<Record<string, readonly string[]>> = {
   byzantine: ["leader-changes", "views-with-votes", "repairs", "snapshots-restored", "relayed-requests", "restarts"],
   commit: ["votes-found", "votes-finished", "votes-replaced", "restarts-in-doubt", "conflicts", "busy-reads"],
   derecho: ["nulls", "joins-asked", "log-catch-ups", "snapshots-restored", "no-quorum", "trims", "restarts"],
+  peers: ["late-founders", "claims", "members-replaced", "members-added", "members-removed", "majorities-lost"],
   fast: [
     ...["fast-slots", "classic-slots", "collisions", "coordinated-recoveries", "uncoordinated-recoveries"],
     ...["fall-backs", "returns-to-fast", "relays", "leader-changes", "log-catch-ups", "repairs", "trims", "restarts"],
@@ -46,7 +47,10 @@ describe.each(simulations)("$name", ({ name: protocol }) => {
     const [one, again] = [5, 5].map((seed) => simulate({ protocol, seed }));
     expect(again).toEqual(one);
   });
+});
 
+// Simulated peers have no clients.
+describe.each(simulations.filter(({ name }) => name !== "peers"))("$name", ({ name: protocol }) => {
   test("has active clients until the end of the requested time", () => {
     const { history } = simulate({ protocol, seed: 1, seconds: 8, faults: ["none"] });
     const asked = history.filter(({ type }) => type === "invoke").map(({ time }) => Math.floor(time / 1_000_000));

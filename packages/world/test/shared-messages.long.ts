@@ -11,7 +11,10 @@ import { simulate, simulations } from "../src/index.ts";
 const textOf = (message: unknown): string =>
   JSON.stringify(message, (_, field: unknown) => (field instanceof Uint8Array ? crc32c(field) : field));
 
-test.each(simulations)("the roles of $name never change a message", ({ name: protocol }) => {
+// Simulated peers have no drivers.
+const driven = simulations.filter(({ name }) => name !== "peers");
+
+test.each(driven)("the roles of $name never change a message", ({ name: protocol }) => {
   const first = new Map<unknown, string>();
   const remember = (message: unknown): void => void (first.has(message) || first.set(message, textOf(message)));
   const { send } = Host.prototype;

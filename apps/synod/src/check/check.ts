@@ -2,7 +2,6 @@
  * `synod check`: runs seeds in the simulator until one breaks a rule, and then finds the fewest faults that still break
  * it.
  */
-import { resolveFaults } from "@synod/simulator";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { rounded } from "../bench/measure.ts";
@@ -14,7 +13,7 @@ import { replayCommand } from "./replay-command.ts";
 import { nothingSearched, search, type Searched, type SearchPlan } from "./search.ts";
 import { showCheck, showFinding, showInterrupted } from "./show.ts";
 import type { CheckReport, ViolationReport } from "./report.ts";
-import { executorOf, protocolOf, situationsOf } from "@synod/museum";
+import { executorOf, faultsOf, protocolOf, situationsOf } from "@synod/museum";
 import type { Failed, Finding } from "./tasks.ts";
 import { brokenRule } from "./violation.ts";
 
@@ -112,7 +111,7 @@ function reportOf(
     reached: counts.reached,
     unreached: Object.keys(situationsOf(target)).filter((name) => (counts.reached[name] ?? 0) === 0),
     undecided: counts.undecided,
-    missing: resolveFaults(faults ?? [])
+    missing: faultsOf(target, faults ?? [])
       // Changes of members are required only if they were asked for, because not every protocol has them.
       .filter(({ name, group }) => group !== "members" || faults?.includes(group) === true || faults?.includes(name))
       .map(({ name }) => name)

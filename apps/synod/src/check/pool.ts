@@ -19,7 +19,7 @@ export interface Pool {
 const mostTaskMs: Readonly<Record<TaskKind, number>> = {
   ...{ seeds: 120_000, shrink: 1_200_000, visit: 3_600_000 },
   // An exploration shows its progress, so a person can decide whether to wait. The limit is a week.
-  explore: 604_800_000,
+  ...{ explore: 604_800_000, explorePeers: 604_800_000 },
 };
 
 /** Opens the pool. Its threads are ended when the scope closes, even if they are working. */

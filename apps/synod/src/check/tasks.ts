@@ -15,6 +15,7 @@ import {
   type Violation,
   type Visit,
 } from "@synod/simulator";
+import { explorePeers, type PeersTask, type PeersViolation } from "../explore/peers/search.ts";
 import { explore, type Explored, type ExploreTask } from "../explore/task.ts";
 import { replayCommand } from "./replay-command.ts";
 import { Totals, type Counts } from "./totals.ts";
@@ -26,6 +27,7 @@ export interface Tasks {
   readonly shrink: { readonly given: SeedTask; readonly result: Finding };
   readonly visit: { readonly given: VisitTask; readonly result: Visited };
   readonly explore: { readonly given: ExploreTask; readonly result: Explored };
+  readonly explorePeers: { readonly given: PeersTask; readonly result: PeersViolation | undefined };
 }
 
 export type TaskKind = keyof Tasks;
@@ -130,6 +132,7 @@ export const tasks: { readonly [Kind in TaskKind]: (given: Tasks[Kind]["given"])
   },
 
   explore,
+  explorePeers,
 };
 
 /** Adds the seed and the command that repeats it to an unexpected error. */

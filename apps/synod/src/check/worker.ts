@@ -1,4 +1,4 @@
 /** A thread of the pool. It exports a function for each kind of task. */
 import { tasks } from "./tasks.ts";
 
-export const { seeds, shrink, visit, explore } = tasks;
+export const { seeds, shrink, visit, explore, explorePeers } = tasks;

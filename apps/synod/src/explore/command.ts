@@ -1,7 +1,7 @@
 /**
  * The command `explore`.
  */
-import { exploredProtocols, usualProtocol } from "@synod/museum";
+import { exploredProtocols, protocolOf, usualProtocol } from "@synod/museum";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
@@ -11,8 +11,10 @@ import * as flags from "../check/flags.ts";
 import { json, wholeNumber } from "../command-line.ts";
 import { failWith, ProgramError } from "../failure.ts";
 import { explore } from "./explore.ts";
+import { exploreAllPeers } from "./peers/explore.ts";
 
 const [first = usualProtocol] = exploredProtocols;
+const names = [...exploredProtocols, "peers"];
 
 const mostBallots = 9;
 const mostSlots = 4;
@@ -22,10 +24,10 @@ export const exploreCommand = Command.make(
   {
     protocol: Argument.String("PROTOCOL").pipe(
       Argument.filter(
-        (name) => exploredProtocols.includes(name),
-        () => exploredProtocols.join(" or "),
+        (name) => names.includes(name),
+        () => names.join(" or "),
       ),
-      Argument.withDescription(`The protocol: ${exploredProtocols.join(", ")}. Default: ${first}`),
+      Argument.withDescription(`The protocol: ${names.join(", ")}. Default: ${first}`),
       Argument.optional,
     ),
     exhibit: flags.exhibit,
@@ -47,6 +49,11 @@ export const exploreCommand = Command.make(
         return yield* new ProgramError({ message: "explore: expected a protocol or --exhibit, not both" });
       }
       const target = flags.targetOf({ protocol: Option.orElseSome(protocol, () => first), exhibit });
+      if (protocolOf(target) === "peers") {
+        if (Option.isNone(ballots) && Option.isNone(slots))
+          return yield* Effect.scoped(exploreAllPeers(target, asJson));
+        return yield* new ProgramError({ message: "explore: peers have no --ballots or --slots; leave them out" });
+      }
       const howFar = { ballots: Option.getOrUndefined(ballots), slots: Option.getOrUndefined(slots) };
       yield* Effect.scoped(explore({ target, ...howFar, json: asJson }));
     }).pipe(failWith),

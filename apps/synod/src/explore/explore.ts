@@ -17,7 +17,7 @@ export interface ExploreSettings extends HowFar {
 }
 
 /** One way in which the cluster can begin, and the progress of its exploration. */
-interface Case {
+export interface Case {
   readonly name: string;
   readonly what: string;
   readonly visited: SharedArrayBuffer;
@@ -77,7 +77,7 @@ export function exploreOn(
   });
 }
 
-function visitedIn({ visited }: Case): number {
+export function visitedIn({ visited }: Case): number {
   return Atomics.load(new Int32Array(visited), 0);
 }
 
@@ -99,7 +99,9 @@ function shortestOf(
 }
 
 /** Shows the number of visited states until the scope closes, if stderr is a terminal. */
-const showProgress = Effect.fnUntraced(function* (cases: readonly Case[]): Effect.fn.Return<void, never, Scope.Scope> {
+export const showProgress = Effect.fnUntraced(function* (
+  cases: readonly Case[],
+): Effect.fn.Return<void, never, Scope.Scope> {
   const line = (): string => cases.map((each) => `${each.name}: ${visitedIn(each)} states`).join("  ");
   const show = yield* openLine(line());
   yield* Effect.acquireRelease(

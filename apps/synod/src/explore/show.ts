@@ -5,24 +5,9 @@ import { count, table } from "../check/show.ts";
 import type { ExploreReport } from "./report.ts";
 
 export function showExplored(report: ExploreReport): string {
-  const { protocol, exhibit, states, cases, wallSeconds, threads, interrupted, violations } = report;
+  const { protocol, exhibit, states, interrupted, violations } = report;
   const target = exhibit === undefined ? protocol : `${protocol} with ${exhibit}`;
-  const limits = cases.map(({ bounds }) =>
-    Object.entries(bounds)
-      .map(([name, number]) => `${number} ${number === 1 ? name.replace(/s$/, "") : name}`)
-      .join(", "),
-  );
-  const areAlike = new Set(limits).size === 1;
-  const rows = table(
-    cases.map(({ what, states: visited }) => [what, count(visited), visited === 1 ? "state" : "states"]),
-  );
-  const searched = [
-    "",
-    ...rows.flatMap((row, index) => (areAlike ? [row] : [row, `  with ${limits[index]}`])),
-    "",
-    ...(areAlike && limits[0] !== "" ? [`explored: ${limits[0]}`] : []),
-    `${wallSeconds.toFixed(1)} s on ${threads} ${threads === 1 ? "thread" : "threads"}`,
-  ];
+  const searched = showSearched(report);
   const [violation] = violations;
   if (violation === undefined) {
     const verdict = interrupted
@@ -46,6 +31,26 @@ export function showExplored(report: ExploreReport): string {
     "again with",
     `  ${replay}`,
   ].join("\n");
+}
+
+/** The states and limits of each case, and the time. */
+export function showSearched({ cases, wallSeconds, threads }: Omit<ExploreReport, "violations">): readonly string[] {
+  const limits = cases.map(({ bounds }) =>
+    Object.entries(bounds)
+      .map(([name, number]) => `${number} ${number === 1 ? name.replace(/s$/, "") : name}`)
+      .join(", "),
+  );
+  const areAlike = new Set(limits).size === 1;
+  const rows = table(
+    cases.map(({ what, states: visited }) => [what, count(visited), visited === 1 ? "state" : "states"]),
+  );
+  return [
+    "",
+    ...rows.flatMap((row, index) => (areAlike ? [row] : [row, `  with ${limits[index]}`])),
+    "",
+    ...(areAlike && limits[0] !== "" ? [`explored: ${limits[0]}`] : []),
+    `${wallSeconds.toFixed(1)} s on ${threads} ${threads === 1 ? "thread" : "threads"}`,
+  ];
 }
 
 /** One line for each step. */
