@@ -16,7 +16,6 @@ export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "co
 const timeSource = { wallClock: Date.now, random: Math.random };
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
 const [machineIntervalMs, storeIntervalMs] = [1000, 10_000];
-const trustedNode = Number(process.env["SYNOD_TRUST_NODE"]) || undefined;
 
 export class NodeActors {
   readonly #settings: WorkerSettings;
@@ -93,6 +92,7 @@ export class NodeActors {
     const { machine, machines = [] } = this.#settings;
     const isStore = machine.url === keyValueModule.url;
     const notify = this.#notify;
+    const trustedNode = trustedNodeOf(process.env["SYNOD_TRUST_NODE"]);
     return {
       ...this.#thread,
       settings: this.#settings,
@@ -132,6 +132,14 @@ export class NodeActors {
     const mayPass = reason === "full" || reason === "io";
     this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost: reason === "corrupt" });
   }
+}
+
+/** @throws RangeError if the variable is set to anything but the number of a node */
+function trustedNodeOf(variable = ""): number | undefined {
+  if (variable.trim() === "") return undefined;
+  if (/^\s*[1-9]\d{0,8}\s*$/.test(variable)) return Number(variable);
+  const got = JSON.stringify(variable);
+  throw new RangeError(`SYNOD_TRUST_NODE: expected the number of the node whose state is right, got ${got}`);
 }
 
 /** The code for signatures is loaded only if the protocol uses them. */

@@ -2,7 +2,7 @@ import { jsonCodec, MachineHalted } from "@synod/client";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type ClusterOptions } from "../src/index.ts";
 import { account, accountWithFees, auctions, failingMigration, onlyVersion3 } from "./auctions.ts";
 import { careless } from "./differing-machines.ts";
@@ -109,6 +109,35 @@ describe("replicas that differ", () => {
     );
     await expect(cluster.clientOf(careless).count()).rejects.toThrow("no majority is equal");
     await expect(cluster.client().get("key")).rejects.toBeInstanceOf(MachineHalted);
+  });
+
+  test("all take the state of the node in SYNOD_TRUST_NODE, and keep it without the variable", async () => {
+    const data = newFolder();
+    const first = await start({ data, machines: [careless], placement: "node" });
+    await first.clientOf(careless).addThreadId();
+    const running = async (cluster: Cluster) => (await learnersOf(cluster)).filter((each) => each.running).length;
+    await vi.waitFor(async () => expect(await running(first)).toBe(0), patiently);
+    const options = { data: await crashed(first, data), machines: [careless], placement: "node" } as const;
+    onTestFinished(() => void vi.unstubAllEnvs());
+
+    vi.stubEnv("SYNOD_TRUST_NODE", "two");
+    await expect(start(options)).rejects.toThrow(
+      "SYNOD_TRUST_NODE: expected the number of the node whose state is right",
+    );
+
+    vi.stubEnv("SYNOD_TRUST_NODE", "2");
+    const second = await start(options);
+    const agreed = async (cluster: Cluster) =>
+      (await learnersOf(cluster)).map(({ report, running }) => running && Number(report?.status["agreedSlot"]) > 0);
+    await vi.waitFor(async () => expect(await agreed(second)).toEqual([true, true, true]), patiently);
+    const trusted = (await learnersOf(second)).find(({ node }) => node === 2)?.report?.thread;
+    expect(await second.clientOf(careless).count()).toBe(trusted);
+    await second.close();
+
+    vi.unstubAllEnvs();
+    await using third = await start(options);
+    await vi.waitFor(async () => expect(await agreed(third)).toEqual([true, true, true]), patiently);
+    expect(await third.clientOf(careless).count()).toBe(trusted);
   });
 
   test("code that was edited without a new version does not rewrite the history", async () => {

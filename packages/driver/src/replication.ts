@@ -5,57 +5,38 @@
  */
 import {
   limits,
+  nodeOf,
   noOp,
   unchanged,
   type Address,
   type Memberships,
-  type Output,
   type PartDelivery,
   type ReplicaDelivery,
-  type ReplicatedLearner,
   type Response,
   type RoleStatus,
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol";
-import { encodeHalted, MachineError, SnapshotMismatch, type Replica } from "@synod/machines/internal";
-import type { SnapshotStore, SnapshotWriter, StorageError } from "@synod/storage";
+import { encodeHalted, SnapshotMismatch } from "@synod/machines/internal";
+import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
-import { splitMemberships, withMemberships } from "./membership-snapshot.ts";
+import { splitMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Backing } from "./role-actor.ts";
-import { mostDeclined, mostValues, snapshotIntervalBytes } from "./snapshot-interval.ts";
-import type { Incoming, Outgoing } from "./snapshots-under-way.ts";
+import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
-export interface ReplicationOptions<Message, Entry> {
-  readonly learner: ReplicatedLearner<Message, Entry, ReplicaDelivery>;
-  readonly replica: Replica;
+export interface ReplicationOptions<Message, Entry> extends WritingOptions<Message, Entry> {
   readonly snapshots: SnapshotStore;
   readonly send: (to: Address, message: Response | SnapshotPart) => void;
   /** Called when one or more ticks have passed. */
   readonly ticked?: () => void;
   /** Called for each message that arrives for the learner. */
   readonly heard?: (message: Message) => void;
-  /** Lets the learner produce output outside its turn: see `Driver.act`. */
-  readonly act: (action: (out: Output<Message, Entry, ReplicaDelivery>) => void) => void;
-  /** Continues a long task after other work. */
-  readonly later: (job: () => void) => void;
-  /** Called when storage failed. The learner must stop. */
-  readonly failed: (failure: StorageError) => void;
   /** Called when another learner's snapshot was damaged or belongs to another state machine. It was ignored. */
   readonly refused?: (refusal: SnapshotRefusal) => void;
   /** Called when a snapshot of this learner is damaged. Without this function, the error is thrown. */
   readonly damaged?: (damage: StorageError) => void;
-  /** Called when `apply` or `snapshot` of the state machine failed. Without this function, the error is thrown. */
-  readonly machineFailed?: (failure: MachineError) => void;
-  /** A snapshot is due after values with this many bytes were applied, or later if it is large: see `snapshotIntervalBytes`. */
-  readonly snapshotBytes: number;
-  /**
-   * Writes a snapshot at every slot that is a multiple of this number instead. For protocols in which a snapshot is
-   * trusted only if several nodes have the same one.
-   */
-  readonly snapshotSlots?: number;
   /** The size of the parts in which a snapshot is sent to another learner. The default is in `limits`. */
   readonly snapshotPartBytes?: number;
   /** Called for each applied slot. */
@@ -73,38 +54,31 @@ export interface ReplicationOptions<Message, Entry> {
 /** The reason why another learner's snapshot was not installed. */
 export type SnapshotRefusal = SnapshotMismatch | DecodeError;
 
+/**
+ * A snapshot that arrives from another learner. It stays in memory until it is complete and was restored, so that a
+ * damaged one never replaces this node's own. It is about as large as the state.
+ */
+interface Incoming {
+  readonly slot: number;
+  readonly sizeBytes: number;
+  readonly parts: Uint8Array[];
+}
+
 export class Replication<Message, Entry> implements Backing<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
   readonly tick: (() => void) | undefined;
   readonly heard: ((message: Message) => void) | undefined;
   readonly #snapshots: OwnSnapshots;
+  readonly #writing: SnapshotWriting<Message, Entry>;
   readonly #comparisons: Comparisons | undefined;
   /** The number of the machine's migrations for which a snapshot was requested. */
   #migrations = 0;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
   #memberships: Memberships | undefined;
-  /** No snapshot is due before values with this many bytes were applied. */
-  readonly #leastBytes: number;
-  #bytesSince = 0;
-  #valuesSince = 0;
-  /** The number of applied values, and the number at which the next test of `snapshot` is due. */
-  #applied = 0;
-  #nextTrial = 1;
-  /** Why the machine cannot save its state, and the last failure of any kind that was reported. */
-  #machineFailure: MachineError | undefined;
-  #reportedFailure: string | undefined;
-  /** Whether all replicas that have applied this many values are equal. If not, a snapshot must wait. */
-  #settled = true;
-  #writing: Outgoing | undefined;
   #incoming: Incoming | undefined;
-  #snapshotsTaken = 0;
   #snapshotsInstalled = 0;
   #snapshotsRefused = 0;
-  #snapshotsWithoutRoom = 0;
-  /** How many requests for a snapshot are declined after one did not fit on the disk. The number doubles each time. */
-  #declined = 0;
-  #nextDeclined = 1;
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
@@ -113,7 +87,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.heard = options.heard;
     this.#memberships = options.memberships;
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
-    this.#leastBytes = options.snapshotSlots === undefined ? options.snapshotBytes : 0;
+    this.#writing = new SnapshotWriting(options, this.#snapshots, {
+      memberships: () => this.#memberships,
+      isInDoubt: () => this.#comparisons?.doubt !== undefined,
+    });
     this.#partBytes = options.snapshotPartBytes ?? limits.snapshotPartBytes;
   }
 
@@ -122,8 +99,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const { learner, replica, act } = this.#options;
     const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
     if (newest === 0) return 0;
-    this.#nextTrial = Infinity;
-    if (replica.halted !== undefined) this.#machineFailed(replica.halted);
+    this.#writing.restoredOwn();
+    if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
     act((out) => {
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
@@ -138,7 +115,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   /** Abandons a snapshot that is being written, and closes the store. Nothing must be delivered afterwards. */
   close(): void {
-    this.#giveUp();
+    this.#writing.giveUp();
     this.#comparisons?.close();
     this.#snapshots.close();
   }
@@ -154,18 +131,14 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         if (memberships !== undefined) this.#governedBy(memberships);
         replica.apply(slot, memberships === undefined ? value : noOp, this.#respond);
         applied?.(slot, value);
-        this.#applied += 1;
-        if (replica.halted !== undefined) this.#machineFailed(replica.halted);
-        else if (this.#applied >= this.#nextTrial) this.#trySnapshot();
-        this.#bytesSince += value.length;
-        this.#valuesSince += 1;
-        this.#settled = delivery.settled !== false;
+        if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
+        this.#writing.applied(value.length, delivery.settled !== false);
         // The learner has caught up with the help of a log before the snapshot was complete.
         const incoming = this.#incoming?.slot;
         if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))
           this.#incoming = undefined;
         if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
-        if (this.#bytesSince >= this.#leastBytes) this.#snapshotWhenDue();
+        this.#writing.whenDue();
         return;
       }
       case "read":
@@ -178,9 +151,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         this.#part(delivery);
         return;
       case "snapshot":
-        if (this.#declined > 0) this.#declined -= 1;
-        else this.snapshot();
-        return;
+        return this.#writing.requested();
       case "removed":
         return this.#options.removed?.(delivery.from);
       case "clock": // Only proposers report this.
@@ -189,23 +160,21 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   }
 
   snapshot(): boolean {
-    if (this.#settled) this.#guard(() => this.#snapshotUnlessTaken(), this.#unwritten);
-    else this.#bytesSince = Infinity;
-    return this.#settled;
+    return this.#writing.now();
   }
 
   status(): RoleStatus {
     const newest = this.#snapshots.latest();
     const halted = this.#options.replica.halted ?? this.#comparisons?.doubt;
-    const failure = halted ?? this.#machineFailure;
+    const failure = halted ?? this.#writing.failure;
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
-      snapshotsTaken: this.#snapshotsTaken,
+      snapshotsTaken: this.#writing.taken,
       snapshotsInstalled: this.#snapshotsInstalled,
       incomingBytes: this.#incoming?.sizeBytes ?? 0,
       snapshotsRefused: this.#snapshotsRefused,
-      snapshotsWithoutRoom: this.#snapshotsWithoutRoom,
+      snapshotsWithoutRoom: this.#writing.withoutRoom,
       sessions: this.#options.replica.sessions.size,
       commands: this.#options.replica.counters.commands,
       ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),
@@ -219,9 +188,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     return new Comparisons(replica, comparing, {
       later,
       voters: () => this.#memberships?.latest.membership.mains ?? [],
-      write: () => this.#snapshotSoon(),
+      write: () => this.#writing.soon(),
       fetch: (node, after) => act((out) => learner.fetchReplacement?.(node, after, out)),
-      failed: (failure) => this.#machineFailed(failure),
+      failed: (failure) => this.#writing.machineFailed(failure),
     });
   }
 
@@ -230,35 +199,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     ticked?.();
     this.#comparisons?.tick();
     const { migrations = 0 } = replica.machine;
-    if (migrations > this.#migrations) this.#snapshotSoon();
+    if (migrations > this.#migrations) this.#writing.soon();
     this.#migrations = migrations;
   };
-
-  /** Begins a snapshot now, or after the one that is being written. */
-  #snapshotSoon(): void {
-    this.#bytesSince = Infinity;
-    this.#snapshotWhenDue();
-  }
-
-  /**
-   * Tests early whether the state machine can save its state. Otherwise an error would appear only with the first
-   * snapshot, which may be weeks later. The test runs after the first value, and then each time the number of values
-   * has doubled.
-   */
-  #trySnapshot(): void {
-    this.#nextTrial *= 2;
-    this.#guard(() => this.#options.replica.trySnapshot());
-  }
-
-  /** Reports a failure of the state machine once. */
-  #machineFailed(failure: MachineError): void {
-    const known = this.#reportedFailure;
-    // The other failures end by themselves, and `status` asks for them.
-    if (failure.method === "snapshot") this.#machineFailure = failure;
-    this.#reportedFailure = failure.message;
-    if (this.#options.machineFailed === undefined) throw failure;
-    if (known !== failure.message) this.#options.machineFailed(failure);
-  }
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
   #restore(parts: Iterable<Uint8Array>, slot: number): void {
@@ -284,110 +227,13 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.#options.send(client, { kind: "Response", reply: doubt === undefined ? reply : encodeHalted(doubt.message) });
   };
 
-  #snapshotWhenDue(): void {
-    const { snapshotSlots, replica } = this.#options;
-    const isDue = snapshotSlots === undefined || replica.appliedSlot % snapshotSlots === 0;
-    const isEarly = this.#bytesSince < this.#leastBytes || (!isDue && this.#bytesSince !== Infinity);
-    if (!this.#settled || isEarly) return;
-    this.#guard(() => {
-      const waits = snapshotSlots === undefined && this.#valuesSince < mostValues;
-      if (waits && this.#bytesSince < snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0)) return;
-      this.#snapshotUnlessTaken();
-    }, this.#unwritten);
-  }
-
-  /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */
-  #snapshotUnlessTaken(): void {
-    const { replica } = this.#options;
-    const slot = replica.appliedSlot;
-    if (replica.halted !== undefined || this.#comparisons?.doubt !== undefined) return;
-    if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
-    this.#bytesSince = 0;
-    this.#valuesSince = 0;
-    const memberships = this.#membershipBytes;
-    const writer = this.#snapshots.begin(slot);
-    const own = this.#ownParts(writer);
-    const parts = this.#memberships === undefined ? own : withMemberships(memberships, own);
-    const writing = { slot, parts, memberships, writer };
-    this.#writing = writing;
-    this.#writeNext(writing);
-  }
-
-  /** @throws MachineError; nothing is written then */
-  #ownParts(writer: SnapshotWriter): IterableIterator<Uint8Array> {
-    try {
-      return this.#options.replica.snapshot(true);
-    } catch (failure) {
-      writer.abandon();
-      throw failure;
-    }
-  }
-
-  /** Writes one part at a time, so that commands can be applied in between. */
-  #writeNext(writing: Outgoing): void {
-    if (this.#writing !== writing) return;
-    this.#guard(() => {
-      const part = writing.parts.next();
-      if (part.done !== true) {
-        writing.writer.append(part.value);
-        this.#options.later(() => this.#writeNext(writing));
-        return;
-      }
-      writing.writer.commit((failure) => this.#written(writing, failure));
-    }, this.#unwritten);
-  }
-
-  #written(writing: Outgoing, failure: StorageError | undefined): void {
-    // The replica may have been closed meanwhile.
-    if (this.#writing !== writing) return;
-    const { act, learner } = this.#options;
-    if (failure !== undefined) return this.#unwritten(failure);
-    this.#writing = undefined;
-    this.#snapshots.written();
-    this.#declined = 0;
-    this.#nextDeclined = 1;
-    this.#snapshotsTaken += 1;
-    this.#nextTrial = Infinity;
-    this.#machineFailure = this.#reportedFailure = undefined;
-    act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
-    this.#snapshotWhenDue();
-  }
-
-  /**
-   * A disk may still have room for a log when a snapshot does not fit. Then the learner continues, and tries again when
-   * the next snapshot is due.
-   */
-  readonly #unwritten = (failure: StorageError): void => {
-    if (failure.reason !== "full") return this.#options.failed(failure);
-    this.#snapshotsWithoutRoom += 1;
-    this.#goOnWithout();
-    // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
-    // due earlier.
-    const rest = snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0);
-    this.#bytesSince = Math.max(0, rest - this.#options.snapshotBytes);
-  };
-
-  #goOnWithout(): void {
-    this.#bytesSince = 0;
-    this.#declined = this.#nextDeclined;
-    this.#nextDeclined = Math.min(this.#nextDeclined * 2, mostDeclined);
-    this.#giveUp();
-  }
-
-  #giveUp(): void {
-    const writing = this.#writing;
-    this.#writing = undefined;
-    writing?.parts.return?.();
-    writing?.writer.abandon();
-  }
-
   #serve({ to, slot, offset }: ServeDelivery): void {
-    if (this.#comparisons?.doubt !== undefined) return;
-    this.#guard(() => {
+    this.#writing.guard(() => {
       const wanted = slot === 0 ? this.#snapshots.latest()?.slot : slot;
-      const bytes = wanted === undefined ? undefined : this.#snapshots.read(wanted, offset, this.#partBytes);
+      const maySend = wanted !== undefined && this.#comparisons?.maySend(wanted, nodeOf(to)) !== false;
+      const bytes = maySend ? this.#snapshots.read(wanted, offset, this.#partBytes) : undefined;
       const newest = this.#snapshots.latest();
-      // An empty part means that there is no snapshot, or that a newer one has replaced it.
+      // An empty part means that there is no confirmed snapshot, or that a newer one has replaced it.
       this.#options.send(to, {
         kind: "SnapshotPart",
         slot: newest?.slot ?? 0,
@@ -397,7 +243,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       });
     });
     // The snapshot on the disk is damaged, but the state is still in memory, so a new snapshot is written.
-    if (this.#snapshots.damage !== undefined) this.deliver({ kind: "snapshot" });
+    if (this.#snapshots.damage !== undefined) this.#writing.requested();
   }
 
   #part({ slot, offset, sizeBytes, bytes }: PartDelivery): void {
@@ -427,24 +273,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       this.#comparisons?.installed(slot, appliedSlot);
       if (slot <= appliedSlot) learner.rewind?.(slot);
       this.#snapshotsInstalled += 1;
-      this.#settled = true;
-      // This node needs its own snapshot soon, because its log may lack earlier slots.
-      this.#bytesSince = Infinity;
+      this.#writing.installed();
     }
     act((out) => learner.installed(replica.appliedSlot, out, this.#membershipBytes));
-    this.#snapshotWhenDue();
-  }
-
-  #guard(work: () => void, failed = this.#options.failed): void {
-    try {
-      work();
-    } catch (failure) {
-      if (failure instanceof MachineError) {
-        this.#goOnWithout();
-        return this.#machineFailed(failure);
-      }
-      if (!(failure instanceof Error) || failure.name !== "StorageError") throw failure;
-      failed(failure as StorageError);
-    }
+    this.#writing.whenDue();
   }
 }

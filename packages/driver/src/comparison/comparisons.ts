@@ -5,6 +5,9 @@
  *     leader's replica    compare              when commands have run, and the last comparison is old enough
  *     each replica        digest               of its state after the slot of `compare`
  *     one that differs    snapshot             the others write one, and it fetches that
+ *
+ * A snapshot is sent only after a comparison has confirmed it. Otherwise a replica that is behind could copy a wrong state,
+ * and the two would then be the majority.
  */
 import { encodeCheck, MachineError, type Check, type Replica } from "@synod/machines/internal";
 import { Round } from "./round.ts";
@@ -40,12 +43,15 @@ const idleIntervalMs = 600_000;
 const againMs = 1000;
 const askAgainMs = 10_000;
 const fetchAgainMs = 100;
+/** If a comparison has no result after this time, too few replicas are running. Then a snapshot is sent without it. */
+const confirmationMs = 1000;
 const keptRounds = 16;
 /** A replica that differs again and again has other code. It stays silent after this many repairs within an hour. */
 const maxRepairs = 3;
 const hourMs = 3_600_000;
 
 interface Repair {
+  /** The nodes that are known to have the right state. */
   readonly sources: readonly number[];
   /** The slot in which the others were asked for a snapshot; undefined until it is known. */
   slot?: number;
@@ -66,11 +72,15 @@ export class Comparisons {
   /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
   #judged = 0;
   #agreed = 0;
+  /** Snapshots before this slot are of a state that was replaced. */
+  #firstSlot = 0;
+  /** A snapshot that waits for a comparison, and when it is sent without one. */
+  #wanted: { readonly slot: number; until: number } | undefined;
   #repair: Repair | undefined;
   #repairedAt: readonly number[] = [];
   /** When to raise the alarm for a comparison that is still undecided then. */
   #alarmAt = Infinity;
-  /** Why this replica must not answer clients, write snapshots or send them. */
+  /** Why this replica must not answer clients or write snapshots. */
   doubt: MachineError | undefined;
 
   constructor(replica: Replica, options: Comparing, snapshots: Snapshots) {
@@ -106,11 +116,30 @@ export class Comparisons {
       this.#snapshots.failed(this.doubt);
     }
     // The others may have a snapshot that needs only the code that this node has.
-    if (this.#replica.halted?.method === "code") this.#repair ??= newRepair(this.#others);
+    if (this.#replica.halted?.method === "code") this.#repair ??= newRepair([]);
     if (this.#repair !== undefined) return this.#continueRepair(this.#repair, now);
     if (this.#replica.halted !== undefined) return;
     this.#report(now);
     this.#proposeWhenDue(now);
+  }
+
+  /** Whether this node's snapshot of a slot may be sent to a node now. If it is not confirmed, a comparison begins. */
+  maySend(slot: number, to: number): boolean {
+    if (slot < this.#firstSlot) return false;
+    if (slot <= this.#agreed) return true;
+    if (this.doubt !== undefined) return false;
+    // The receiver cannot take part in a comparison, and the others may be too few.
+    const voters = this.#snapshots.voters();
+    if (2 * voters.filter((node) => node !== to).length <= voters.length) return true;
+    const now = this.#options.nowMs();
+    if (this.#wanted === undefined) {
+      this.#wanted = { slot, until: now + confirmationMs };
+      this.#proposedAt = -Infinity;
+    }
+    // The other replicas need about as long for their digests as this one.
+    if (this.#digests.isBusy) this.#wanted.until = now + confirmationMs + this.#digests.lastMs;
+    this.#proposeWhenDue(now);
+    return now >= this.#wanted.until;
   }
 
   /** Whether the snapshot of this slot must replace the state, even if it is older. */
@@ -125,6 +154,7 @@ export class Comparisons {
   installed(slot: number, appliedSlot: number): void {
     this.#digests.abandon();
     this.#rounds = [];
+    this.#firstSlot = Math.max(slot, appliedSlot + 1);
     if (!this.needs(slot)) return;
     this.#repair = undefined;
     this.#repairedAt = [...this.#repairedAt.slice(1 - maxRepairs), this.#options.nowMs()];
@@ -142,7 +172,7 @@ export class Comparisons {
     this.#comparedAt = nowMs();
     const isUseless = halted !== undefined || this.#repair !== undefined || this.#rounds.at(-1)?.slot === slot;
     if (isUseless || !this.#digests.canBegin) return;
-    const round = new Round(slot, node, trustedNode === undefined ? this.#snapshots.voters() : [trustedNode]);
+    const round = new Round(slot, node, this.#snapshots.voters(), trustedNode);
     this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
     const { fingerprint = 0 } = machine;
     this.#digests.begin(
@@ -165,6 +195,7 @@ export class Comparisons {
       const needsSnapshot = this.doubt !== undefined || (trustedNode !== undefined && this.#agreed === 0);
       this.#agreed = slot;
       this.doubt = undefined;
+      if (slot >= (this.#wanted?.slot ?? 0)) this.#wanted = undefined;
       if (needsSnapshot) this.#snapshots.write();
       return;
     }
@@ -172,8 +203,7 @@ export class Comparisons {
     if (this.doubt === undefined || verdict.kind === "differs")
       this.#alarmAt = nowMs() + (verdict.kind === "differs" ? 0 : againMs);
     this.doubt = this.#failure(verdict.why);
-    if (verdict.kind === "differs")
-      this.#repair = newRepair(verdict.sources.length > 0 ? verdict.sources : this.#others);
+    if (verdict.kind === "differs") this.#repair = newRepair(verdict.sources);
   }
 
   /** Reports the newest digest. This waits for a tick, because in a replay the log has the report already. */
@@ -187,23 +217,31 @@ export class Comparisons {
   }
 
   #proposeWhenDue(now: number): void {
-    const { node, intervalMs } = this.#options;
+    const { node, intervalMs, trustedNode } = this.#options;
     const { commandSlot } = this.#replica;
+    const last = this.#rounds.at(-1);
+    const awaitsSending =
+      this.#wanted !== undefined && now < this.#wanted.until && (last?.slot ?? 0) < this.#wanted.slot;
+    const isUrgent = awaitsSending || (trustedNode !== undefined && this.#agreed === 0);
     // The leader does not know that this replica has just started, or waits for a verdict.
     const isUnverified =
-      this.doubt !== undefined || (this.#agreed === 0 && this.#judged < commandSlot && this.#rounds.length === 0);
-    const hasChanged = commandSlot > (this.#rounds.at(-1)?.slot ?? 0);
+      isUrgent || this.doubt !== undefined || (this.#agreed === 0 && this.#judged < commandSlot && last === undefined);
+    const hasChanged = commandSlot > (last?.slot ?? 0);
     const leastMs = this.doubt === undefined ? intervalMs : Math.min(intervalMs, againMs);
     const waitMs = isUnverified || hasChanged ? leastMs : idleIntervalMs;
-    const isDue = now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
-    if (!isDue || commandSlot === 0 || now < this.#proposedAt + againMs) return;
+    const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
+    if (!isDue || (commandSlot === 0 && !awaitsSending) || now < this.#proposedAt + Math.min(intervalMs, againMs))
+      return;
     this.#proposedAt = now;
     this.#propose({ step: "compare" }, isUnverified ? this.#snapshots.voters() : [node]);
   }
 
   #continueRepair(repair: Repair, now: number): void {
     const isRefused = this.#repairedAt.length === maxRepairs && now < (this.#repairedAt[0] ?? 0) + hourMs;
-    const source = repair.sources[repair.fetches % repair.sources.length];
+    // The members may have changed since the comparison.
+    const known = this.#others.filter((node) => repair.sources.includes(node));
+    const sources = known.length > 0 ? known : this.#others;
+    const source = sources[repair.fetches % sources.length];
     if (isRefused || source === undefined) return;
     if (now >= repair.askedAt + (repair.slot === undefined ? againMs : askAgainMs)) {
       repair.askedAt = now;

@@ -17,6 +17,7 @@ export class Round {
   readonly slot: number;
   readonly #node: number;
   readonly #voters: readonly number[];
+  readonly #trustedNode: number | undefined;
   /** The first report of each node in the log. After a restart, the one of this node is from the earlier process. */
   readonly reports = new Map<number, Report>();
   /** What this process has computed. */
@@ -24,21 +25,28 @@ export class Round {
   /** When this process last sent its report; undefined if it has not. */
   sentAt: number | undefined;
 
-  constructor(slot: number, node: number, voters: readonly number[]) {
+  /** @param trustedNode the node whose digest counts as that of the majority */
+  constructor(slot: number, node: number, voters: readonly number[], trustedNode?: number) {
     this.slot = slot;
     this.#node = node;
     this.#voters = voters;
+    this.#trustedNode = trustedNode;
   }
 
   /** Undefined while too little is known. */
   get verdict(): Verdict | undefined {
     const { own } = this;
     if (own === undefined) return undefined;
+    const trusted = this.#trustedNode;
+    if (trusted !== undefined && !this.#voters.includes(trusted)) {
+      const nodes = this.#voters.join(", ");
+      return { kind: "undecided", why: `SYNOD_TRUST_NODE is ${trusted}, but the nodes with a replica are ${nodes}` };
+    }
     const votes = [...new Map([[this.#node, own], ...this.reports])].filter(([node]) => this.#voters.includes(node));
     const sharing = (digest: number): typeof votes => votes.filter(([, vote]) => vote.digest === digest);
-    const majority = votes
-      .map(([, { digest }]) => sharing(digest))
-      .find((same) => 2 * same.length > this.#voters.length);
+    const decides = (same: typeof votes): boolean =>
+      trusted === undefined ? 2 * same.length > this.#voters.length : same.some(([node]) => node === trusted);
+    const majority = votes.map(([, { digest }]) => sharing(digest)).find(decides);
     const others = (majority ?? votes).filter(([, { digest }]) => digest !== own.digest);
     if (others.length === 0) return majority && { kind: "agrees" };
     const cause = others.some(([, { fingerprint }]) => fingerprint !== own.fingerprint)
@@ -52,7 +60,8 @@ export class Round {
         why: `${place} node ${nodes.join(" and ")}, and no majority is equal; probably ${cause}`,
       };
     }
-    const whom = nodes.includes(this.#node) && this.sentAt === undefined ? "it had before its restart" : "the majority";
+    const right = trusted === undefined ? "the majority" : `the trusted node ${trusted}`;
+    const whom = nodes.includes(this.#node) && this.sentAt === undefined ? "it had before its restart" : right;
     return {
       kind: "differs",
       why: `${place} ${whom}; probably ${cause}`,

@@ -25,8 +25,12 @@ export class StateDigests {
     this.#startMs = nowMs();
   }
 
+  get isBusy(): boolean {
+    return this.#parts !== undefined;
+  }
+
   get canBegin(): boolean {
-    return this.#parts === undefined && this.#spentMs <= freeMs + maxShare * (this.#nowMs() - this.#startMs);
+    return !this.isBusy && this.#spentMs <= freeMs + maxShare * (this.#nowMs() - this.#startMs);
   }
 
   /** @param failed gets the error of a machine that cannot save its state */

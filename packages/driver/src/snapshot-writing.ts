@@ -1,0 +1,253 @@
+/** Writes the snapshots of a replica when they are due, part by part, and copes with a full disk or a machine that fails. */
+import {
+  unchanged,
+  type Memberships,
+  type Output,
+  type ReplicaDelivery,
+  type ReplicatedLearner,
+} from "@synod/protocol";
+import { MachineError, type Replica } from "@synod/machines";
+import type { SnapshotWriter, StorageError } from "@synod/storage";
+import { withMemberships } from "./membership-snapshot.ts";
+import type { OwnSnapshots } from "./own-snapshots.ts";
+import { mostDeclined, mostValues, snapshotIntervalBytes } from "./snapshot-interval.ts";
+
+export interface WritingOptions<Message, Entry> {
+  readonly learner: ReplicatedLearner<Message, Entry, ReplicaDelivery>;
+  readonly replica: Replica;
+  /** Lets the learner produce output outside its turn: see `Driver.act`. */
+  readonly act: (action: (out: Output<Message, Entry, ReplicaDelivery>) => void) => void;
+  /** Continues a long task after other work. */
+  readonly later: (job: () => void) => void;
+  /** Called when storage failed. The learner must stop. */
+  readonly failed: (failure: StorageError) => void;
+  /** Called when `apply` or `snapshot` of the state machine failed. Without this function, the error is thrown. */
+  readonly machineFailed?: (failure: MachineError) => void;
+  /** A snapshot is due after values with this many bytes were applied, or later if it is large: see `snapshotIntervalBytes`. */
+  readonly snapshotBytes: number;
+  /**
+   * Writes a snapshot at every slot that is a multiple of this number instead. For protocols in which a snapshot is
+   * trusted only if several nodes have the same one.
+   */
+  readonly snapshotSlots?: number;
+}
+
+interface ReplicaState {
+  /** The memberships after all applied slots. */
+  readonly memberships: () => Memberships | undefined;
+  /** Whether the state may be wrong. */
+  readonly isInDoubt: () => boolean;
+}
+
+/** A snapshot that is being written. */
+interface Outgoing {
+  readonly slot: number;
+  readonly parts: Iterator<Uint8Array>;
+  /** The history of memberships after `slot`. */
+  readonly memberships: Uint8Array;
+  readonly writer: SnapshotWriter;
+}
+
+export class SnapshotWriting<Message, Entry> {
+  readonly #options: WritingOptions<Message, Entry>;
+  readonly #snapshots: OwnSnapshots;
+  readonly #state: ReplicaState;
+  /** No snapshot is due before values with this many bytes were applied. */
+  readonly #leastBytes: number;
+  #bytesSince = 0;
+  #valuesSince = 0;
+  /** The number of applied values, and the number at which the next test of `snapshot` is due. */
+  #applied = 0;
+  #nextTrial = 1;
+  /** Whether all replicas that have applied this many values are equal. If not, a snapshot must wait. */
+  #settled = true;
+  #writing: Outgoing | undefined;
+  /** How many requests for a snapshot are declined after one did not fit on the disk. The number doubles each time. */
+  #declined = 0;
+  #nextDeclined = 1;
+  /** The last failure of the machine that was reported. */
+  #reportedFailure: string | undefined;
+  /** Why the machine cannot save its state. */
+  failure: MachineError | undefined;
+  /** The numbers of snapshots that were written, and that did not fit on the disk. */
+  taken = 0;
+  withoutRoom = 0;
+
+  constructor(options: WritingOptions<Message, Entry>, snapshots: OwnSnapshots, state: ReplicaState) {
+    this.#options = options;
+    this.#snapshots = snapshots;
+    this.#state = state;
+    this.#leastBytes = options.snapshotSlots === undefined ? options.snapshotBytes : 0;
+  }
+
+  /** The replica has applied a value. */
+  applied(sizeBytes: number, isSettled: boolean): void {
+    this.#applied += 1;
+    if (this.#applied >= this.#nextTrial && this.#options.replica.halted === undefined) this.#trySnapshot();
+    this.#bytesSince += sizeBytes;
+    this.#valuesSince += 1;
+    this.#settled = isSettled;
+  }
+
+  /** The replica has restored a snapshot of its own, so its machine can write one. */
+  restoredOwn(): void {
+    this.#nextTrial = Infinity;
+  }
+
+  /** The replica has the snapshot of another node. It needs its own soon, because its log may lack earlier slots. */
+  installed(): void {
+    this.#settled = true;
+    this.#bytesSince = Infinity;
+  }
+
+  /** Another role asks for a snapshot. */
+  requested(): void {
+    if (this.#declined > 0) this.#declined -= 1;
+    else this.now();
+  }
+
+  /** See `Backing.snapshot`. */
+  now(): boolean {
+    if (this.#settled) this.guard(() => this.#beginUnlessTaken(), this.#unwritten);
+    else this.#bytesSince = Infinity;
+    return this.#settled;
+  }
+
+  /** Begins a snapshot now, or after the one that is being written. */
+  soon(): void {
+    this.#bytesSince = Infinity;
+    this.whenDue();
+  }
+
+  /** Reports a failure of the state machine once. */
+  machineFailed(failure: MachineError): void {
+    const known = this.#reportedFailure;
+    // The other failures end by themselves, and the status asks for them.
+    if (failure.method === "snapshot") this.failure = failure;
+    this.#reportedFailure = failure.message;
+    if (this.#options.machineFailed === undefined) throw failure;
+    if (known !== failure.message) this.#options.machineFailed(failure);
+  }
+
+  whenDue(): void {
+    if (this.#bytesSince < this.#leastBytes) return;
+    const { snapshotSlots, replica } = this.#options;
+    const isDue = snapshotSlots === undefined || replica.appliedSlot % snapshotSlots === 0;
+    if (!this.#settled || (!isDue && this.#bytesSince !== Infinity)) return;
+    this.guard(() => {
+      const waits = snapshotSlots === undefined && this.#valuesSince < mostValues;
+      if (waits && this.#bytesSince < snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0)) return;
+      this.#beginUnlessTaken();
+    }, this.#unwritten);
+  }
+
+  /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */
+  #beginUnlessTaken(): void {
+    const { replica } = this.#options;
+    const slot = replica.appliedSlot;
+    if (replica.halted !== undefined || this.#state.isInDoubt()) return;
+    if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
+    this.#bytesSince = 0;
+    this.#valuesSince = 0;
+    const memberships = this.#state.memberships()?.bytes ?? unchanged;
+    const writer = this.#snapshots.begin(slot);
+    const own = this.#ownParts(writer);
+    const parts = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
+    const writing = { slot, parts, memberships, writer };
+    this.#writing = writing;
+    this.#writeNext(writing);
+  }
+
+  /** @throws MachineError; nothing is written then */
+  #ownParts(writer: SnapshotWriter): IterableIterator<Uint8Array> {
+    try {
+      return this.#options.replica.snapshot(true);
+    } catch (failure) {
+      writer.abandon();
+      throw failure;
+    }
+  }
+
+  /** Writes one part at a time, so that commands can be applied in between. */
+  #writeNext(writing: Outgoing): void {
+    if (this.#writing !== writing) return;
+    this.guard(() => {
+      const part = writing.parts.next();
+      if (part.done !== true) {
+        writing.writer.append(part.value);
+        this.#options.later(() => this.#writeNext(writing));
+        return;
+      }
+      writing.writer.commit((failure) => this.#written(writing, failure));
+    }, this.#unwritten);
+  }
+
+  #written(writing: Outgoing, failure: StorageError | undefined): void {
+    // The replica may have been closed meanwhile.
+    if (this.#writing !== writing) return;
+    const { act, learner } = this.#options;
+    if (failure !== undefined) return this.#unwritten(failure);
+    this.#writing = undefined;
+    this.#snapshots.written();
+    this.#declined = 0;
+    this.#nextDeclined = 1;
+    this.taken += 1;
+    this.#nextTrial = Infinity;
+    this.failure = this.#reportedFailure = undefined;
+    act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
+    this.whenDue();
+  }
+
+  /**
+   * A disk may still have room for a log when a snapshot does not fit. Then the learner continues, and tries again when
+   * the next snapshot is due.
+   */
+  readonly #unwritten = (failure: StorageError): void => {
+    if (failure.reason !== "full") return this.#options.failed(failure);
+    this.withoutRoom += 1;
+    this.#goOnWithout();
+    // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
+    // due earlier.
+    const rest = snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0);
+    this.#bytesSince = Math.max(0, rest - this.#options.snapshotBytes);
+  };
+
+  #goOnWithout(): void {
+    this.#bytesSince = 0;
+    this.#declined = this.#nextDeclined;
+    this.#nextDeclined = Math.min(this.#nextDeclined * 2, mostDeclined);
+    this.giveUp();
+  }
+
+  /** Abandons a snapshot that is being written. */
+  giveUp(): void {
+    const writing = this.#writing;
+    this.#writing = undefined;
+    writing?.parts.return?.();
+    writing?.writer.abandon();
+  }
+
+  /**
+   * Tests early whether the state machine can save its state. Otherwise an error would appear only with the first
+   * snapshot, which may be weeks later. The test runs after the first value, and then each time the number of values
+   * has doubled.
+   */
+  #trySnapshot(): void {
+    this.#nextTrial *= 2;
+    this.guard(() => this.#options.replica.trySnapshot());
+  }
+
+  /** Runs work with snapshots, and reports the failures of the machine and of the storage. */
+  guard(work: () => void, failed = this.#options.failed): void {
+    try {
+      work();
+    } catch (failure) {
+      if (failure instanceof MachineError) {
+        this.#goOnWithout();
+        return this.machineFailed(failure);
+      }
+      if (!(failure instanceof Error) || failure.name !== "StorageError") throw failure;
+      failed(failure as StorageError);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import { newStore, Replica } from "@synod/machines";
+import { crc32c } from "@synod/wire";
+import { expect, test } from "vitest";
+import { Comparisons } from "../src/comparison/comparisons.ts";
+
+/** The comparisons of node 1, whose log the test writes. */
+function newNode(voters = [1, 2, 3]) {
+  const replica = new Replica({ machine: newStore(), node: 1 });
+  const own = [...replica.machine.snapshot()].reduce((sum, part) => crc32c(part, 0, part.length, sum), 0);
+  const seen = { nowMs: 0, proposals: 0, fetchedFrom: [] as number[], voters };
+  const ignore = (): void => undefined;
+  const comparisons = new Comparisons(
+    replica,
+    { node: 1, intervalMs: 10_000, nowMs: () => seen.nowMs, propose: () => void (seen.proposals += 1) },
+    {
+      later: ignore,
+      write: ignore,
+      failed: ignore,
+      voters: () => seen.voters,
+      fetch: (node) => seen.fetchedFrom.push(node),
+    },
+  );
+  const blank = { node: 1, slot: 0, digest: 0, fingerprint: 0 };
+  /** A comparison at a slot. For node 2, node 3 and so on, the list says whether its state equals that of node 1. */
+  const compare = (slot: number, ...equal: boolean[]): void =>
+    comparisons.applied(slot, [
+      { ...blank, step: "compare" },
+      ...equal.map((same, at) => ({ ...blank, step: "digest" as const, node: at + 2, slot, digest: same ? own : 1 })),
+    ]);
+  const askForSnapshot = (slot: number): void => comparisons.applied(slot, [{ ...blank, step: "snapshot" }]);
+  return { comparisons, seen, compare, askForSnapshot };
+}
+
+test("a snapshot is sent after a comparison, which begins at once", () => {
+  const { comparisons, seen, compare } = newNode();
+  expect(comparisons.maySend(5, 3)).toBe(false);
+  expect(seen.proposals).toBeGreaterThan(0);
+  compare(6, true);
+  expect([comparisons.maySend(5, 3), comparisons.maySend(7, 3)]).toEqual([true, false]);
+});
+
+test("a snapshot is sent without a comparison if too few replicas take part", () => {
+  expect(newNode([1, 2]).comparisons.maySend(5, 2)).toBe(true);
+  const { comparisons, seen, compare } = newNode();
+  expect(comparisons.maySend(5, 3)).toBe(false);
+  compare(6);
+  seen.nowMs += 1000;
+  expect(comparisons.maySend(5, 3)).toBe(true);
+});
+
+test("while two replicas differ, they send only confirmed snapshots, so that the third can catch up and decide", () => {
+  const { comparisons, seen, compare } = newNode();
+  compare(6, true);
+  comparisons.maySend(7, 3);
+  compare(8, false);
+  seen.nowMs += 60_000;
+  expect([comparisons.maySend(5, 3), comparisons.maySend(7, 3)]).toEqual([true, false]);
+});
+
+test("a repaired replica never sends the snapshot of its wrong state", () => {
+  const { comparisons, compare, askForSnapshot } = newNode();
+  compare(6, false, false);
+  askForSnapshot(9);
+  comparisons.installed(9, 10);
+  compare(12, true);
+  expect(comparisons.doubt).toBeUndefined();
+  expect([comparisons.maySend(5, 3), comparisons.maySend(12, 3)]).toEqual([false, true]);
+});
+
+test("a repair continues with new members if the majority has been replaced", () => {
+  const { comparisons, seen, compare, askForSnapshot } = newNode();
+  compare(6, false, false);
+  askForSnapshot(9);
+  seen.voters = [1, 4, 5];
+  comparisons.tick();
+  expect(seen.fetchedFrom).toEqual([4]);
+});

@@ -1,0 +1,153 @@
+/**
+ * Runs in which replicas compare their states, and the memory of some is damaged. The damage is a mark in the state that no
+ * answer depends on. So the usual checkers of answers still hold, and a snapshot carries the mark to whoever copies it.
+ */
+import { defineMachine, newStore, ReplyReader, StoreWithMachines } from "@synod/machines/internal";
+import { addressOf, nodeOf, roleOf, type RoleStatus } from "@synod/protocol";
+import type { ByteReader, ByteWriter } from "@synod/wire";
+import { microsecondsPerSecond, simulationOf } from "../../src/index.ts";
+import type { Report, Run, RunOptions, Setting } from "../../src/index.ts";
+import { hostingCast, type HostingCast } from "../../src/machines/hosting.ts";
+import { WallClocks } from "../../src/machines/wall-clocks.ts";
+import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
+
+const marked = defineMachine(import.meta, { name: "marked", version: 1, initial: () => ({ mark: 0 }), commands: {} });
+
+export interface Damage {
+  readonly node: number | "leader";
+  /** The damage comes with the first command after this time, in seconds. */
+  readonly at: number;
+  /** Whether it comes again when the node applies that command again, as with edited code. */
+  readonly recurs?: boolean;
+}
+
+export interface DamageOptions extends RunOptions {
+  /** Without any, the store is alone, and every alarm is a violation. */
+  readonly damages: readonly Damage[];
+  /** Nodes that start within these seconds trust a node. */
+  readonly trust?: { readonly node: number; readonly from: number; readonly until: number };
+}
+
+interface Seen {
+  readonly alarms: string[];
+  /** The nodes that have got a mark with the snapshot of another one. */
+  readonly infected: number[];
+  readonly machines: Map<number, MarkedMachine>;
+  readonly statuses: Map<number, () => RoleStatus>;
+}
+
+export interface DamagedRun extends Run, Pick<Seen, "alarms" | "infected"> {
+  /** For each node that has started, its mark at the end, and whether it answers. */
+  readonly ends: readonly { readonly mark: number; readonly answers: boolean; readonly hasAgreed: boolean }[];
+}
+
+export function runWithDamage({ damages, trust, ...options }: DamageOptions): DamagedRun {
+  const seen: Seen = { alarms: [], infected: [], machines: new Map(), statuses: new Map() };
+  const cast = (setting: Setting): HostingCast => castOf(setting, damages, trust, seen);
+  const run = simulationOf({ ...newMultiProtocol(), cast }).run({
+    ...options,
+    ...(damages.length > 0 && { machine: newStore }),
+  });
+  const ends = Array.from(seen.machines, ([node, { mark }]) => {
+    const { halted, agreedSlot } = seen.statuses.get(node)?.() ?? {};
+    return { mark, answers: halted !== true, hasAgreed: Number(agreedSlot) > 0 };
+  });
+  return { ...run, alarms: seen.alarms, infected: seen.infected, ends };
+}
+
+class MarkedMachine extends StoreWithMachines {
+  applied: (slot: number) => void = () => undefined;
+  restored: () => void = () => undefined;
+  /** Whether the replica has raised an alarm, and still has that state. */
+  isAccused = false;
+
+  get mark(): number {
+    return Object(this.contents.states.get(marked.name)?.state).mark ?? 0;
+  }
+
+  set mark(mark: number) {
+    Object(this.contents.states.get(marked.name)?.state).mark = mark;
+  }
+
+  override apply(command: ByteReader, reply: ByteWriter, slot = 0): void {
+    super.apply(command, reply, slot);
+    if (this.hasMachines) this.applied(slot);
+  }
+
+  override restore(parts: Iterable<Uint8Array>): void {
+    super.restore(parts);
+    this.isAccused = false;
+    this.restored();
+  }
+}
+
+function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptions["trust"], seen: Seen): HostingCast {
+  const { randomness, reached, now } = setting;
+  const seconds = (): number => now() / microsecondsPerSecond;
+  const struck = new Map<Damage, { readonly node: number; readonly slot: number }>();
+  const strike = (machine: MarkedMachine, node: number, slot: number): void => {
+    for (const [index, damage] of damages.entries()) {
+      const before = struck.get(damage);
+      const isDue = seconds() >= damage.at && node === (damage.node === "leader" ? cast.leader?.() : damage.node);
+      if (before === undefined ? !isDue : !damage.recurs || before.node !== node || before.slot !== slot) continue;
+      struck.set(damage, { node, slot });
+      machine.mark = index + 1;
+      reached.count("memory-damaged");
+    }
+  };
+  // After the damage, states differ, and a repair may go back to an earlier slot.
+  const report: Report = (checker, message, during) => {
+    const isExpected = checker === "delivery" || (checker === "replicas" && message.startsWith("after slot"));
+    if (struck.size === 0 || !isExpected) setting.report(checker, message, during);
+  };
+  const cast = hostingCast(
+    { ...setting, report },
+    {
+      clocks: new WallClocks(randomness.stream("wall-clocks"), now),
+      codeOf: () => (damages.length > 0 ? [marked] : []),
+      newMachine(node, store, code, time) {
+        const machine = new MarkedMachine(store, code, { ...time, failed: (message) => report("machine", message) });
+        const startedAt = now();
+        machine.applied = (slot) => strike(machine, node, slot);
+        machine.restored = () => void (now() > startedAt && machine.mark !== 0 && seen.infected.push(node));
+        seen.machines.set(node, machine);
+        return machine;
+      },
+      failed(node, { message }) {
+        if (struck.size === 0) report("comparison", `a false alarm: ${message}`);
+        seen.alarms.push(message);
+        const machine = seen.machines.get(node);
+        if (machine !== undefined) machine.isAccused = message.includes("than the majority");
+      },
+      trustedNode: () => (trust && seconds() >= trust.from && seconds() < trust.until ? trust.node : undefined),
+    },
+  );
+  const sent = cast.watcher.sent.bind(cast.watcher);
+  cast.watcher.sent = (from, to, message) => {
+    sent(from, to, message);
+    if (message.kind !== "Response") return;
+    const isHalted = new ReplyReader().read(message.reply).kind === "halted";
+    if (isHalted && struck.size === 0) report("comparison", `node ${nodeOf(from)} does not answer, without a reason`);
+    if (!isHalted && seen.machines.get(nodeOf(from))?.isAccused === true) {
+      report("comparison", `node ${nodeOf(from)} answers, although it differs from the majority`);
+    }
+  };
+  return {
+    ...cast,
+    backing(role, life) {
+      const newBacking = cast.backing(role, life);
+      if (newBacking === undefined || roleOf(life.address) !== "learner") return newBacking;
+      return (front) => {
+        const backing = newBacking(front);
+        seen.statuses.set(nodeOf(life.address), () => backing.status());
+        return backing;
+      };
+    },
+    unsettled(isUp) {
+      const running = [...seen.machines].filter(([node]) => isUp(addressOf("learner", node)));
+      const silent = running.find(([node]) => seen.statuses.get(node)?.()["halted"] === true);
+      if (silent !== undefined) return `node ${silent[0]} does not answer`;
+      return new Set(running.map(([, { mark }]) => mark)).size > 1 ? "the replicas differ" : cast.unsettled(isUp);
+    },
+  };
+}
