@@ -56,12 +56,13 @@ function measure<State extends object>(
   let calls = 0;
   const call = (command: string): void =>
     apply(() => encodeMachineCommand(input, { machine: name, name: command, input: (calls += 7919) }));
-  const microsecondsOf = (command: string, times = 10_000): number =>
+  const microsecondsOf = (command: string, times = 5000): number =>
     (1000 * msOf(() => Array.from({ length: times }, () => call(command)))) / times;
 
   apply(() => encodeActivate(input, name, 0, 1));
   microsecondsOf("change");
   const [command, throwing] = [microsecondsOf("change"), microsecondsOf("fail")];
+  console.log(`${name}: a command ${command.toFixed(1)} µs, one that throws ${throwing.toFixed(1)} µs`);
   // A snapshot is written one part at a time, and a digest reads eight at once. A command runs after each step.
   const [snapshot, digest] = [1, 8].map((partsAtOnce) => {
     const parts = machine.snapshot(true);
@@ -76,9 +77,9 @@ function measure<State extends object>(
     }
     return `${Math.max(...pauses).toFixed(0)} of ${pauses.reduce((sum, ms) => sum + ms).toFixed(0)} ms`;
   });
+  console.log(`  longest pause: snapshot ${snapshot}, digest ${digest}`);
   const migration = msOf(() => apply(() => encodeActivate(input, name, 1, 2)));
-  console.log(`${name}: a command ${command.toFixed(1)} µs, one that throws ${throwing.toFixed(1)} µs`);
-  console.log(`  longest pause: snapshot ${snapshot}, digest ${digest}, migration ${migration.toFixed(0)} ms`);
+  console.log(`  migration of every entry: ${migration.toFixed(0)} ms`);
 }
 
 measure(
