@@ -2,10 +2,12 @@
  * Opens the data folders that earlier releases have written, by the number of their format.
  */
 import { internalsOf } from "@synod/client/internal";
+import { schedules } from "@synod/machines/internal";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
+import { account } from "./auctions.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 
@@ -74,4 +76,23 @@ test("format 4 opens whole", async () => {
     [2000, 2],
   ]);
   expect(await internalsOf(client)?.accounts(patient)).toMatchObject({ bytes: new TextEncoder().encode("accounts") });
+});
+
+/** One node: a key, two jobs, a schedule, forty payments, a snapshot, a comparison, a job, a payment, and kill -9. */
+test("format 4 with machines opens whole", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-4-with-machines"), data, { recursive: true });
+  const notices: string[] = [];
+  const onNotice = (notice: string): void => void notices.push(notice);
+  await using cluster = await Cluster.start({ data, nodes: 1, placement: "node", machines: [account], onNotice });
+  expect(await cluster.client().get("key", patient)).toBe("value");
+  expect(await cluster.clientOf(account).balance(undefined, patient)).toBe(42);
+  expect(await cluster.clientOf(schedules).status("yearly", patient)).toBeDefined();
+  const mails = cluster.queue<string>("mails");
+  const { waiting, delayed } = await mails.counts(patient);
+  expect(waiting + delayed).toBe(3);
+  const done: string[] = [];
+  await using _worker = mails.work(({ data: mail }) => done.push(mail));
+  await expect.poll(() => done.slice(0, 2)).toEqual(["waiting", "last"]);
+  expect(notices).toEqual([]);
 });
