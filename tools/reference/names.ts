@@ -19,13 +19,19 @@ export const sections: readonly Section[] = [
     `KeyValueClient CallOptions QueryOptions PutOptions WatchOptions Collection TransactionRequest`,
   ),
   section("Locks and elections", "synod", "Lock LockOptions Election"),
+  section(
+    "Queues and schedules",
+    "synod",
+    "Queue QueueOptions AddOptions Job WorkOptions QueueWorker Schedule ScheduledRun",
+  ),
+  section("Testing a machine", "synod/simulator", "testMachine MachineTest"),
   section("Effect", "synod", "ClusterService KeyValue keyValueLayer"),
-  section("Machines with Effect", "synod/cluster/effect", "effectsOf"),
+  section("Machines and jobs with Effect", "synod/cluster/effect", "effectsOf queueOf scheduleOf"),
   section(
     "Errors",
     "synod",
     `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
-    InvalidValue LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+    InvalidValue QueueFull JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
   ),
 ];
 

@@ -99,7 +99,7 @@ function sectionOf({ title, from, names }: Section): string {
 const introduction = `# API reference
 
 The names that a program needs. \`npm run reference\` writes this page from the sources. The guides explain
-[the store](../packages/client/README.md) and [machines](machines.md).`;
+[the store](../packages/client/README.md), [machines](machines.md), and [queues and schedules](jobs.md).`;
 const options = { ...(await resolveConfig(page)), filepath: page };
 const text = await format([introduction, ...sections.map(sectionOf)].join("\n\n"), options);
 if (!process.argv.includes("--check")) writeFileSync(page, text);

@@ -28,6 +28,7 @@ export interface AddOptions extends JobOptions, CallOptions {
   readonly id?: string | undefined;
 }
 
+/** The limits of a queue, and the defaults for its jobs. */
 export interface QueueOptions<Data = unknown, Input = Data> extends JobOptions {
   /** A Standard Schema. `add` checks the data with it, and handlers get its output. */
   readonly schema?: StandardSchema<Input, Data> | undefined;
