@@ -19,7 +19,8 @@ function staysAt(folder: string): Plugin {
     transform(code, id) {
       if (!isAbsolute(id)) return null;
       const place = JSON.stringify(mark + slashed(relative(folder, id)));
-      return code.replaceAll("import.meta.url", `new URL(${place}, import.meta.url).href`);
+      // The URL is undefined if a user bundles this file again as CommonJS.
+      return code.replaceAll("import.meta.url", `(import.meta.url && new URL(${place}, import.meta.url).href)`);
     },
     renderChunk(code, { fileName }) {
       const toFolder = slashed(relative(dirname(fileName), "."));

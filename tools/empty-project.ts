@@ -1,5 +1,6 @@
 import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { projectTools, tryBuiltPrograms } from "./built-programs.ts";
 import { mustRun, run } from "./command.ts";
 import { outputProblems } from "./examples.ts";
 import { startReadmeNodes } from "./readme-nodes.ts";
@@ -72,8 +73,7 @@ const install = async ({ folder, trials, tarballs }: EmptyProject): Promise<read
     private: true,
     type: "module",
     dependencies: Object.fromEntries(trials.map(({ installs: { name } }) => [name, files.get(name)])),
-    // The examples need it.
-    devDependencies: trials.some(({ programs }) => programs !== undefined) ? { zod: "4" } : {},
+    devDependencies: trials.some(({ programs }) => programs !== undefined) ? projectTools : {},
     overrides: Object.fromEntries(files),
   };
   writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
@@ -124,6 +124,7 @@ const runPrograms = async (
       problems.push(...outputProblems(script, finished));
   }
   await endNodes();
+  if (programs !== undefined) problems.push(...(await tryBuiltPrograms(folder, node)));
   for (const command of installs.bin.keys()) {
     const help = await run(node, [join(commands, command), "--help"], folder);
     if (!help.ok || help.stdout.trim() === "") problems.push(`${command} --help failed:\n${help.output}`);

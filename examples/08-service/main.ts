@@ -1,25 +1,51 @@
-// Three instances of a service, each with a node of the cluster inside. Run it with `npx node examples/08-node-in-your-service/main.ts`.
+// Starts three instances of service.ts, each with a node of the cluster inside, and kills one of them.
+// Run it with `npx node examples/08-service/main.ts`. To run a bundle of the service instead, name it as the argument.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { EventEmitter, once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { Effect } from "effect";
 import { initCluster } from "synod/node/init";
-import { startService } from "./service.ts";
+import { freePorts } from "synod/transports/network";
 
-// Creates a folder for each node and one for clients, with certificates, as `npx synod init --host 1=127.0.0.1:4502 ...` does.
-const dir = await mkdtemp(join(tmpdir(), "node-in-your-service-"));
-const hosts = new Map([1, 2, 3].map((node) => [node, `127.0.0.1:${4500 + 2 * node}`]));
+const [service = join(import.meta.dirname, "service.ts")] = process.argv.slice(2);
+const ports = await freePorts(6);
+
+// Creates a folder for each node and one for clients, with certificates, as `npx synod init` does.
+const dir = await mkdtemp(join(tmpdir(), "synod-service-"));
+const hosts = new Map([1, 2, 3].map((node) => [node, `127.0.0.1:${ports[node + 2]}`]));
 const { nodes, client } = await Effect.runPromise(Effect.scoped(initCluster({ dir, hosts })));
 
-// In production each instance runs on a machine of its own.
-const [first, second, third] = await Promise.all(nodes.map(({ folder }) => startService(folder, client)));
+// In production each instance runs on a host of its own.
+const printed = new EventEmitter();
+const [shipped, reported] = [once(printed, "shipped 2"), once(printed, "reported")];
+const instances = nodes.map(({ folder }, index) => {
+  const words = [service, join(folder, "node.yaml"), join(client, "synod.yaml"), String(ports[index])];
+  const child = spawn(process.execPath, words, { env: { ...process.env, SYNOD_OBSERVE: "127.0.0.1:0" } });
+  process.once("exit", () => child.kill("SIGKILL"));
+  const lines = createInterface(child.stdout).on("line", (line) => printed.emit(line.replace(/ \S+Z$/, "")));
+  const log = text(child.stderr);
+  return {
+    child,
+    started: once(lines, "line"),
+    ended: once(child, "exit").then(async ([code]) => assert(!code, await log)),
+    order: async (item: string) => (await fetch(`http://127.0.0.1:${ports[index]}/${item}`, { method: "POST" })).text(),
+  };
+});
+const [first, second, third] = instances;
 assert(first && second && third);
+await Promise.all(instances.map(({ started }) => started));
 
-await first.store.put("greeting", "hello");
-await second.stop(); // two of three nodes are enough
-assert.equal(await third.store.get("greeting"), "hello");
-console.log(`the third instance reads what the first one wrote: ${await third.store.get("greeting")}`);
+assert.equal(await first.order("vase"), "1");
+first.child.kill("SIGKILL"); // two of three nodes are enough
+assert.equal(await second.order("lamp"), "2");
+await Promise.all([shipped, reported]);
+console.log("one instance was killed; the others took the second order, and shipped it");
 
-await Promise.all([first.stop(), third.stop()]);
+for (const { child } of [second, third]) child.kill();
+await Promise.all(instances.map(({ ended }) => ended));
 await rm(dir, { recursive: true });

@@ -47,7 +47,7 @@ export class Program {
 
   /** Starts the program, which ends with the test. */
   constructor(...words: readonly string[]) {
-    const child = spawn(process.execPath, [...program(), ...words], {
+    const child = spawn(process.execPath, [...this.command(), ...words], {
       stdio: ["pipe", "pipe", "pipe"],
     });
     this.#child = child;
@@ -70,6 +70,11 @@ export class Program {
       child.kill("SIGKILL");
       await this.ended;
     });
+  }
+
+  /** The arguments of Node before the words. */
+  protected command(): readonly string[] {
+    return program();
   }
 
   get pid(): number {
@@ -110,6 +115,12 @@ export class Program {
     await this.#until(() => this.rest().length >= count);
   }
 
+  /** Waits for a text on stdout. Returns the pattern's first group. */
+  async printed(pattern: RegExp): Promise<string | undefined> {
+    await this.#until(() => pattern.test(this.#stdout));
+    return pattern.exec(this.#stdout)?.[1];
+  }
+
   /** Waits for a notice on stderr. */
   async noticed(pattern: RegExp): Promise<void> {
     await this.#until(() => pattern.test(this.#stderr));
@@ -132,6 +143,13 @@ export class Program {
         this.#heard = resolve;
       });
     }
+  }
+}
+
+/** A user's program that imports `synod`. The first word is its file. */
+export class Script extends Program {
+  protected override command(): readonly string[] {
+    return program().slice(0, -1);
   }
 }
 
