@@ -2,8 +2,9 @@
  * Runs the chosen log through the model of the store. So the checkers know what the store must have contained at each
  * revision, which changes led there, which leases there are, and how each transaction must have ended.
  */
-import type { KeyChange, KeyRange, KeyRecord } from "@synod/machines";
-import { byteString } from "@synod/wire";
+import { newStore, type KeyChange, type KeyRange, type KeyRecord } from "@synod/machines";
+import { ByteReader, byteString } from "@synod/wire";
+import type { Report } from "../base/violation.ts";
 import { LeaseChecker } from "./leases.ts";
 import { readCommand } from "./model/commands.ts";
 import { StoreModel, type Change, type Outcome, type Version } from "./model/store-model.ts";
@@ -21,12 +22,15 @@ export class RecordedStore {
   /** The highest revision that any client has received in an answer. */
   #known = 0;
   readonly #model: StoreModel;
+  readonly #report: Report;
+  readonly #touches = newStore().touches;
   /** How each transaction has ended, by its bytes. */
   readonly #outcomes = new Map<string, Outcome & { readonly revision: number }>();
 
   constructor(hasRevisions: boolean, ...parts: ConstructorParameters<typeof LeaseChecker>) {
     this.#model = new StoreModel(hasRevisions);
     this.leases = new LeaseChecker(...parts);
+    this.#report = parts[1];
   }
 
   /** The present revision; 0 as long as the store has none. */
@@ -67,11 +71,22 @@ export class RecordedStore {
     return this.#outcomes.get(byteString(command));
   }
 
+  /** The store must name each key that a command writes, or a watch of that key would go on waiting. */
+  #mustWake(command: Uint8Array, changes: readonly Change[], slot: number): void {
+    const named = new Set<string | undefined>();
+    this.#touches(new ByteReader(command), (key, writes) => void (writes && named.add(key)));
+    const missed = named.has(undefined) ? undefined : changes.find(({ key }) => !named.has(key));
+    if (missed !== undefined)
+      this.#report("changes", `a command in slot ${slot} writes ${missed.key}, but wakes no watch of that key`);
+  }
+
   #run(slot: number, bytes: Uint8Array, isDue: boolean): void {
     const model = this.#model;
     const command = readCommand(bytes);
     const outcome = model.apply(command, slot);
-    this.changes.push(...model.changes.slice(this.changes.length).map(changeOf));
+    const changes = model.changes.slice(this.changes.length);
+    this.changes.push(...changes.map(changeOf));
+    if (changes.length > 0) this.#mustWake(bytes, changes, slot);
     const { lease } = outcome;
     if (command.kind === "transaction") this.#outcomes.set(byteString(bytes), { ...outcome, revision: model.revision });
     else if (command.kind === "grant" && lease !== undefined) this.leases.granted(lease, command.ttlSeconds, slot);

@@ -21,6 +21,12 @@ export class StaleReadsChecker {
   /** For each read, the time before which all chosen values must be in its answer. */
   readonly #since = new Map<string, number>();
 
+  /** The reads that only a learner has received, so that no leader confirms them. */
+  readonly #unconfirmed = new Set<string>();
+  /** When each question of a learner to the leader was first sent, and for each node the latest that was answered. */
+  readonly #askedAt = new Map<string, number>();
+  readonly #freshAt = new Map<number, number>();
+
   /** @param now the simulated time in microseconds */
   constructor(now: () => number, report: Report) {
     this.#now = now;
@@ -35,13 +41,35 @@ export class StaleReadsChecker {
   /** Any answer to a copy of a read is valid for all copies, so the first arrival counts. */
   arrives(read: ReplicaRead, ageMicroseconds: number): void {
     const key = keyOf(read);
-    if (!this.#since.has(key)) this.#since.set(key, this.#now() - ageMicroseconds);
+    if (ageMicroseconds === 0) this.#unconfirmed.delete(key);
+    if (this.#since.has(key)) return;
+    this.#since.set(key, this.#now() - ageMicroseconds);
+    if (ageMicroseconds > 0) this.#unconfirmed.add(key);
+  }
+
+  /** A learner asks the leader how far its state must be. */
+  asks(question: ReplicaRead): void {
+    if (!this.#askedAt.has(keyOf(question))) this.#askedAt.set(keyOf(question), this.#now());
+  }
+
+  /** A learner receives the leader's answer to a read, which may be its own question. */
+  confirms(read: ReplicaRead): void {
+    const askedAt = this.#askedAt.get(keyOf(read)) ?? 0;
+    this.#freshAt.set(read.node, Math.max(askedAt, this.#freshAt.get(read.node) ?? 0));
   }
 
   /** A replica answers any read from the state after a slot. */
   answers(read: ReplicaRead, slot: number): void {
+    const since = this.#since.get(keyOf(read)) ?? 0;
+    // The node cannot know whether anything was chosen after its question.
+    if (this.#unconfirmed.has(keyOf(read)) && (this.#freshAt.get(read.node) ?? 0) < since) {
+      return this.#report(
+        "reads",
+        `node ${read.node} answers a read, but its last confirmed question is older than the read accepts`,
+      );
+    }
     const nextAt = this.#chosenAt[slot];
-    if (nextAt === undefined || nextAt >= (this.#since.get(keyOf(read)) ?? 0)) return;
+    if (nextAt === undefined || nextAt >= since) return;
     const age = `${Math.floor((this.#now() - nextAt) / 1000)} ms ago, which is longer than the read accepts`;
     this.#report("reads", `node ${read.node} answers a read at slot ${slot}, but the next slot was chosen ${age}`);
   }

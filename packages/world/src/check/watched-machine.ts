@@ -1,6 +1,7 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
 import { isExhaustion, RefusalError, type Recent, type StateMachine } from "@synod/machines";
-import { ByteReader, crc32c, DecodeError, type ByteWriter } from "@synod/wire";
+import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire";
+import type { Report } from "../base/violation.ts";
 
 /** Stands for the answer to a refused command. It is not a valid checksum. */
 export const refusedAnswer = -1;
@@ -51,8 +52,12 @@ export class WatchedMachine implements StateMachine {
   #answers: number[] = [];
   #beginnings: Uint8Array[] = [];
   #replyBytes = 0;
+  /** The queries that have run since the state was last replaced. */
+  readonly #asked = new Set<string>();
+  readonly #report: Report | undefined;
 
-  constructor(machine: StateMachine) {
+  constructor(machine: StateMachine, report?: Report) {
+    this.#report = report;
     this.name = machine.name;
     this.touches = machine.touches;
     this.due = machine.due;
@@ -113,6 +118,14 @@ export class WatchedMachine implements StateMachine {
   }
 
   query(query: ByteReader, reply: ByteWriter, recent?: Recent): void {
+    const bytes = byteString(query.source, query.offset, query.endOffset);
+    if (recent?.knownThrough !== undefined && !this.#asked.has(bytes)) {
+      this.#report?.(
+        "watches",
+        "a long poll is told that it has missed nothing, although a snapshot has replaced the state",
+      );
+    }
+    this.#asked.add(bytes);
     this.#machine.query(query, reply, recent);
   }
 
@@ -122,6 +135,7 @@ export class WatchedMachine implements StateMachine {
 
   restore(parts: Iterable<Uint8Array>): void {
     this.#attempt("restore", () => this.#machine.restore(parts));
+    this.#asked.clear();
   }
 
   #attempt<Result>(method: keyof typeof consequences, act: () => Result): Result {

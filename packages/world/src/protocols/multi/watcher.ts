@@ -57,10 +57,22 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
   override sent(from: Address, to: Address, message: multi.Message): void {
     // This message is examined for each receiver.
     if (message.kind === "Probe") this.#reached.probes(nodeOf(from), nodeOf(to), message.round);
+    if (message.kind === "Trim" && roleOf(from) === "learner") this.#tellsOfSnapshot(from, nodeOf(to), message.slot);
     super.sent(from, to, message);
   }
 
+  /** A learner whose state includes a change of members must know of the change. */
+  #tellsOfSnapshot(learner: Address, node: number, slot: number): void {
+    const electorates = this.#checkers.consensus.electorates.since(slot + 1);
+    if (node === nodeOf(learner) || electorates.some(({ membership }) => membership.members.includes(node))) return;
+    this.#options.report(
+      "copies",
+      `${showAddress(learner)} has a snapshot of slot ${slot}, but still takes node ${node} for a member`,
+    );
+  }
+
   received(from: Address, to: Address, message: multi.Message): void {
+    if (message.kind === "ReadAt") this.#checkers.staleReads.confirms({ node: nodeOf(to), ...message });
     if (message.kind !== "Read" && message.kind !== "StaleRead") return;
     const { reads, staleReads } = this.#checkers;
     const read = { client: from, query: message.query };
@@ -210,6 +222,8 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
 
   protected sentByLearner(from: Address, message: multi.Message): void {
     switch (message.kind) {
+      case "Read":
+        return this.#checkers.staleReads.asks({ node: nodeOf(from), client: from, query: message.query });
       case "Request":
         // Commands that were due, such as the expiry of a lease.
         return this.#checkers.asked.asks(message.command);

@@ -70,6 +70,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   readonly #replicas: ReplicasChecker;
   readonly #once: OnceChecker;
   readonly #reached: Tally;
+  readonly #report: Report;
   readonly #unordered: Unordered | undefined;
   readonly #mostSessions: number;
   /** For each node, a function that compares the state of its replica with those of others. */
@@ -91,6 +92,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
     this.#mostSessions = mostSessions;
     this.#once = new OnceChecker(report, mostSessions);
     this.#reached = reached;
+    this.#report = report;
   }
 
   /** Passes newly chosen values to all checkers. */
@@ -125,7 +127,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
     newReplica = (watched: ReplicaOptions): Replica => new Replica(watched),
   ): Replica {
     const { node } = options;
-    const machine = new WatchedMachine(options.machine);
+    const machine = new WatchedMachine(options.machine, this.#report);
     const replica = newReplica({ ...options, machine, mostSessions: this.#mostSessions });
     this.#store?.leases.starts(node);
     const compare = watchReplica(replica, {
