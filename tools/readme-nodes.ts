@@ -1,9 +1,10 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mustRun } from "./command.ts";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 
-/** An example that contains this path needs running nodes. */
-const clientFolder = "D/client/";
+/** An example that contains the first address needs running nodes. */
+const peers = ["127.0.0.1:4400", "127.0.0.1:4402", "127.0.0.1:4404"] as const;
 
 const start = (command: readonly [string, ...string[]], folder: string): Promise<ChildProcess> =>
   new Promise((resolve, reject) => {
@@ -12,7 +13,7 @@ const start = (command: readonly [string, ...string[]], folder: string): Promise
     let said = "";
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       said += text;
-      if (said.includes(" runs at ")) resolve(child);
+      if (said.includes(" runs node ")) resolve(child);
     });
     child.on("error", reject).on("exit", () => reject(new Error(`${command.join(" ")} has ended:\n${said}`)));
   });
@@ -29,10 +30,11 @@ export const startReadmeNodes = async (
   node: string,
   synod: string,
 ): Promise<() => Promise<void>> => {
-  if (!examples.some((example) => example.includes(clientFolder))) return async () => undefined;
-  await mustRun(node, [synod, "init", "--nodes", "3", "--dir", "D"], folder);
+  if (!examples.some((example) => example.includes(`endpoints: ["${peers[0]}"]`))) return async () => undefined;
+  writeFileSync(join(folder, "secret"), "the secret of the README\n");
+  const words = [synod, "node", "--peers", peers.join(), "--secret-file", "secret"];
   const starts = await Promise.allSettled(
-    [1, 2, 3].map((number) => start([node, synod, "node", "--config", `D/node${number}/node.yaml`], folder)),
+    peers.map((peer, index) => start([node, ...words, "--listen", peer, "--data", `peer${index}`], folder)),
   );
   const nodes = starts.flatMap((each) => (each.status === "fulfilled" ? [each.value] : []));
   const stop = async (): Promise<void> => {
