@@ -18,7 +18,7 @@ test.each([
   ["founded-without-proposals", "slow", "founds a second cluster"],
   ["founded-beside-a-survivor", "wiped", "founds a second cluster"],
   ["late-founder-from-an-old-copy", "copied", "has run it with another disk"],
-  ["unreachable-member-removed", "wiped", "it is in the list of"],
+  ["unreachable-member-removed", "shrinking", "it is in the list of"],
 ])("exploring finds %s in the case %s", (name, begins, rule) => {
   expect(explored({ kind: "exhibit", name }, begins).violation?.rule).toContain(rule);
 });
