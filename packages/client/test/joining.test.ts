@@ -25,12 +25,11 @@ test.each([
     ];
   };
   const change = async (): Promise<string> => {
-    await new Promise((resolve) => setTimeout(resolve, 30_000));
+    await vi.advanceTimersByTimeAsync(30_000);
     if (copySeconds < 100 || seconds() < 100)
       throw new ChangeRefused({ reason: "the new node has not caught up in time" });
     return `done at ${seconds()}`;
   };
   const outcome = whileCopying(change, roles, {}, globalThis).catch(() => `failed at ${seconds()}`);
-  await vi.advanceTimersByTimeAsync(200_000);
   expect(await outcome).toBe(expected);
 });
