@@ -24,11 +24,8 @@ interface Contender {
 }
 
 const host = "127.0.0.1";
-const loads = [
-  { concurrency: 1, jobs: 1000 },
-  { concurrency: 10, jobs: 5000 },
-  { concurrency: 100, jobs: 20_000 },
-];
+const concurrencies = [100, 10, 1];
+const addingMs = 1500;
 const data = { to: "ada@example.com", subject: "Your order has been shipped", order: 12_345 };
 const children: ChildProcess[] = [];
 /** Workers of BullMQ that are closing. */
@@ -92,37 +89,37 @@ async function startBullMq(folder: string): Promise<Contender> {
   };
 }
 
-/** The added and the completed jobs per second. */
-async function measure(queue: Contender, { concurrency, jobs }: (typeof loads)[number]): Promise<readonly number[]> {
-  const perSecond = async (work: () => Promise<unknown>): Promise<number> => {
-    const start = performance.now();
-    await work();
-    return (1000 * jobs) / (performance.now() - start);
-  };
+/** Adds jobs for a while, and then completes them. Returns the added and the completed jobs per second. */
+async function measure(queue: Contender, concurrency: number): Promise<readonly number[]> {
+  let jobs = 0;
+  const start = performance.now();
   const caller = async (): Promise<void> => {
-    for (let left = jobs / concurrency; left > 0; left--) await queue.add(data);
+    for (; performance.now() < start + addingMs; jobs++) await queue.add(data);
   };
-  const added = await perSecond(() => Promise.all(Array.from({ length: concurrency }, caller)));
-  const completed = await perSecond(() => queue.work(concurrency, jobs));
+  await Promise.all(Array.from({ length: concurrency }, caller));
+  const added = performance.now();
+  await queue.work(concurrency, jobs);
+  const completed = performance.now();
   await Promise.all(closing.splice(0));
-  return [added, completed];
+  return [added - start, completed - added].map((milliseconds) => (1000 * jobs) / milliseconds);
 }
 
 async function compare(folder: string, rounds: number): Promise<void> {
   const contenders = [await startSynod(folder), await startBullMq(folder)];
-  for (const each of contenders) await measure(each, { concurrency: 20, jobs: 10_000 });
+  // These runs only warm up the code.
+  for (const each of [...contenders, ...contenders]) await measure(each, 100);
   console.log(
     "| concurrency | completed: Synod | BullMQ | added: Synod | BullMQ |\n| ---: | ---: | ---: | ---: | ---: |",
   );
-  for (const load of loads) {
+  for (const concurrency of concurrencies) {
     const runs = contenders.map((): (readonly number[])[] => []);
     for (let round = 0; round < rounds; round++) {
-      for (const [index, each] of contenders.entries()) runs[index]?.push(await measure(each, load));
+      for (const [index, each] of contenders.entries()) runs[index]?.push(await measure(each, concurrency));
     }
     const medians = [1, 0].flatMap((phase) =>
       runs.map((each) => each.map((run) => run[phase] ?? 0).toSorted((one, other) => one - other)[rounds >> 1] ?? 0),
     );
-    console.log(`| ${[load.concurrency, ...medians.map((median) => grouped(Math.round(median)))].join(" | ")} |`);
+    console.log(`| ${[concurrency, ...medians.map((median) => grouped(Math.round(median)))].join(" | ")} |`);
   }
   for (const each of contenders) await each.close();
 }

@@ -1,11 +1,14 @@
 /**
- * Locks, watches and reads of ranges without promises, for the simulated world: the same code as a `KeyValueClient` runs.
+ * Locks, watches, reads of ranges, workers and schedules without promises, for the simulated world: the same code as clients run.
  */
 export type { Lock, LockOptions } from "./key-value/lock.ts";
 export { encodeWhere, lockStoreOf, readRevision, type LockStore } from "./key-value/lock-store.ts";
-export { answerTo, nextOf, run, type Routine, type Telling } from "./base/routine.ts";
+export { answerTo, both, nextOf, run, type Routine, type Telling } from "./base/routine.ts";
 export { takeLock } from "./key-value/take-lock.ts";
 export type { Time } from "./base/time.ts";
 export { watch, type Told, type WatchOptions } from "./key-value/watching.ts";
 export { tellChanges } from "./key-value/changes.ts";
 export { readRange, type ReadPage } from "./key-value/whole-range.ts";
+export { command, pause, until, type Link } from "./jobs/link.ts";
+export { ScheduleLoop } from "./jobs/schedule-loop.ts";
+export { WorkerLoop } from "./jobs/worker-loop.ts";

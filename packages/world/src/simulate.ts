@@ -2,6 +2,7 @@
  * The protocols that run in the world, and one run of any of them.
  */
 import { checkOptions, type RunOptions } from "./run/options.ts";
+import { withJobs } from "./jobs/job-cast.ts";
 import { newBasicProtocol } from "./protocols/basic/basic.ts";
 import { newByzantineProtocol } from "./protocols/byzantine/byzantine.ts";
 import { newDerechoProtocol } from "./protocols/derecho/derecho.ts";
@@ -36,7 +37,7 @@ export function simulationOf<Message extends { readonly kind: string }, Entry ex
 /** Every protocol has one line here. */
 export const simulations: readonly Simulation[] = [
   simulationOf(newBasicProtocol()),
-  simulationOf(newMultiProtocol()),
+  simulationOf(withJobs(newMultiProtocol())),
   simulationOf(newFastProtocol()),
   simulationOf(newByzantineProtocol()),
   simulationOf(newFastByzantineProtocol()),

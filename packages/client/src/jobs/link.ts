@@ -45,7 +45,11 @@ export function* command<Machine extends MachineDefinition, Name extends keyof M
 /** Asks for the present answer of a query, and then waits with long polls until `select` returns something for it. */
 export function* until<Machine extends MachineDefinition, Name extends keyof Machine["queries"] & string, Selected>(
   { session }: Link,
-  query: { readonly machine: Machine; readonly name: Name; readonly input: string },
+  query: {
+    readonly machine: Machine;
+    readonly name: Name;
+    readonly input: InputOf<Machine["queries"][Name], undefined>[0];
+  },
   select: (answer: AnswerOf<Machine["queries"][Name]>) => Selected | undefined,
   signal: AbortSignal,
 ): Routine<Selected> {

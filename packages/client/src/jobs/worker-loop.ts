@@ -32,6 +32,7 @@ const maxOutcomes = 500;
 const extensions = 3;
 /** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
 const trustedShare = 0.8;
+const tooSlow = "its worker did not reach the cluster within visibilityTimeoutMs";
 
 export class WorkerLoop {
   readonly #link: Link;
@@ -107,6 +108,7 @@ export class WorkerLoop {
   *#report(): Routine<void> {
     const { queue, visibilityTimeoutMs: timeoutMs } = this.#settings;
     const ended = this.#ended.slice(0, maxOutcomes);
+    const wereHeldBack = this.#taken.length > 0;
     const released = this.#closing.signal.aborted ? this.#taken : [];
     const report: WorkerReport = {
       queue,
@@ -115,7 +117,7 @@ export class WorkerLoop {
       completed: ended.filter(({ error }) => error === undefined).map(({ job }) => job.id),
       failed: ended.flatMap(({ job, error }) => (error === undefined ? [] : [[job.id, error] as const])),
       released: released.map(({ id }) => id),
-      wanted: this.#taken.length > 0 ? 0 : Math.min(this.#room, jobLimits.pageJobs),
+      wanted: wereHeldBack ? 0 : Math.min(this.#room, jobLimits.pageJobs),
     };
     const sentAt = this.#link.time.now();
     try {
@@ -137,10 +139,17 @@ export class WorkerLoop {
       if (!hasNotRun(failure)) this.#loseAll("its worker has lost its session");
       return yield* this.#recover(failure, this.#halted.signal);
     }
-    while (!this.#closing.signal.aborted && this.#leaseAge < timeoutMs / 2) {
-      const job = this.#taken.shift();
-      if (job === undefined) break;
-      this.#start(job);
+    if (!this.#closing.signal.aborted) this.#startTaken(wereHeldBack);
+  }
+
+  /** After a late answer, as in a failover, the lease is extended first. If that is late, too, the timeout is too short. */
+  #startTaken(wereHeldBack: boolean): void {
+    const share = this.#leaseAge / this.#settings.visibilityTimeoutMs;
+    if (!wereHeldBack && share >= 1 / extensions) return;
+    for (const job of this.#taken.splice(0)) {
+      const attempt: Attempt = { job, lost: new AbortController() };
+      if (share < trustedShare) this.#start(attempt);
+      else this.#giveUp(attempt, tooSlow);
     }
   }
 
@@ -167,11 +176,10 @@ export class WorkerLoop {
     yield* pause(this.#link, isBusy ? 10 : pauseMs, signal);
   }
 
-  #start(job: TakenJob): void {
-    const attempt: Attempt = { job, lost: new AbortController() };
+  #start(attempt: Attempt): void {
     this.#running.add(attempt);
     this.#busy += 1;
-    this.#settings.start(job, attempt.lost, (error) => {
+    this.#settings.start(attempt.job, attempt.lost, (error) => {
       this.#busy -= 1;
       this.#end(attempt, error?.slice(0, jobLimits.errorLength));
     });
@@ -201,20 +209,22 @@ export class WorkerLoop {
   #tick(): void {
     if (this.#link.isClosed()) return this.#halt("its cluster was closed");
     if (this.#leaseAge >= trustedShare * this.#settings.visibilityTimeoutMs) {
-      this.#giveUpRunning("its worker did not reach the cluster within visibilityTimeoutMs");
+      this.#giveUpRunning(tooSlow);
     }
     this.#changed.end();
   }
 
-  /** Tells the handlers to stop, and lets their attempts fail. */
   #giveUpRunning(reason: string): void {
-    for (const attempt of [...this.#running]) {
-      this.#running.delete(attempt);
-      attempt.error = reason;
-      this.#ended.push(attempt);
-      this.#tell(attempt, reason);
-      this.#changed.end();
-    }
+    for (const attempt of [...this.#running]) this.#giveUp(attempt, reason);
+  }
+
+  /** Tells the handler to stop, and lets the attempt fail. */
+  #giveUp(attempt: Attempt, reason: string): void {
+    this.#running.delete(attempt);
+    attempt.error = reason;
+    this.#ended.push(attempt);
+    this.#tell(attempt, reason);
+    this.#changed.end();
   }
 
   #loseAll(reason: string): void {

@@ -16,7 +16,7 @@ export type HostingCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
 type Facts = Versions["facts"];
 
 export interface Hosting {
-  readonly clocks: WallClocks;
+  readonly clocks: Pick<WallClocks, "of">;
   /** The definitions with which a node starts now. */
   codeOf(node: number): readonly MachineDefinition[];
   /** Creates the `StoreWithMachines` of a node that starts. */
@@ -30,9 +30,9 @@ export interface Hosting {
 /** Replicas compare more often than real ones, so that comparisons meet the faults of a short run. */
 const intervalsMs = [30, 200, 1000];
 
-export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
+export function hostingCast(setting: Setting, hosting: Hosting, parts?: Partial<MultiParts>): HostingCast {
   const nodes = new Nodes(setting, hosting);
-  const cast = newMultiProtocol(nodes.parts).cast(setting);
+  const cast = newMultiProtocol({ ...nodes.parts, ...parts }).cast(setting);
   const { watcher } = cast;
   const sent = watcher.sent.bind(watcher);
   watcher.sent = (from, to, message) => {

@@ -55,6 +55,8 @@ export interface MultiParts extends RoleLogParts, LockParts, StoreParts {
   comesBack(surroundings: PersonSurroundings<ServiceMessage>): Address;
   /** Whether clients accept old answers to some reads. */
   staleReads(randomness: Randomness): boolean;
+  /** Receives the checkers, which must hear of the commands of any further clients. */
+  checkedBy(checkers: MultiCheckers): void;
 }
 
 const realParts: MultiParts = {
@@ -72,6 +74,7 @@ const realParts: MultiParts = {
   session: (options) => new Session(options),
   comesBack: ({ move }) => move(),
   staleReads: drawStaleReads,
+  checkedBy: () => undefined,
 };
 
 /** @param replaced parts that replace the real ones */
@@ -98,6 +101,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const { nodes, quorums } = sound;
   const { membersChange } = setting;
   const checkers = new MultiCheckers({ ...sound, lease: configuration.lease }, setting);
+  parts.checkedBy(checkers);
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
   const replicas = new Replicas<multi.Message, multi.Entry>({

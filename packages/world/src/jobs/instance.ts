@@ -1,0 +1,148 @@
+/**
+ * An instance of a service, with the real worker and the real schedule. Its handlers take time and may fail. Its process may pause,
+ * close gracefully or end without a message, and then another one begins.
+ */
+import { both, command, run, ScheduleLoop, WorkerLoop, type Routine } from "@synod/client/routines";
+import { schedules, type TakenJob } from "@synod/machines/internal";
+import { JobPerson, queueName, type JobPersonOptions } from "./job-person.ts";
+import type { Handling } from "./queue-checker.ts";
+import type { ScheduleChecker } from "./schedule-checker.ts";
+
+export interface InstanceOptions extends JobPersonOptions {
+  readonly schedule: ScheduleChecker;
+  readonly everyMs: number;
+  readonly report: (checker: string, message: string) => void;
+}
+
+/** These timeouts are shorter than in real programs, so that many workers lose jobs within seconds. */
+const timeoutMs = { least: 400, most: 1200 };
+/** After a pause, a process needs a tick to notice what has happened. */
+const wakingMs = 30;
+const ignore = (): void => undefined;
+
+export class Instance extends JobPerson {
+  readonly #options: InstanceOptions;
+  #worker: WorkerLoop | undefined;
+  #schedule: ScheduleLoop | undefined;
+  #awakeAt = 0;
+  #isClosing = false;
+  /** The number of runs when the faults had ended. */
+  #runsBefore = Infinity;
+
+  constructor(options: InstanceOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  get satisfied(): boolean {
+    return this.#options.schedule.runs > this.#runsBefore;
+  }
+
+  get waitsFor(): string {
+    return `${this.name} waits for a scheduled run`;
+  }
+
+  begin(): void {
+    if (this.#worker === undefined) this.#startProcess();
+  }
+
+  override finish(): void {
+    super.finish();
+    this.#runsBefore = this.#options.schedule.runs;
+  }
+
+  /** The cluster can only come to rest when the schedule has ended. */
+  override tick(): void {
+    super.tick();
+    const schedule = this.#schedule;
+    if (schedule === undefined || !this.satisfied) return;
+    this.#schedule = undefined;
+    run(schedule.close(Infinity), ignore, ignore);
+  }
+
+  #startProcess(): void {
+    this.#isClosing = false;
+    this.#awakeAt = 0;
+    this.#schedule = undefined;
+    this.#worker = this.#newWorker();
+    this.#joinSchedule();
+    this.#misbehave();
+  }
+
+  #misbehave(): void {
+    const { randomness } = this.surroundings;
+    this.after(randomness.integer(100, 2500), () => {
+      if (this.isFinishing) return;
+      const restart = (): void => {
+        this.startAnew();
+        this.#startProcess();
+      };
+      const way = randomness.pick(["ends", "closes", "pauses"]);
+      if (way === "ends") return restart();
+      if (way === "closes") return run(this.#close(randomness.pick([0, 2000])), () => this.after(0, restart), ignore);
+      const pauseMs = randomness.integer(0, 2 * timeoutMs.most);
+      this.process.pause(pauseMs);
+      this.#awakeAt = this.#options.now() + 1.1 * pauseMs + wakingMs;
+      this.after(pauseMs, () => this.#misbehave());
+    });
+  }
+
+  *#close(deadlineMs: number): Routine<void> {
+    this.#isClosing = true;
+    const [worker, schedule] = [this.#worker, this.#schedule];
+    if (worker && schedule) yield* both(worker.close(deadlineMs), schedule.close(deadlineMs));
+    else if (worker) yield* worker.close(deadlineMs);
+  }
+
+  #newWorker(): WorkerLoop {
+    const { randomness } = this.surroundings;
+    const { queue, now, reached, report } = this.#options;
+    const { process } = this;
+    const concurrency = randomness.pick([1, 3, 8]);
+    const unreported: Handling[] = [];
+    let running = 0;
+    const link = this.link(() => {
+      const reported = [...unreported];
+      return () => unreported.splice(0, reported.length).forEach((each) => (each.isReported = true));
+    });
+    const start = (job: TakenJob, { signal }: AbortController, ended: (error?: string) => void): void => {
+      const isAwake = (): boolean => !process.isOver && now() > this.#awakeAt;
+      const handling: Handling = { ...job, startedAt: now(), signal, isAwake };
+      queue.starts(handling);
+      reached(job.attempt === 1 ? "jobs-started" : "jobs-repeated");
+      if (++running > concurrency) report("queue", `${this.name} runs ${running} jobs, but may run ${concurrency}`);
+      signal.addEventListener("abort", () => reached("jobs-lost"));
+      this.after(randomness.integer(0, randomness.pick([0, 0, 50, 50, 50, 2000])), () => {
+        handling.ended = { hasFailed: randomness.chance(0.25), at: now() };
+        unreported.push(handling);
+        running -= 1;
+        ended(handling.ended.hasFailed ? "it has failed" : undefined);
+      });
+    };
+    const visibilityTimeoutMs = randomness.integer(timeoutMs.least, timeoutMs.most);
+    return new WorkerLoop(link, { queue: queueName, concurrency, visibilityTimeoutMs, start, onError: ignore });
+  }
+
+  #joinSchedule(): void {
+    const { schedule, everyMs, now, reached } = this.#options;
+    const name = "schedule";
+    let askedAt = 0;
+    const link = this.link(() => {
+      askedAt = now();
+      return schedule.asks();
+    });
+    const start = (scheduledAt: number, _signal: AbortSignal, ended: () => void): void => {
+      schedule.starts({ scheduledAt, askedAt, startedAt: now() });
+      reached(askedAt > scheduledAt + everyMs ? "runs-missed" : "runs-started");
+      this.after(this.surroundings.randomness.integer(0, everyMs), ended);
+    };
+    const nextTime = (_rule: string, after: number): number => (Math.floor(after / everyMs) + 1) * everyMs;
+    run(
+      command(this.link(), schedules, "define", { name, rule: "interval" }, new AbortController().signal),
+      () => {
+        if (!this.#isClosing) this.#schedule = new ScheduleLoop(link, { name, nextTime, start, onError: ignore });
+      },
+      () => this.after(50, () => this.#joinSchedule()),
+    );
+  }
+}

@@ -1,0 +1,77 @@
+/** Runs of Multi-Paxos whose clients use a queue and a schedule instead of the store. */
+import { builtInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
+import { microsecondsPerMillisecond } from "../base/clock.ts";
+import { hostingCast, type HostingCast } from "../machines/hosting.ts";
+import type { Setting } from "../protocol.ts";
+import { accessOf, type MultiProtocol } from "../protocols/multi/multi.ts";
+import { keyValueWorkload } from "../workloads/key-value.ts";
+import { Instance } from "./instance.ts";
+import type { JobPersonOptions } from "./job-person.ts";
+import { Producer } from "./producer.ts";
+import { QueueChecker } from "./queue-checker.ts";
+import { ScheduleChecker } from "./schedule-checker.ts";
+
+/** The probability that a run has these clients, if nothing else was drawn or asked for that they would replace. */
+const chance = 0.2;
+/** The clocks of two nodes differ by at most this. Workers are told of a loss in time only if clocks are roughly right. */
+const skewMs = 10;
+const startMs = Date.UTC(2030, 0, 1);
+
+/** Gives some runs of the protocol to queues and schedules. The other runs stay as they are. */
+export function withJobs(protocol: MultiProtocol): MultiProtocol {
+  return {
+    ...protocol,
+    cast(setting) {
+      const { machine, workload, locksAndWatches, leasesAndTransactions, earlierStore } = setting;
+      const isFree = [machine, workload, locksAndWatches, leasesAndTransactions, earlierStore].every(
+        (each) => each === undefined,
+      );
+      const isPlain = !setting.membersChange && !setting.isMild && !setting.longValues;
+      return isFree && isPlain && setting.randomness.stream("jobs").chance(chance)
+        ? jobCast(setting)
+        : protocol.cast(setting);
+    },
+  };
+}
+
+/** @param machines the real ones, unless a test plants a mistake in them */
+export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = builtInMachines): HostingCast {
+  const { report } = setting;
+  const randomness = setting.randomness.stream("job-cast");
+  const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
+  const failed = (message: string): void => report("machine", message);
+  let watched: JobPersonOptions["watched"] = (session) => session;
+  const cast = hostingCast(
+    { ...setting, machine: newStore, workload: keyValueWorkload },
+    {
+      clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
+      codeOf: () => machines,
+      newMachine: (_node, store, code, time) => new StoreWithMachines(store, code, { ...time, failed }),
+      failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),
+    },
+    { checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)) },
+  );
+  const everyMs = randomness.pick([100, 250, 600]);
+  const queue = new QueueChecker(report, skewMs);
+  const schedule = new ScheduleChecker(report, everyMs, skewMs);
+  const reached = (name: string): void => setting.reached.count(name);
+  const shared = { access: accessOf(() => cast.nodes), watched, queue, now, reached };
+  let producer: Producer | undefined;
+  let made = 0;
+  return {
+    ...cast,
+    people: 1 + randomness.integer(2, 3),
+    // A run that is shrunk to one client has an instance, because no job would end without one.
+    newPerson(surroundings) {
+      const options = { ...shared, surroundings, askReplica: surroundings.send };
+      return ++made === 2
+        ? (producer = new Producer(options))
+        : new Instance({ ...options, schedule, everyMs, report });
+    },
+    finalCheck(history) {
+      cast.finalCheck(history);
+      queue.finish(producer?.dead ?? new Map());
+      schedule.finish();
+    },
+  };
+}

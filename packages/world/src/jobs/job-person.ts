@@ -1,0 +1,56 @@
+/** What producers and instances of a service have in common: they reach the cluster as the real client does. */
+import type { Session } from "@synod/client";
+import { pause, type Link } from "@synod/client/routines";
+import { ProcessPerson, type ProcessPersonOptions } from "../protocols/stores/process-person.ts";
+import type { QueueChecker } from "./queue-checker.ts";
+
+export const queueName = "jobs";
+
+export interface JobPersonOptions extends ProcessPersonOptions {
+  /** Tells the checkers of the log about the commands of a session. */
+  readonly watched: (session: Session) => Link["session"];
+  readonly queue: QueueChecker;
+  /** The true wall clock, in milliseconds. */
+  readonly now: () => number;
+  readonly reached: (name: string) => void;
+}
+
+export abstract class JobPerson extends ProcessPerson {
+  readonly #watched: JobPersonOptions["watched"];
+
+  constructor(options: JobPersonOptions) {
+    super(options);
+    this.#watched = options.watched;
+  }
+
+  /**
+   * The link of the present process.
+   *
+   * @param sends called for each command; the function that it returns is called when the command is answered
+   */
+  protected link(sends?: () => () => void): Link {
+    const { process } = this;
+    const session = this.#watched(process.session);
+    const link: Link = {
+      session: {
+        submitQuery: session.submitQuery,
+        submitCommand(encode, decode, resolve, reject, options) {
+          const answered = sends?.();
+          const take: typeof resolve = (answer) => {
+            // A process that has ended learns nothing.
+            if (process.isOver) return;
+            answered?.();
+            resolve(answer);
+          };
+          session.submitCommand(encode, decode, take, reject, options);
+        },
+      },
+      time: process.time,
+      isClosed: () => false,
+      // Calls that come before the machine has begun are refused, and the worker repeats them.
+      requireRunning: (_machine, signal) => pause(link, 50, signal),
+      soon: (run) => this.surroundings.after(0, () => process.isOver || run()),
+    };
+    return link;
+  }
+}

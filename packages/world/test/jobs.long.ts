@@ -1,0 +1,85 @@
+import { queues, schedules, type MachineDefinition } from "@synod/machines/internal";
+import { expect, test } from "vitest";
+import { jobCast } from "../src/jobs/job-cast.ts";
+import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
+import { simulate, simulationOf } from "../src/simulate.ts";
+
+const seeds = Array.from({ length: 100 }, (_, index) => index + 1);
+
+test("some ordinary seeds have queues and schedules, keep all rules, and repeat exactly", () => {
+  const runs = [];
+  for (const seed of seeds) {
+    const run = simulate({ seed, seconds: 2, membersChange: false, longValues: false });
+    expect(run.violation).toBeUndefined();
+    if ("jobs-started" in run.reached && "runs-started" in run.reached) runs.push(run);
+    if (runs.length === 2) break;
+  }
+  expect(runs).toHaveLength(2);
+  for (const { seed, hash } of runs) {
+    expect(simulate({ seed, seconds: 2, membersChange: false, longValues: false }).hash).toBe(hash);
+  }
+});
+
+function queuesWith(commands: Partial<typeof queues.commands>): readonly MachineDefinition[] {
+  return [{ ...queues, commands: { ...queues.commands, ...commands } }, schedules];
+}
+
+function schedulesWith(commands: Partial<typeof schedules.commands>): readonly MachineDefinition[] {
+  return [queues, { ...schedules, commands: { ...schedules.commands, ...commands } }];
+}
+
+const { add, work } = queues.commands;
+const { start } = schedules.commands;
+
+test.each([
+  {
+    mistake: "a delay is ignored",
+    machines: queuesWith({ add: (state, job, context) => add(state, { ...job, delayMs: 0 }, context) }),
+    found: /starts before its delay/,
+  },
+  {
+    mistake: "ids are forgotten when their job is completed",
+    machines: queuesWith({ add: (state, job, context) => add(state, { ...job, keepIdMs: 0 }, context) }),
+    found: /both added with the id/,
+  },
+  {
+    mistake: "a failed job counts as completed",
+    machines: queuesWith({
+      work: (state, report, context) =>
+        work(state, { ...report, completed: [...report.completed, ...report.failed.map(([id]) => id)] }, context),
+    }),
+    found: /is lost/,
+  },
+  {
+    mistake: "a worker is not told that its completion came too late",
+    machines: queuesWith({ work: (...given) => ({ ...work(...given), isLost: false }) }),
+    found: /was told of no loss/,
+  },
+  {
+    mistake: "a lease ends too early",
+    machines: queuesWith({ work: (state, report, context) => work(state, { ...report, timeoutMs: 100 }, context) }),
+    found: /whose signal has not fired/,
+  },
+  {
+    mistake: "each instance may start a run",
+    machines: schedulesWith({ start: (...given) => start(...given) || true }),
+    found: /starts twice/,
+  },
+  {
+    mistake: "missed runs are made up one by one",
+    machines: schedulesWith({ start: (state, run, context) => start(state, run, { ...context, now: run.at }) }),
+    found: /were both missed/,
+  },
+  {
+    mistake: "runs are left out",
+    machines: schedulesWith({
+      start: (state, run, context) => start(state, run, { ...context, now: context.now + 700 }),
+    }),
+    found: /has not started/,
+  },
+])("the checkers find that $mistake", ({ machines, found }) => {
+  const simulation = simulationOf({ ...newMultiProtocol(), cast: (setting) => jobCast(setting, machines) });
+  const messageOf = (seed: number): string =>
+    simulation.run({ seed, nodes: 1, seconds: 4, faults: ["none"], longValues: false }).violation?.message ?? "";
+  expect(seeds.some((seed) => found.test(messageOf(seed)))).toBe(true);
+});
