@@ -1,5 +1,5 @@
 /**
- * Compares the job queue with BullMQ, and prints the table of docs/jobs.md: `npm run benchmarks:queue`. It needs
+ * Compares the job queue with BullMQ, as docs/jobs.md describes: `npm run benchmarks:queue`. It needs
  * `redis-server` on the PATH, and installs BullMQ into a temporary folder. With a number, it runs that many rounds.
  */
 import { connect } from "@synod/client";
@@ -126,7 +126,7 @@ async function compare(folder: string, rounds: number): Promise<void> {
 
 const [first = "5", config = ""] = process.argv.slice(2);
 if (first === "--node") {
-  await Node.start(JSON.parse(config));
+  await Node.start(JSON.parse(config), { onNotice: () => undefined });
   process.on("disconnect", () => process.exit()).send?.("started");
 } else {
   const folder = mkdtempSync(join(tmpdir(), "synod-queue-"));

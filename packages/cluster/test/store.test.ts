@@ -124,7 +124,7 @@ test("when a client disappears, the next one gets its place in a semaphore, and 
   const [gone, client] = [cluster.client(), cluster.client()];
   const options = { size: 1, ttlMs: 1000 };
   const lost = await gone.semaphore("uploads", options);
-  await gone.register("services/billing", "10.0.0.4:8080", options);
+  await gone.register("services/billing", "10.0.0.4:8080", { ttlMs: options.ttlMs });
   const reported: (string | undefined)[] = [];
   const watching = (async () => {
     for await (const { value } of client.watch("services/billing/")) if (reported.push(value) === 2) return;
