@@ -45,6 +45,9 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
     { ...setting, machine: newStore, workload: keyValueWorkload },
     {
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
+      alwaysConnects: true,
+      // As on real nodes that run only the built-in machines.
+      comparisonMs: 10_000,
       codeOf: () => machines,
       newMachine: (_node, store, code, time) => new StoreWithMachines(store, code, { ...time, failed }),
       failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),

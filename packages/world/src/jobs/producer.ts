@@ -17,6 +17,8 @@ export class Producer extends JobPerson {
   #hasBegun = false;
   #added = 0;
   #unanswered = 0;
+  /** Calls fail until the machine has begun. */
+  #failed = 0;
 
   constructor(options: JobPersonOptions) {
     super(options);
@@ -41,9 +43,16 @@ export class Producer extends JobPerson {
     const again = (): void => this.after(randomness.integer(0, 400), () => this.#produce());
     if (this.isFinishing && this.#unanswered === 0) return run(this.#drain(), () => undefined, again);
     const answered = (): void => void (this.#unanswered -= 1);
-    for (let left = randomness.integer(1, 4); left > 0 && !this.isFinishing && this.#added < maxJobs; left--) {
+    for (
+      let left = randomness.integer(1, 4);
+      left > 0 && !this.isFinishing && this.#added - this.#failed < maxJobs;
+      left--
+    ) {
       this.#unanswered += 1;
-      run(this.#add(), answered, answered);
+      run(this.#add(), answered, () => {
+        this.#failed += 1;
+        answered();
+      });
     }
     again();
   }

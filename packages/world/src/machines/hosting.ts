@@ -19,6 +19,10 @@ export interface Hosting {
   readonly clocks: Pick<WallClocks, "of">;
   /** The definitions with which a node starts now. */
   codeOf(node: number): readonly MachineDefinition[];
+  /** Whether all nodes greet each other after each start. Otherwise a lost node may keep the machines from ever beginning. */
+  readonly alwaysConnects?: true;
+  /** The time between two comparisons of the replicas; by default it is drawn. */
+  readonly comparisonMs?: number;
   /** Creates the `StoreWithMachines` of a node that starts. */
   newMachine(node: number, store: KeyValueMachine, code: readonly MachineDefinition[], time: TimeSource): StateMachine;
   /** A replica has raised an alarm. */
@@ -72,6 +76,7 @@ class Nodes {
     machine: (store, node) => {
       const code = this.#hosting.codeOf(node);
       this.#known.set(node, { members: [], greetings: new Map([[node, { node, ...new Versions(code).facts }]]) });
+      if (this.#hosting.alwaysConnects) this.#isConnected = false;
       // These runs never replace the store by another machine.
       return this.#hosting.newMachine(node, store as KeyValueMachine, code, this.#timeSource(node));
     },
@@ -88,7 +93,7 @@ class Nodes {
         comparing: {
           node,
           nowMs: () => clock() * tickMilliseconds,
-          intervalMs: this.#setting.randomness.stream("comparisons").pick(intervalsMs),
+          intervalMs: this.#hosting.comparisonMs ?? this.#setting.randomness.stream("comparisons").pick(intervalsMs),
           trustedNode: this.#hosting.trustedNode?.(),
           propose: (to, command) =>
             options.send(addressOf("proposer", to), { kind: "Request", sequence: ++sequence, command }),
