@@ -41,6 +41,13 @@ const peerFields = {
     ),
   ),
   size: Schema.optional(wholeNumber(1, maxAcceptors)),
+  aliases: Schema.optional(
+    Schema.Array(
+      written("expected a host name or an address, without a port", (said) =>
+        /^[\w.-]{1,253}$/.test(said) || isIP(said) !== 0 ? said : undefined,
+      ),
+    ),
+  ),
   secretFile: Schema.optional(text("expected the file with the secret")),
   tls: Schema.optional(nodeFields.tls),
   protocol: Schema.optional(oneOf(["multi"])),
@@ -77,7 +84,7 @@ export const loadPeerConfig = Effect.fnUntraced(function* (
   const { settings, unread, misspelt } = readSources(sources, nodeVariables);
   if (unread.length > 0) yield* failWithAll([...unread, ...misspelt]);
   const { sound, faults } = check(peerFields, settings);
-  const { peers, name, size, secretFile, tls: files, protocol: _, ...shared } = sound;
+  const { peers, name, size, aliases, secretFile, tls: files, protocol: _, ...shared } = sound;
   const draft = draftOf({ ...shared, ...(files && { tls: files }) }, settings);
   const file = secretFile && resolve(settings.originOf(["secretFile"]).folder, secretFile);
   const tls = file ? { secretFile: file } : (draft.tls ?? (secret === undefined ? undefined : { secret }));
@@ -90,7 +97,7 @@ export const loadPeerConfig = Effect.fnUntraced(function* (
   const { data, listen, observe, clients } = draft;
   if (!peers || !tls || !data || !listen || !observe || !clients)
     return yield* Effect.die(new Error("a setting is missing"));
-  return { ...draft, peers, name, size, tls, data, listen, observe, clients, protocol: "multi" };
+  return { ...draft, peers, name, size, aliases, tls, data, listen, observe, clients, protocol: "multi" };
 });
 
 function* peerConflicts(peers: readonly Place[] | undefined, size: number | undefined): Generator<Conflict> {

@@ -86,6 +86,8 @@ export interface PeerConfig extends Omit<
   readonly name?: string | undefined;
   /** The number of peers; by default the number of entries in `peers`, if there are several. */
   readonly size?: number | undefined;
+  /** Further names and addresses under which clients call this peer, for the certificate that it makes. */
+  readonly aliases?: readonly string[] | undefined;
   /** The address at which others reach this peer; by default the one at which it finds itself. */
   readonly advertise?: Place | undefined;
   /** The secret from which all peers make their certificates, certificates of your own, or "plain". */

@@ -45,6 +45,13 @@ export const nodeVariables = [
     value: "NUMBER",
     about: "The number of peers, if a name in peers has several addresses",
   },
+  {
+    name: "aliases",
+    path: ["aliases"],
+    value: "HOST,...",
+    form: "list",
+    about: "Further names in the certificate that a peer makes from the secret, such as that of a load balancer",
+  },
   { name: "cluster", path: ["cluster"], value: "UUID", about: "The name of the cluster" },
   { name: "node", path: ["node"], value: "NUMBER", about: "The number of this node" },
   { name: "joining", path: ["joining"], value: "true", about: "Whether the node joins a running cluster" },

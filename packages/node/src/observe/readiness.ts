@@ -18,9 +18,10 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (ageSeconds > patienceSeconds) {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
-  if (statusOf(seen, "proposer")["leader"] === 0) {
-    return "it knows no leader: too few nodes are running, or it cannot reach them";
-  }
+  const { leader, members } = statusOf(seen, "proposer");
+  if (leader === 0) return "it knows no leader: too few nodes are running, or it cannot reach them";
+  // A rollout stops the next peer when this one is ready, so this one must vote by then.
+  if (seen.isPeer === true && !String(members).split(",").includes(seen.about.node)) return "it is not a member";
   const { halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
   if (lostView === true) {
     return "half or more of the members have lost their data, so the cluster cannot continue: start a new one from a backup";

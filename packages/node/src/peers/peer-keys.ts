@@ -1,5 +1,5 @@
 /** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
-import { nodeFiles, writeWholeFile } from "@synod/storage";
+import { errorCode, isThere, nodeFiles, writeWholeFile } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import { chmodSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
@@ -27,14 +27,24 @@ export class PeerKeys {
     const own = { authority: file("authority.pem"), certificate: file("certificate.pem"), key: file("key.pem") };
     this.files = tls === "plain" || "key" in tls ? tls : own;
     this.keys = tls === "plain" ? undefined : { authority: "" };
-    this.refresh();
+    try {
+      this.refresh();
+    } catch (failure) {
+      // A full disk must not prevent a restart. The next call of `refresh` tries again, and its caller logs the failure.
+      if (errorCode(failure) === undefined || !isThere(own.certificate)) throw failure;
+      this.#read();
+    }
   }
 
   /** Reads the secret or the certificates again, and returns whether the keys have changed. @throws Error */
   refresh(): boolean {
+    if (this.files !== "plain") this.#renew(this.files);
+    return this.#read();
+  }
+
+  #read(): boolean {
     const { files, keys } = this;
     if (files === "plain" || keys === undefined) return false;
-    this.#renew(files);
     const { texts, faults } = checkCertificateFiles(files);
     if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
     const hasChanged = texts.certificate !== keys.certificate || texts.authority !== keys.authority;
@@ -43,14 +53,14 @@ export class PeerKeys {
   }
 
   #renew(files: CertificateFiles): void {
-    const { tls, data, peers, advertise } = this.#config;
+    const { tls, data, peers, advertise, aliases = [] } = this.#config;
     if (tls === "plain" || "key" in tls) return;
     const secret = "secret" in tls ? tls.secret : readTextFile(tls.secretFile);
     if (secret === this.#made?.secret && Date.now() < this.#made.at + renewalMs) return;
     // Clients of etcd check the name or address under which they call.
     const addresses = Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []);
     const hosts = [hostname(), ...[...peers, ...(advertise ? [advertise] : [])].map(({ host }) => host), ...addresses];
-    const made = keysFromSecret(secret, [...new Set(hosts)]);
+    const made = keysFromSecret(secret, [...new Set([...hosts, ...aliases])]);
     nodeFiles().createFolder(join(data, "tls"));
     chmodSync(join(data, "tls"), 0o700);
     for (const name of ["authority", "key", "certificate"] as const) writeWholeFile(files[name], made[name] ?? "");

@@ -5,6 +5,7 @@ import { observed, plan } from "./observations.ts";
 test("a node is ready when its roles run, it knows a leader, and it has applied almost all chosen slots", () => {
   expect(whyNotReady(observed())).toBeUndefined();
   expect(whyNotReady(observed({ learner: { delivered: 1, known: 1025 } }))).toBeUndefined();
+  expect(whyNotReady({ ...observed({ proposer: { members: "1,2,3" } }), isPeer: true })).toBeUndefined();
 });
 
 const failed = new Map([["acceptor", "the disk has failed"]] as const);
@@ -18,6 +19,7 @@ test.each([
   ["its acceptor has stopped: the disk has failed", { ...observed(), actors: [{ plan, running: true, failed }] }],
   ["its roles have not reported for 7 seconds", observed({ ageSeconds: 7 })],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
+  ["it is not a member", { ...observed({ proposer: { members: "2,3,11" } }), isPeer: true }],
   ["it does not belong to a working group of members", observed({ learner: { state: "frozen" } })],
   ["start a new one from a backup", observed({ learner: { state: "frozen", lostView: true } })],
   [
