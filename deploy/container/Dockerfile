@@ -1,7 +1,9 @@
 # An image that runs a node of Synod. In the root of the repository:
 #   docker build -f deploy/container/Dockerfile -t synod .
+# It runs a peer, a node from synod init (D/node1 must belong to the user 1000), or the same program under the name etcd:
+#   docker run -v synod:/var/lib/synod -p 4400:4400 -e SYNOD_SECRET synod node --peers a,b,c --data /var/lib/synod/data
 #   docker run -v ./D/node1:/var/lib/synod -p 4400:4400 synod
-# D/node1 is the folder of a node from synod init. It must belong to the user 1000.
+#   docker run -v synod:/var/lib/synod --entrypoint etcd synod --data-dir /var/lib/synod/data
 FROM node:24-bookworm-slim AS build
 WORKDIR /synod
 COPY . .
@@ -18,12 +20,13 @@ COPY --from=build /synod/node_modules node_modules
 COPY --from=build /synod/packages packages
 COPY --from=build /synod/apps apps
 RUN ln -s /synod/apps/synod/bin/synod.js /usr/local/bin/synod \
+  && ln -s /synod/apps/synod/bin/synod.js /usr/local/bin/etcd \
   && install -d -o node -g node -m 0700 /var/lib/synod
 # A number, so that the host can see that the user is not root.
 USER 1000
 VOLUME /var/lib/synod
-# The first port is for nodes and clients, and the second one for health and metrics.
-EXPOSE 4400 4401
+# For nodes and clients, for health and metrics, and for clients of etcd.
+EXPOSE 4400 4401 2379
 ENV SYNOD_OBSERVE=[::]:4401
 HEALTHCHECK --start-period=10s CMD ["node", "-e", "fetch('http://127.0.0.1:4401/healthz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
 ENTRYPOINT ["synod"]

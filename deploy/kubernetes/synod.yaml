@@ -1,88 +1,110 @@
-# Three nodes of Synod, each with its own disk. Node 1 runs in the pod synod-1, and so on.
-#
-#   kubectl create namespace synod
-#   npx synod init --dir D --host 1=synod-1.synod.synod.svc --host 2=synod-2.synod.synod.svc --host 3=synod-3.synod.synod.svc
-#   for node in 1 2 3; do
-#     kubectl -n synod create secret generic synod-$node \
-#       --from-file=D/node$node/node.yaml --from-file=D/node$node/certificate.pem \
-#       --from-file=D/node$node/key.pem --from-file=D/node$node/authority.pem
-#   done
-#   kubectl -n synod apply -f deploy/kubernetes/synod.yaml
-#   deploy/kubernetes/place-data.sh D
-#
-# WHY THE PODS WAIT AT FIRST. A node must never forget its promises. If it returned with an empty disk, it could help to choose a
-# second value for a slot. A new volume looks the same as a lost one, so no pod creates its own data. Each pod waits until you
-# move the folder from synod init into its volume. place-data.sh does this once, and leaves no copy that could be used again.
-#
-# WHEN A VOLUME IS LOST, its pod waits again, and the other nodes continue. Do not run synod init again, and do not restore an older
-# copy. Instead, add a new node on the same host. Here, node 4 replaces node 3:
-#
-#   npx synod certificate node 4 --host synod-3.synod.synod.svc:4400 --dir D
-#   kubectl -n synod delete secret synod-3      # and create it again from the files of D/node4
-#   kubectl -n synod delete pod/synod-3 pvc/data-synod-3
-#   deploy/kubernetes/place-data.sh D synod 4 synod-3
-#   npx synod members replace 3 4 --config D/client/synod.yaml
-#
-# The other nodes remember the disk of each node, and refuse the same node with another disk.
-apiVersion: v1
-kind: Service
+# Three nodes of Synod: kubectl apply -f synod.yaml. See ../README.md. render.sh writes this file from the Helm chart.
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
 metadata:
   name: synod
-  labels: &labels
-    app.kubernetes.io/name: synod
+  labels: { app.kubernetes.io/name: synod }
 spec:
-  # Gives each pod its name. The nodes must find each other before any of them can be ready.
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: *labels
-  ports:
-    - { name: synod, port: 4400, targetPort: synod }
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: synod }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: synod }]
+      from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: synod }
+    - ports: [{ port: synod }, { port: etcd }]
+      from:
+        - podSelector: {}
+    - ports: [{ port: observe }]
+      from:
+        - namespaceSelector: {}
+
 ---
-# The first address for clients: any node that is ready.
-apiVersion: v1
-kind: Service
-metadata:
-  name: synod-client
-  labels: &labels
-    app.kubernetes.io/name: synod
-spec:
-  selector: *labels
-  ports:
-    - { name: synod, port: 4400, targetPort: synod }
----
-# One of three nodes may be down. Draining a second machine waits until the first node has returned.
+# Draining a second machine waits until the node of the first one is ready again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: synod
-  labels: &labels
-    app.kubernetes.io/name: synod
+  labels: { app.kubernetes.io/name: synod }
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: *labels
+    matchLabels: { app.kubernetes.io/name: synod }
+
+---
+# Lets the first pod create the Secret. It cannot read or change any Secret, and the node itself gets no token.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: synod
+  labels: { app.kubernetes.io/name: synod }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: synod
+  labels: { app.kubernetes.io/name: synod }
+rules:
+  - { apiGroups: [""], resources: [secrets], verbs: [create] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: synod
+  labels: { app.kubernetes.io/name: synod }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: synod }
+subjects:
+  - { kind: ServiceAccount, name: synod }
+
+---
+# The list of peers: one name with the addresses of all pods. They must find each other before any of them can be ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: synod
+  labels: { app.kubernetes.io/name: synod }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: synod }
+  ports:
+    - { name: synod, port: 4400, targetPort: synod }
+---
+# The address for clients of both protocols: any node that is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: synod-client
+  labels: { app.kubernetes.io/name: synod }
+spec:
+  selector: { app.kubernetes.io/name: synod }
+  ports:
+    - { name: synod, port: 4400, targetPort: synod }
+    - { name: etcd, port: 2379, targetPort: etcd }
+
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: synod
-  labels: &labels
-    app.kubernetes.io/name: synod
+  labels: { app.kubernetes.io/name: synod }
 spec:
   serviceName: synod
   replicas: 3
-  # Nodes are numbered from 1 on.
   ordinals: { start: 1 }
-  # No node is ready before more than half of them run, so all must start at the same time.
+  # A new cluster needs all pods, so none can wait until another is ready.
   podManagementPolicy: Parallel
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
-    matchLabels: *labels
+    matchLabels: { app.kubernetes.io/name: synod }
   template:
     metadata:
-      labels: *labels
+      labels: { app.kubernetes.io/name: synod }
     spec:
       automountServiceAccountToken: false
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -97,51 +119,86 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: *labels
+                matchLabels: { app.kubernetes.io/name: synod }
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
-                  matchLabels: *labels
+                  matchLabels: { app.kubernetes.io/name: synod }
+      serviceAccountName: synod
+      volumes:
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt }
       initContainers:
-        - name: data
-          image: &image synod:0.1.0
+        - name: secret
+          image: "synod:0.1.0"
           command:
-            - sh
-            - -c
+            - node
+            - --input-type=module
+            - --eval
             - |
-              until [ -e /var/lib/synod/data/cluster.json ]; do
-                echo "this volume holds no node. A new cluster: run place-data.sh. Otherwise it was lost: have a new node take its place"
-                sleep 10
-              done
+              // Creates the Secret unless it exists. A template cannot do that: tools that only render it would get a new secret each time.
+              import { randomBytes } from "node:crypto";
+              import { readFileSync } from "node:fs";
+              const { SECRET, SECRET_NAME, POD_NAMESPACE, TOKEN_FILE, KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT } =
+                process.env;
+              if (SECRET === undefined) {
+                const host = KUBERNETES_SERVICE_HOST.includes(":") ? `[${KUBERNETES_SERVICE_HOST}]` : KUBERNETES_SERVICE_HOST;
+                const answer = await fetch(`https://${host}:${KUBERNETES_SERVICE_PORT}/api/v1/namespaces/${POD_NAMESPACE}/secrets`, {
+                  method: "POST",
+                  headers: { authorization: `Bearer ${readFileSync(TOKEN_FILE, "utf8")}`, "content-type": "application/json" },
+                  body: JSON.stringify({ metadata: { name: SECRET_NAME }, stringData: { secret: randomBytes(32).toString("hex") } }),
+                });
+                // 409 means that another pod was faster.
+                if (!answer.ok && answer.status !== 409) throw new Error(`cannot create the Secret: ${await answer.text()}`);
+              }
+          env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: SECRET
+              valueFrom: { secretKeyRef: { name: synod, key: secret, optional: true } }
+            - { name: SECRET_NAME, value: synod }
+            - { name: TOKEN_FILE, value: /account/token }
+            - { name: NODE_EXTRA_CA_CERTS, value: /account/ca.crt }
           resources:
-            requests: { cpu: 10m, memory: 16Mi }
-            limits: { memory: 64Mi }
-          securityContext: &locked
+            requests: { cpu: 100m, memory: 128Mi }
+            limits: { memory: 128Mi }
+          securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          env:
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-          volumeMounts: &mounts
-            - { name: data, mountPath: /var/lib/synod }
-            # Each pod sees only its own key. It reads changed files at its next start: kubectl rollout restart.
-            - { name: nodes, mountPath: /etc/synod, subPathExpr: $(POD_NAME), readOnly: true }
+          volumeMounts:
+            - { name: account, mountPath: /account, readOnly: true }
       containers:
         - name: synod
-          image: *image
-          args: [node, --config, /etc/synod/node.yaml, --log, json]
+          image: "synod:0.1.0"
+          args: [node, --log, json]
           env:
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: SYNOD_SECRET
+              valueFrom: { secretKeyRef: { name: synod, key: secret } }
+            - { name: SYNOD_PEERS, value: "synod.$(POD_NAMESPACE).svc" }
+            - { name: SYNOD_SIZE, value: "3" }
+            - name: SYNOD_ALIASES
+              value: >-
+                synod-client, synod-client.$(POD_NAMESPACE), synod-client.$(POD_NAMESPACE).svc,
+                synod-client.$(POD_NAMESPACE).svc.cluster.local
             - { name: SYNOD_DATA, value: /var/lib/synod/data }
+            - { name: SYNOD_ETCD, value: "[::]:2379" }
             - { name: SYNOD_OBSERVE, value: "[::]:4401" }
+            - { name: SYNOD_QUOTA_BYTES, value: "536870912" }
+            # For commands in `kubectl exec`.
+            - { name: SYNOD_ENDPOINTS, value: "127.0.0.1:4400" }
           ports:
             - { name: synod, containerPort: 4400 }
             - { name: observe, containerPort: 4401 }
-          # A node that reads its log is alive, but not ready. Do not restart a node because it is not ready.
+            - { name: etcd, containerPort: 2379 }
+          # A node that reads its log or waits for the others is alive, but not ready. A restart would not help it.
           livenessProbe:
             httpGet: { path: /healthz, port: observe }
             initialDelaySeconds: 5
@@ -151,45 +208,22 @@ spec:
             httpGet: { path: /readyz, port: observe }
             periodSeconds: 5
             timeoutSeconds: 2
+          # A node needs up to four times its quota, and the program 256 MiB.
           resources:
-            requests: { cpu: "1", memory: 1Gi }
-            limits: { memory: 2Gi }
-          securityContext: *locked
-          volumeMounts: *mounts
-      volumes:
-        - name: nodes
-          projected:
-            defaultMode: 0440
-            # For five nodes add their secrets here.
-            sources:
-              - secret:
-                  name: synod-1
-                  items:
-                    - { key: node.yaml, path: synod-1/node.yaml }
-                    - { key: certificate.pem, path: synod-1/certificate.pem }
-                    - { key: key.pem, path: synod-1/key.pem }
-                    - { key: authority.pem, path: synod-1/authority.pem }
-              - secret:
-                  name: synod-2
-                  items:
-                    - { key: node.yaml, path: synod-2/node.yaml }
-                    - { key: certificate.pem, path: synod-2/certificate.pem }
-                    - { key: key.pem, path: synod-2/key.pem }
-                    - { key: authority.pem, path: synod-2/authority.pem }
-              - secret:
-                  name: synod-3
-                  items:
-                    - { key: node.yaml, path: synod-3/node.yaml }
-                    - { key: certificate.pem, path: synod-3/certificate.pem }
-                    - { key: key.pem, path: synod-3/key.pem }
-                    - { key: authority.pem, path: synod-3/authority.pem }
+            requests: { cpu: "1", memory: 2304Mi }
+            limits: { memory: 2304Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/synod }
   volumeClaimTemplates:
     - metadata:
         name: data
-        labels: *labels
+        labels: { app.kubernetes.io/name: synod }
       spec:
         accessModes: [ReadWriteOnce]
-        # Writes are as fast as the disk. If you have a choice, name a class of fast local disks.
-        # storageClassName: fast
         resources:
           requests: { storage: 20Gi }
+# a609710e241a1121e1c76b2a27dbefd1aa036cd080ae18e5474903d2be1478a3
