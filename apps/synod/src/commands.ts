@@ -10,6 +10,7 @@ const groups = [
   { names: ["init"], open: async () => [(await import("./node/init.ts")).initCommand] },
   { names: ["certificate"], open: async () => [(await import("./node/certificate.ts")).certificateCommand] },
   { names: ["node"], open: async () => [(await import("./node/run.ts")).nodeCommand] },
+  { names: ["etcd"], open: async () => [(await import("./as-etcd/command.ts")).etcdCommand] },
   {
     names: [
       ...["put", "get", "append", "delete", "delete-prefix", "cas", "keys", "count", "entries", "watch"],

@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect";
 import * as Layer from "effect/Layer";
 import * as Runtime from "effect/Runtime";
 import * as Command from "effect/cli/Command";
+import { wordsAsEtcd } from "./as-etcd/words.ts";
 import { cliConventions } from "./command-line.ts";
 import { synodFor } from "./commands.ts";
 import { withEtcdPlace } from "./etcd/words.ts";
@@ -28,7 +29,8 @@ process.once("SIGTERM", () => {
 const teardown: Runtime.Teardown = (exit, onExit) =>
   Runtime.defaultTeardown(exit, (code) => onExit(code === 130 && terminated ? 143 : code));
 
-const words = withEtcdPlace(separateCommand(process.argv.slice(2)));
+const [, name = "", ...typed] = process.argv;
+const words = wordsAsEtcd(name, typed) ?? withEtcdPlace(separateCommand(typed));
 Effect.promise(() => synodFor(words)).pipe(
   Effect.flatMap((program) => Command.runWith(program, { version })(words)),
   Effect.provide(Layer.merge(platform, cliConventions)),

@@ -35,6 +35,8 @@ export interface Actor {
   snapshot(): boolean;
   /** Statistics of the syncs, for a log in files. */
   readonly syncs: SyncTimes | undefined;
+  /** The same for its snapshots. */
+  readonly snapshotSyncs: SyncTimes;
   stop(): void;
 }
 
@@ -101,6 +103,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     damaged(role, damage);
   };
   const syncs = storage.kind === "file" ? new SyncTimes() : undefined;
+  const snapshotSyncs = new SyncTimes();
   const lost = storage.kind === "file" ? requireMemory(role, storage, context) : undefined;
   const ground = {
     node,
@@ -110,7 +113,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     facts: context.facts,
     timeSource: context.timeSource,
     comparing: context.comparing,
-    openSnapshots: () => openSnapshots(storage, context),
+    openSnapshots: () => openSnapshots(storage, context, snapshotSyncs),
     snapshotBytes,
     signatures,
     later: pulse.later,
@@ -147,6 +150,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     },
     snapshot: () => actor.snapshot(),
     syncs,
+    snapshotSyncs,
     stop: () => actor.stop(),
   };
 }
@@ -200,9 +204,9 @@ function openLog(
   return new FileLog(folder, storage.owner, files, { roomBytes: 128 * 1024 });
 }
 
-function openSnapshots(storage: RoleStorage, { pulse }: ActorContext): SnapshotStore {
+function openSnapshots(storage: RoleStorage, { pulse }: ActorContext, syncs: SyncTimes): SnapshotStore {
   if (storage.kind === "memory") return new MemorySnapshots(storage.snapshots);
-  return new FileSnapshots(snapshotFolder(storage), nodeFiles({ sync: "later", defers: pulse.expect }));
+  return new FileSnapshots(snapshotFolder(storage), nodeFiles({ sync: "later", defers: pulse.expect, syncs }));
 }
 
 /** The time of the last snapshot, in milliseconds since 1970; undefined when there is none. */

@@ -110,6 +110,7 @@ export interface ThreadReport {
   readonly bufferBytes: number;
   /** Statistics of the syncs, for each role with a log in files. */
   readonly syncs: Readonly<Partial<Record<NodeRole, SyncReport>>>;
+  readonly snapshotSyncs?: SyncReport | undefined;
   /** Statistics of the network, for a node that runs alone in its process. */
   readonly network: NetworkReport | undefined;
 }

@@ -18,7 +18,8 @@ export function reportInTime(
   );
 }
 
-export function rolesOfThread({ roles, syncs, network, ...ofThread }: ThreadReport): readonly RoleReport[] {
+export function rolesOfThread(report: ThreadReport): readonly RoleReport[] {
+  const { roles, syncs, snapshotSyncs: _, network, ...ofThread } = report;
   const ofNetwork: RoleStatus =
     network === undefined ? {} : { clients: network.clients, connectedNodes: network.connectedNodes.join(",") };
   return roles.map((role) => ({

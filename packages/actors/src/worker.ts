@@ -131,6 +131,7 @@ const control: WorkerControl = {
       heapBytes: memory.heapUsed,
       bufferBytes: memory.arrayBuffers,
       syncs: Object.fromEntries(actors.map(({ role, syncs }) => [role, syncs?.report()])),
+      snapshotSyncs: actors.find(({ role }) => role === "learner")?.snapshotSyncs.report(),
       network: link?.report(),
     }));
   },

@@ -1,7 +1,7 @@
 /** Presents a Synod cluster to clients of etcd. */
 import type { ClusterStatus } from "@synod/client";
 import { createHash } from "node:crypto";
-import type { Administration, AlarmView, ClusterSource } from "./services/backing.ts";
+import type { Administration, AlarmView, ClusterSource, Membership } from "./services/backing.ts";
 
 export interface SeenMember {
   readonly node: number;
@@ -9,6 +9,9 @@ export interface SeenMember {
   /** The addresses for other nodes and for clients of etcd, such as "http://10.0.0.1:2379". */
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
+  /** What identifies the member while its nodes change; by default its node. */
+  readonly key?: string | undefined;
+  readonly isLearner?: boolean | undefined;
 }
 
 export interface SeenCluster {
@@ -16,7 +19,9 @@ export interface SeenCluster {
   readonly name: string;
   /** The member that answers. */
   readonly node: number;
-  readonly members: () => readonly SeenMember[] | Promise<readonly SeenMember[]>;
+  readonly key?: string | undefined;
+  /** Unless a client asks for the list, a recent one is enough. */
+  readonly members: (isForClient: boolean) => readonly SeenMember[] | Promise<readonly SeenMember[]>;
   /** Running nodes that are not members. Only these can be added. */
   readonly others?: () => Promise<readonly SeenMember[]>;
   readonly status: () => Promise<ClusterStatus>;
@@ -24,33 +29,37 @@ export interface SeenCluster {
   readonly memberOf?: (node: number) => number;
   /** Undefined when the members cannot change. */
   readonly administration?: Administration | undefined;
+  readonly membership?: Membership | undefined;
 }
 
 export function clusterSource(seen: SeenCluster): ClusterSource {
-  const { name, node, status, memberOf = (of) => of, administration } = seen;
-  const idOf = (member: number): bigint => idFrom(`${name}/${member}`);
-  const withId = (member: SeenMember) => ({ ...member, id: idOf(member.node) });
+  const { name, node, status, memberOf = (of) => of, administration, membership } = seen;
+  const idOf = (member: Pick<SeenMember, "node" | "key">): bigint => idFrom(`${name}/${member.key ?? member.node}`);
+  const withId = (member: SeenMember) => ({ ...member, id: idOf(member) });
   return {
     clusterId: idFrom(name),
-    memberId: idOf(node),
-    members: async () => (await seen.members()).map(withId),
+    memberId: idOf(seen),
+    members: async () => (await seen.members(true)).map(withId),
     others: async () => ((await seen.others?.()) ?? []).map(withId),
     administration,
+    membership,
     view: async () => {
-      const [{ leader, roles }, members] = await Promise.all([status(), seen.members()]);
-      const most = (field: string): number =>
-        Math.max(0, ...roles.map(({ report }) => Number(report?.status[field] ?? 0)));
-      const storedBytes = roles
-        .filter((role) => memberOf(role.node) === node)
-        .reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
+      const [{ leader, roles }, members] = await Promise.all([status(), seen.members(false)]);
+      const idAt = (of: number): bigint =>
+        idOf(members.find((each) => each.node === memberOf(of)) ?? { node: memberOf(of) });
+      const own = roles.filter((role) => memberOf(role.node) === node);
+      const most = (field: string, among = roles): number =>
+        Math.max(0, ...among.map(({ report }) => Number(report?.status[field] ?? 0)));
+      const storedBytes = own.reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
-        leader: leader === 0 ? 0n : idOf(memberOf(leader)),
+        leader: leader === 0 ? 0n : idAt(leader),
         term: termOf(roles),
         index: most("commitPoint"),
-        appliedIndex: most("delivered"),
+        appliedIndex: most("delivered", own),
         storedBytes,
+        isLearner: members.some((each) => each.node === node && each.isLearner === true),
         members: members.map(withId),
-        alarms: alarmsOf(roles, (of) => idOf(memberOf(of))),
+        alarms: alarmsOf(roles, idAt),
       };
     },
   };

@@ -6,22 +6,24 @@ import { Access, type Permission } from "./auth/access.ts";
 import { storageOf } from "./legacy/upgrading-accounts.ts";
 import { withLongBounds } from "./legacy/long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
-import { Gateway } from "./server/gateway.ts";
+import { CallCounts } from "./server/call-counts.ts";
+import { Gateway, type Page } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "./server/http.ts";
 import { Listener } from "./server/listener.ts";
-import { after } from "./server/method.ts";
+import { after, type Method } from "./server/method.ts";
 import { Backing, type ClusterSource } from "./services/backing.ts";
 import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
 import { electionMethods } from "./services/election.ts";
 import { healthPages } from "./services/health.ts";
 import { History, type EtcdHistory } from "./services/history.ts";
-import { kvMethods } from "./services/kv.ts";
+import { kvMethods, type RequestLimits } from "./services/kv.ts";
 import { requiringLeader } from "./services/leader.ts";
 import { leaseMethods } from "./services/lease.ts";
 import { lockMethods } from "./services/lock.ts";
 import { maintenanceMethods } from "./services/maintenance.ts";
+import { stateOf, type MemberState } from "./services/member-state.ts";
 import { watchMethods } from "./services/watch.ts";
 import type { EtcdStore } from "./store.ts";
 
@@ -33,19 +35,37 @@ export { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "./remote/conn
 export { NoBoltFile } from "./snapshot/bolt-reader.ts";
 export { takeSnapshot, type Snapshot } from "./snapshot/take-snapshot.ts";
 export { clusterSource, type SeenCluster, type SeenMember } from "./cluster-source.ts";
-export type { Administration, AlarmView, ClusterSource, ClusterView, MemberView } from "./services/backing.ts";
+export type {
+  Administration,
+  AlarmView,
+  ClusterSource,
+  ClusterView,
+  Membership,
+  MemberView,
+} from "./services/backing.ts";
 export type { EtcdHistory };
 export type { EtcdStore } from "./store.ts";
 
-export interface EtcdServerOptions {
-  /** A client of the store. It stays open when the server closes. */
-  readonly store: EtcdStore;
-  readonly cluster: ClusterSource;
+export interface ServedAddress {
   readonly host: string;
   /** 0 for any free port. */
   readonly port: number;
   /** Without it, the server does not use TLS. */
   readonly tls?: TlsOptions | undefined;
+  /** Whether it has only the pages for probes and metrics. */
+  readonly hasOnlyPages?: boolean | undefined;
+}
+
+export interface EtcdServerOptions extends ServedAddress, RequestLimits {
+  /** A client of the store. It stays open when the server closes. */
+  readonly store: EtcdStore;
+  readonly cluster: ClusterSource;
+  /** Whether the common name in a client's certificate is its user; true by default. */
+  readonly certificatesNameUsers?: boolean | undefined;
+  /** How often watches that want it get a progress notification, in milliseconds; 5,000 by default. */
+  readonly progressMs?: number | undefined;
+  /** Returns the text of `/metrics`. Without it, that page does not exist. */
+  readonly metrics?: ((state: MemberState, calls: CallCounts) => Promise<string>) | undefined;
   /** Returns the permission in a client's certificate; by default, every certificate allows everything. */
   readonly permissionOf?: ((certificate: X509Certificate) => Permission) | undefined;
   /** How many passwords may wait to be checked or hashed; 1,000 by default. Further logins are refused. */
@@ -57,11 +77,18 @@ export interface EtcdServerOptions {
 }
 
 export class EtcdServer implements AsyncDisposable {
-  readonly #listener: Listener;
+  readonly #methods: readonly Method[];
+  readonly #pages: ReadonlyMap<string, Page>;
+  readonly #listeners: { readonly listener: Listener; readonly hasTls: boolean }[] = [];
   readonly #followers: readonly { close(): void }[];
 
-  private constructor(listener: Listener, followers: readonly { close(): void }[]) {
-    this.#listener = listener;
+  private constructor(
+    methods: readonly Method[],
+    pages: ReadonlyMap<string, Page>,
+    followers: readonly { close(): void }[],
+  ) {
+    this.#methods = methods;
+    this.#pages = pages;
     this.#followers = followers;
   }
 
@@ -71,7 +98,7 @@ export class EtcdServer implements AsyncDisposable {
    * @example await using server = await EtcdServer.start({ store: cluster.client(), cluster: source, host: "127.0.0.1",
    *   port: 2379 });
    */
-  static async start({ cluster, host, port, tls, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+  static async start({ cluster, metrics, ...options }: EtcdServerOptions): Promise<EtcdServer> {
     const history = new History(options.history);
     const internals = internalsOf(options.store);
     const store = withLongBounds(options.store, internals);
@@ -80,12 +107,13 @@ export class EtcdServer implements AsyncDisposable {
       permissionOf: permissionsIn(options),
       clusterId: cluster.clusterId,
       maxPasswordChecks: options.maxPasswordChecks,
+      certificatesNameUsers: options.certificatesNameUsers,
     });
     const backing = new Backing(store, cluster, access, internals);
     const feed = new Feed(backing);
     const methods = [
-      ...kvMethods(backing),
-      ...watchMethods(backing, feed),
+      ...kvMethods(backing, options),
+      ...watchMethods(backing, feed, options.progressMs),
       ...leaseMethods(backing),
       ...lockMethods(backing),
       ...electionMethods(backing),
@@ -98,8 +126,23 @@ export class EtcdServer implements AsyncDisposable {
         after(() => backing.term.renew(), method),
       ),
     );
+    const calls = new CallCounts();
+    const pages = new Map(healthPages(backing));
+    if (metrics)
+      pages.set("/metrics", async () => ({ status: 200, body: await metrics(await stateOf(backing), calls) }));
+    const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
+    const server = new EtcdServer(served, pages, [history, feed, access]);
+    await server.listen(options);
+    if (internals !== undefined) void history.apply(internals);
+    history.beginCompacting(store);
+    return server;
+  }
+
+  /** Serves at a further address. Resolves with its port, and rejects as `start` does. */
+  async listen({ host, port, tls, hasOnlyPages = false }: ServedAddress): Promise<number> {
+    const methods = hasOnlyPages ? [] : this.#methods;
     const byPath = new Map(methods.map((method) => [method.path, method]));
-    const gateway = new Gateway(methods, healthPages(backing));
+    const gateway = new Gateway(methods, this.#pages);
     const listener = await Listener.open({
       host,
       port,
@@ -110,12 +153,13 @@ export class EtcdServer implements AsyncDisposable {
       },
       onRequest: (request, response) => serveHttp1(gateway, request, response),
     });
-    if (internals !== undefined) void history.apply(internals);
-    return new EtcdServer(listener, [history, feed, access]);
+    this.#listeners.push({ listener, hasTls: tls !== undefined });
+    return listener.port;
   }
 
+  /** The port of the first address. */
   get port(): number {
-    return this.#listener.port;
+    return this.#listeners[0]?.listener.port ?? 0;
   }
 
   /**
@@ -123,12 +167,14 @@ export class EtcdServer implements AsyncDisposable {
    * a certificate. @throws Error when the server was started without TLS, or for invalid keys
    */
   renew(tls: TlsOptions): void {
-    this.#listener.renew(tls);
+    const secured = this.#listeners.filter(({ hasTls }) => hasTls);
+    if (secured.length === 0) throw new Error("the server was started without TLS");
+    for (const { listener } of secured) listener.renew(tls);
   }
 
   async close(): Promise<void> {
     // The calls that the listener still answers need the followers.
-    await this.#listener.close();
+    await Promise.all(this.#listeners.map(({ listener }) => listener.close()));
     for (const follower of this.#followers) follower.close();
   }
 

@@ -2,3 +2,8 @@
 export { resetAccounts, type ResetOptions } from "./auth/reset-accounts.ts";
 export { followEtcd, type Followed, type FollowOptions, type FollowProgress } from "./copy/follow-etcd.ts";
 export { ImportRefused } from "./copy/import-refused.ts";
+export { etcdError } from "./errors.ts";
+export type { CallCounts, MethodCounts } from "./server/call-counts.ts";
+export { requestBytesLimit } from "./services/kv.ts";
+export { etcdVersion } from "./services/maintenance.ts";
+export type { MemberState } from "./services/member-state.ts";

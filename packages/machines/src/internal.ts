@@ -10,7 +10,7 @@ export { StoreWithMachines, type MachinesHost } from "./defined/store-with-machi
 export type { Timer } from "./defined/timers.ts";
 export { readValue as readPlainData, writeValue as writePlainData } from "./defined/value-bytes.ts";
 export { Versions } from "./defined/versions.ts";
-export { peerNames } from "./peer-names.ts";
+export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
 export { encodeCheck, encodeHalted, isOfClient, utf8Text, type Check } from "@synod/replica/internal";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";

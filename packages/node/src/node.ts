@@ -32,7 +32,7 @@ import { keepsMemberships } from "./backup/memberships.ts";
 import type { NodeConfig } from "./config/node-config.ts";
 import { readKeys, watchKeys } from "./keys.ts";
 import { observe } from "./observe/observe.ts";
-import { Observer } from "./observe/observer.ts";
+import { Observer, type Observation } from "./observe/observer.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -64,6 +64,12 @@ export interface NodeStatus {
 const abilities = [revisionsAbility, storeFormat];
 
 const supervisors = new WeakMap<Node, Supervisor>();
+const observers = new WeakMap<Node, Observer>();
+
+/** The reports from which the metrics of a node are read. */
+export function observationOf(node: Node): Promise<Observation> {
+  return observers.get(node)?.look() ?? Promise.reject(new TypeError("the node was not started"));
+}
 
 /** Tells a node the present addresses of other nodes. A thread that has just ended gets them with the next call. */
 export function locate(node: Node, addresses: Readonly<Record<number, string>>): Promise<void> {
@@ -181,6 +187,7 @@ export class Node implements AsyncDisposable {
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
     supervisors.set(started, supervisor);
+    observers.set(started, observer);
     whenStarted.resolve(started);
     return started;
   });

@@ -107,7 +107,7 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
 });
 
 /** @throws Error when a file is missing or incomplete, or the key does not belong to the certificate */
-function keysOf(files: Files): TlsKeys {
+export function keysOf(files: Files): TlsKeys {
   const [certificate, key] = [readTextFile(files.certificate), readTextFile(files.key)];
   const authority = files.authority === undefined ? "" : readTextFile(files.authority);
   // TLS itself accepts empty texts. An empty file for the authority would then admit clients without a certificate.

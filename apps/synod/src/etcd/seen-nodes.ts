@@ -1,9 +1,11 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
-import { clusterStatusOf, type ClusterStatus, type RemoteCluster } from "@synod/client";
 import { witnessesOf } from "@synod/client/internal";
+import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteCluster } from "@synod/client";
 import { membersOf } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
+import { peerNames } from "@synod/machines/internal";
 import type { NodeConfig, NodeStatus } from "@synod/node";
+import type { PeerOfNode } from "@synod/node/internal";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
 const remainingMs = 200;
@@ -11,6 +13,9 @@ const remainingMs = 200;
 const leaderMs = 1000;
 
 type Asked = Pick<RemoteCluster, "nodes" | "ask">;
+
+/** Finds the names of the peers that run these nodes. */
+type NamesOf = (nodes: readonly number[]) => Promise<ReadonlyMap<number, string>>;
 
 interface Answer {
   readonly node: number;
@@ -22,11 +27,13 @@ export class SeenNodes {
   readonly #cluster: Asked;
   readonly #node: number;
   readonly #scheme: string;
+  readonly #namesOf: NamesOf | undefined;
   /** The last known addresses for clients of etcd, for nodes that do not answer now. */
   readonly #clientUrls = new Map<number, string>();
   readonly #witnesses = new Set<number>();
 
-  constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">) {
+  constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">, namesOf?: NamesOf) {
+    this.#namesOf = namesOf;
     this.#node = node;
     this.#cluster = cluster;
     this.#scheme = tls === "plain" ? "http" : "https";
@@ -35,7 +42,12 @@ export class SeenNodes {
   async members(): Promise<readonly SeenMember[]> {
     const answers = await this.#ask();
     const members = latestOf(answers);
-    return answers.filter(({ node }) => members?.includes(node) !== false).map((answer) => this.#seen(answer));
+    const seen = answers.filter(({ node }) => members?.includes(node) !== false).map((answer) => this.#seen(answer));
+    const names = await this.#namesOf?.(seen.map(({ node }) => node));
+    return seen.map((member) => {
+      const name = names?.get(member.node);
+      return name === undefined ? member : { ...member, name, key: name };
+    });
   }
 
   /** Running nodes that are not members. */
@@ -94,6 +106,24 @@ export class SeenNodes {
       clientUrls: clientUrl === undefined ? [] : [clientUrl],
     };
   }
+}
+
+/** The name of a node never changes, so the log is read only for new nodes. */
+export function peerNamesIn(cluster: RemoteCluster, clusterName: string, { founders }: PeerOfNode): NamesOf {
+  const first = founders.map(({ name }, index) => [index + 1, name] as const);
+  let names = new Map(first);
+  return async (nodes) => {
+    if (nodes.every((node) => names.has(node))) return names;
+    const later = await recently((options) => cluster.clientOf(peerNames).names(clusterName, options));
+    return (names = new Map([...first, ...(later ?? names)]));
+  };
+}
+
+/** Reads the newest state, or else an older one, because `member list` must work without a majority. Undefined if both fail. */
+export function recently<Answer>(read: (options: QueryOptions) => Promise<Answer>): Promise<Answer | undefined> {
+  return read({ deadlineMs: leaderMs })
+    .catch(() => read({ deadlineMs: remainingMs, staleMs: Infinity }))
+    .catch(() => undefined);
 }
 
 function knowsNoLeader({ roles }: NodeStatus): boolean {

@@ -1,61 +1,113 @@
 /** Serves etcd's protocol for a node. The server is a client of the cluster and uses the certificate of its node. */
-import { connect } from "@synod/client";
-import { clusterSource, EtcdServer } from "@synod/etcd";
-import { etcdUrlOf, type NodeConfig } from "@synod/node";
+import { connect, type RemoteCluster } from "@synod/client";
+import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions } from "@synod/etcd";
+import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
+import { observationOf, prometheusText, type PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import type { TlsOptions } from "node:tls";
 import { ProgramError } from "../failure.ts";
+import { AnnouncedMembers } from "./announced-members.ts";
 import { followEtcdKeys, followNodeKeys, permissionsOf } from "./certificates.ts";
+import { metricsFor } from "./metrics.ts";
+import { Probes } from "./probes.ts";
 import { refusalOf } from "./refusal.ts";
-import { SeenNodes } from "./seen-nodes.ts";
+import { peerNamesIn, SeenNodes } from "./seen-nodes.ts";
+
+export interface EtcdAddress extends Place {
+  /** The flag that names it. */
+  readonly flag: string;
+  /** Whether it has no TLS, even if there is a certificate. */
+  readonly isPlain?: boolean;
+  readonly hasOnlyPages?: boolean;
+}
+
+export interface EtcdSettings extends Pick<
+  EtcdServerOptions,
+  "maxRequestBytes" | "maxOperations" | "progressMs" | "certificatesNameUsers"
+> {
+  readonly addresses: readonly [EtcdAddress, ...EtcdAddress[]];
+  readonly tls?: Pick<TlsOptions, "ciphers" | "minVersion" | "maxVersion">;
+  readonly keptRevisions?: number | undefined;
+  readonly maxLearners?: number | undefined;
+}
 
 /** The pause before the next attempt to reach the node, while it does not answer yet. */
 const pause = "500 millis";
+const probePause = "5 seconds";
 
 /** Serves until the scope closes. Connections and watches remain when a certificate is renewed. */
 export const serveNode = Effect.fnUntraced(function* (
-  config: NodeConfig,
-  place: Place,
+  node: Node,
+  settings: EtcdSettings,
   tell: (notice: string) => void,
+  peer?: PeerOfNode,
 ): Effect.fn.Return<never, ProgramError, Scope.Scope> {
-  const { etcdTls, node, cluster: name } = config;
+  const { config } = node;
+  const { addresses, tls, keptRevisions: revisions, maxLearners, ...limits } = settings;
   const own = yield* followNodeKeys(config, tell);
-  const shown = etcdTls === undefined ? own : yield* followEtcdKeys(etcdTls, tell);
+  const shown = config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, tell);
+  const secured = (): TlsOptions | undefined => shown && { ...tls, ...tlsOptionsOf(shown) };
   const cluster = yield* Effect.acquireRelease(reach(config, own), (reached) => Effect.promise(() => reached.close()));
-  const members = new SeenNodes(cluster, config);
-  const server = yield* Effect.acquireRelease(
+  const source = sourceOf(cluster, config, peer, maxLearners);
+  const probes = new Probes(cluster);
+  const listening = <Result>(
+    address: EtcdAddress,
+    open: (at: Place & { tls?: TlsOptions | undefined }) => Promise<Result>,
+  ) =>
     Effect.tryPromise({
-      try: () =>
-        EtcdServer.start({
-          ...place,
-          // The node itself answers serializable reads, even if it cannot reach the others.
-          store: cluster.client({ replica: node }),
-          history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes },
-          tls: shown && tlsOptionsOf(shown),
-          permissionOf: permissionsOf(config.isPeer ? undefined : own),
-          cluster: clusterSource({
-            name,
-            node,
-            status: () => members.status(),
-            members: () => members.members(),
-            others: () => members.others(),
-            administration: cluster,
-          }),
-        }),
-      catch: (failure) => new ProgramError({ message: refusalOf(place, failure) }),
-    }),
+      try: () => open({ ...address, tls: address.isPlain === true ? undefined : secured() }),
+      catch: (failure) => new ProgramError({ message: refusalOf(address, failure, address.flag) }),
+    });
+  const [first, ...further] = addresses;
+  const server = yield* Effect.acquireRelease(
+    listening(first, (address) =>
+      EtcdServer.start({
+        ...address,
+        ...limits,
+        // The node itself answers serializable reads, even if it cannot reach the others.
+        store: cluster.client({ replica: config.node }),
+        history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes, revisions },
+        permissionOf: permissionsOf(config.isPeer ? undefined : own),
+        cluster: source,
+        metrics: async (state, calls) =>
+          prometheusText(await observationOf(node), metricsFor({ state, calls, probes })),
+      }),
+    ),
     (started) => Effect.promise(() => started.close()),
   );
+  for (const address of further) yield* listening(address, (at) => server.listen(at));
   if (shown !== undefined) {
     shown.onRenewed = () => {
-      server.renew(tlsOptionsOf(shown));
+      server.renew({ ...secured() });
       tell("clients of etcd are served with the renewed certificate");
     };
   }
-  tell(`clients of etcd are served at ${etcdUrlOf({ ...config, etcd: { ...place, port: server.port } }) ?? ""}`);
-  return yield* Effect.never;
+  const served = {
+    ...config,
+    etcd: { ...first, port: server.port },
+    ...(first.isPlain && { etcdTls: "plain" as const }),
+  };
+  tell(`clients of etcd are served at ${etcdUrlOf(served) ?? ""}`);
+  for (;;) {
+    const { members = [] } = yield* Effect.promise(() => source.view());
+    const others = members.filter(({ id, node: number }) => id !== source.memberId && number !== 0);
+    yield* Effect.promise(() => probes.probe(others));
+    yield* Effect.sleep(probePause);
+  }
 }, Effect.scoped);
+
+function sourceOf(cluster: RemoteCluster, config: NodeConfig, peer?: PeerOfNode, maxLearners?: number): ClusterSource {
+  const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, config.cluster, peer));
+  const status = () => nodes.status();
+  const seen = { name: config.cluster, node: config.node, status, administration: cluster };
+  if (peer?.announced === undefined)
+    return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
+  const membership = new AnnouncedMembers(cluster, peer.announced, status, maxLearners);
+  const key = String(peer.announced.id);
+  return clusterSource({ ...seen, key, members: (isForClient) => membership.members(isForClient), membership });
+}
 
 /** A starting node accepts clients only after it has read its log. */
 const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, keys: TlsKeys | undefined) {

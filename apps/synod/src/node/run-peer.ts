@@ -1,29 +1,35 @@
 /** `synod node --peers`: runs a peer until it is stopped. */
 import { ConfigurationError } from "@synod/cluster";
-import { formatNotice, type LogFormat, type NodeConfig, type Notice, type PeerConfig } from "@synod/node";
-import { Peer } from "@synod/node/internal";
+import { formatNotice, type LogFormat, type Node, type Notice, type PeerConfig } from "@synod/node";
+import { Peer, type PeerOfNode, type PeerOptions } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
+import type { EtcdSettings } from "../etcd/serve-node.ts";
 import { ProgramError } from "../failure.ts";
 
-export const runPeer = Effect.fnUntraced(function* (config: PeerConfig, format: LogFormat) {
+export const runPeer = Effect.fnUntraced(function* (
+  config: PeerConfig,
+  format: LogFormat,
+  options: PeerOptions = {},
+  etcd: EtcdSettings | undefined = config.etcd && { addresses: [{ ...config.etcd, flag: "--etcd" }] },
+) {
   const over = yield* Deferred.make<void, ProgramError>();
   let node = 0;
   const tell = (message: string, event: Notice["event"]): void =>
     void process.stderr.write(`${formatNotice({ node, event, message }, format)}\n`);
-  const beside = Effect.fnUntraced(function* (ofNode: NodeConfig) {
-    node = ofNode.node;
-    if (ofNode.etcd === undefined) return;
+  const beside = Effect.fnUntraced(function* (started: Node, peer: PeerOfNode) {
+    node = started.config.node;
+    if (etcd === undefined) return;
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
-    const serving = serveNode(ofNode, ofNode.etcd, (notice) => tell(notice, "started"));
+    const serving = serveNode(started, etcd, (notice) => tell(notice, "started"), peer);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
   });
   // The supervisor of the process, such as systemd, can start the peer again.
   const onGivenUp = (message: string): void => void Deferred.doneUnsafe(over, new ProgramError({ message }));
   yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: () => Peer.start(config, { onNotice: tell, beside, onGivenUp }),
+      try: () => Peer.start(config, { ...options, onNotice: tell, beside, onGivenUp }),
       catch: (cause) => new ConfigurationError({ message: errorMessage(cause), cause }),
     }),
     (peer) => Effect.promise(() => peer.close().then(() => tell("the peer has stopped", "ended"))),

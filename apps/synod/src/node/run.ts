@@ -35,7 +35,7 @@ const run = Effect.fnUntraced(function* (
       if (isStarted) tell(`node ${node} has stopped`, "ended");
     }),
   );
-  yield* Node.scoped(config, {
+  const started = yield* Node.scoped(config, {
     onNotice: tell,
     onRemoved: () => Deferred.doneUnsafe(over, Effect.void),
     // The supervisor of the process, such as systemd, can start the node again.
@@ -45,7 +45,9 @@ const run = Effect.fnUntraced(function* (
   const { etcd } = config;
   if (etcd !== undefined) {
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
-    const serving = serveNode(config, etcd, (notice) => tell(notice, "started"));
+    const serving = serveNode(started, { addresses: [{ ...etcd, flag: "--etcd" }] }, (notice) =>
+      tell(notice, "started"),
+    );
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
   }
   tell(`node ${node} runs at ${showPlace(listen)}, with its data in ${data}`, "started");

@@ -244,8 +244,10 @@ export class NodeLink {
     const { connected, counters } = this.transport;
     const { sentBytes, receivedBytes, droppedFrames } = counters;
     const { refused, asked, denied } = this.#traffic;
+    const nodes = [...connected.keys()].filter((endpoint) => roleOf(endpoint) !== "client");
     return {
-      connectedNodes: [...connected.keys()].filter((endpoint) => roleOf(endpoint) !== "client").map(nodeOf),
+      connectedNodes: nodes.map(nodeOf),
+      byNode: Object.fromEntries(nodes.map((endpoint) => [nodeOf(endpoint), this.transport.trafficWith(endpoint)])),
       differentNodes: this.#agreement?.different ?? [],
       clients: this.#gate.clientCount,
       queuedBytes: [...connected.values()].reduce((sum, bytes) => sum + bytes, 0),

@@ -20,6 +20,10 @@ export interface NetworkReport {
   readonly queuedBytes: number;
   readonly sentBytes: number;
   readonly receivedBytes: number;
+  /** The bytes on the present connection to each node. */
+  readonly byNode?: Readonly<
+    Record<number, { readonly sentBytes: number; readonly receivedBytes: number } | undefined>
+  >;
   /** Frames that were dropped because there was no connection, or too many bytes waited on it. */
   readonly droppedFrames: number;
   readonly refused: Readonly<Record<RefusedBecause, number>>;

@@ -23,6 +23,7 @@ export interface AccessOptions {
   /** Tokens are valid only in the cluster with this id. */
   readonly clusterId?: bigint;
   readonly maxPasswordChecks?: number | undefined;
+  readonly certificatesNameUsers?: boolean | undefined;
 }
 
 export class Access {
@@ -31,8 +32,11 @@ export class Access {
   readonly #known: KnownAccounts;
   readonly #permissionOf: (certificate: X509Certificate) => Permission;
   readonly #clusterId: bigint;
+  readonly #certificatesNameUsers: boolean;
 
-  constructor(store: EtcdStore, { storage, permissionOf, clusterId = 0n, maxPasswordChecks }: AccessOptions = {}) {
+  constructor(store: EtcdStore, options: AccessOptions = {}) {
+    const { storage, permissionOf, clusterId = 0n, maxPasswordChecks, certificatesNameUsers = true } = options;
+    this.#certificatesNameUsers = certificatesNameUsers;
     this.passwords = new Passwords(maxPasswordChecks);
     this.#store = store;
     this.#known = new KnownAccounts(storage ?? storageOf(store));
@@ -133,7 +137,8 @@ export class Access {
     const permission = certificate === undefined ? "administer" : this.#permissionOf(certificate);
     if (!accounts.isEnabled) return new Caller(accounts, undefined, permission);
     const token = tokenOf(call);
-    if (token === undefined) return new Caller(accounts, commonName, permission);
+    if (token === undefined)
+      return new Caller(accounts, this.#certificatesNameUsers ? commonName : undefined, permission);
     const claims = verifyToken(accounts, this.#clusterId, token);
     if (claims !== undefined && claims.revision > accounts.revision) return undefined;
     const login = claims ?? findLogin(accounts, token);

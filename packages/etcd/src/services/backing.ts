@@ -15,6 +15,10 @@ export interface MemberView {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
+  /** What identifies the member while its nodes change; by default its node. */
+  readonly key?: string | undefined;
+  /** Whether it copies the data, but has no vote yet. */
+  readonly isLearner?: boolean | undefined;
 }
 
 export interface AlarmView {
@@ -31,6 +35,8 @@ export interface ClusterView {
   readonly index: number;
   readonly appliedIndex: number;
   readonly storedBytes: number;
+  /** Whether the member that answers is a learner. */
+  readonly isLearner?: boolean;
   readonly alarms?: readonly AlarmView[];
   /** @deprecated Use `members` of the source. */
   readonly members?: readonly MemberView[];
@@ -41,6 +47,15 @@ export interface Administration {
   add(node: number): Promise<unknown>;
   remove(node: number): Promise<unknown>;
   transferLeadership(node: number): Promise<unknown>;
+}
+
+/** Changes the members as etcd does: a member is added before it starts. Each method rejects with a GrpcError. */
+export interface Membership {
+  /** Resolves with the key of the new member. */
+  add(peerUrls: readonly string[], isLearner: boolean): Promise<string>;
+  update(member: MemberView, peerUrls: readonly string[]): Promise<void>;
+  promote(member: MemberView): Promise<void>;
+  remove(member: MemberView): Promise<void>;
 }
 
 /** The state of the cluster behind the store. */
@@ -54,6 +69,8 @@ export interface ClusterSource {
   others?(): Promise<readonly MemberView[]>;
   /** Undefined when the members cannot change. */
   readonly administration?: Administration | undefined;
+  /** Without it, only running nodes can be added. */
+  readonly membership?: Membership | undefined;
 }
 
 export class Backing {

@@ -1,6 +1,6 @@
 /**
- * etcd's Cluster service. A member can be added only when its node runs, because the node needs a certificate and a
- * folder first.
+ * etcd's Cluster service. Unless the cluster has a membership like etcd's, a member can be added only when its node runs,
+ * because the node needs a certificate and a folder first.
  */
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import {
@@ -21,6 +21,7 @@ import type { Administration, Backing, MemberView } from "./backing.ts";
 const path = "/etcdserverpb.Cluster";
 
 export function clusterMethods(backing: Backing): readonly Method[] {
+  const { membership } = backing.cluster;
   const members = async () => ({ header: backing.header(), members: (await backing.members()).map(messageOf) });
   const memberOf = async (id: bigint): Promise<MemberView> => {
     const member = (await backing.members()).find((each) => each.id === id);
@@ -39,6 +40,13 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MemberAddResponse,
       async ({ peerURLs, isLearner }, call) => {
         await backing.access.requireAdministration(call);
+        if (membership !== undefined) {
+          const key = await asked(membership.add(checked(peerURLs), isLearner));
+          const all = await backing.members();
+          const member = all.find((each) => each.key === key);
+          if (member === undefined) throw etcdError("timeout");
+          return { header: backing.header(), member: messageOf(member), members: all.map(messageOf) };
+        }
         if (isLearner) throw refusal("a new node already copies the data before it is added: add it without --learner");
         if (peerURLs.length === 0 || !peerURLs.every((url) => URL.canParse(url))) throw etcdError("memberBadUrls");
         const isThere = ({ peerUrls }: MemberView): boolean => peerUrls.some((url) => peerURLs.some(isSameAs(url)));
@@ -60,8 +68,8 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MembersResponse,
       async ({ ID: id }, call) => {
         await backing.access.requireAdministration(call);
-        const { node } = await memberOf(id);
-        await asked(administrationOf(backing).remove(node));
+        const member = await memberOf(id);
+        await asked(membership?.remove(member) ?? administrationOf(backing).remove(member.node));
         return members();
       },
     ),
@@ -72,7 +80,9 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MembersResponse,
       async ({ ID: id, peerURLs }, call) => {
         await backing.access.requireAdministration(call);
-        const { peerUrls } = await memberOf(id);
+        const member = await memberOf(id);
+        if (membership !== undefined) return asked(membership.update(member, checked(peerURLs))).then(members);
+        const { peerUrls } = member;
         if (peerURLs.length > 0 && peerURLs.every((url) => peerUrls.some(isSameAs(url)))) return members();
         throw refusal("each node reports its own address: change advertise in its node.yaml, and restart it");
       },
@@ -84,9 +94,10 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MembersResponse,
       async ({ ID: id }, call) => {
         await backing.access.requireAdministration(call);
-        await memberOf(id);
-        // All members can vote.
-        throw etcdError("memberNotLearner");
+        const member = await memberOf(id);
+        if (membership === undefined || member.isLearner !== true) throw etcdError("memberNotLearner");
+        await asked(membership.promote(member));
+        return members();
       },
     ),
   ];
@@ -99,12 +110,20 @@ export function administrationOf({ cluster: { administration } }: Backing): Admi
   return administration;
 }
 
+/** As in etcd, a URL has a port and no path. @throws GrpcError */
+function checked(urls: readonly string[]): readonly string[] {
+  const trimmed = urls.map((url) => url.trim());
+  const isValid = (url: string): boolean => /^https?:\/\/[^/?#@]+:\d+$/.test(url) && URL.canParse(url);
+  if (urls.length === 0 || !trimmed.every(isValid)) throw etcdError("memberBadUrls");
+  return trimmed;
+}
+
 function refusal(why: string): GrpcError {
   return new GrpcError(codes.failedPrecondition, `synod: ${why}`);
 }
 
-function messageOf({ id, name, peerUrls, clientUrls }: MemberView): Draft<typeof Member> {
-  return { ID: id, name, peerURLs: peerUrls, clientURLs: clientUrls };
+function messageOf({ id, name, peerUrls, clientUrls, isLearner = false }: MemberView): Draft<typeof Member> {
+  return { ID: id, name, peerURLs: peerUrls, clientURLs: clientUrls, isLearner };
 }
 
 /** Whether two URLs have the same host and port. Whether they use TLS depends only on the nodes. */

@@ -29,8 +29,10 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
     },
     serializable_read: readOwn,
     linearizable_read: read,
-    // A node that answers etcd clients is never a learner in the sense of etcd.
-    non_learner: async () => undefined,
+    non_learner: async () => {
+      if (backing.cluster.membership && (await backing.view()).isLearner === true)
+        throw new Error("not supported for learner");
+    },
   };
   /** Runs checks one after the other, except those in the parameter `exclude`. */
   const checked =

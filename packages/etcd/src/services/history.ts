@@ -1,29 +1,36 @@
 /** Sets how much history the store keeps for clients of etcd, which read and watch earlier revisions. */
 import { Closed, NotPermitted, WrongService } from "@synod/client";
+import { clearInterval, setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
-import type { StoreInternals } from "../store.ts";
+import type { EtcdStore, StoreInternals } from "../store.ts";
 
 export interface EtcdHistory {
   /** How long earlier revisions are kept; 600 by default. Kubernetes compacts them itself after 5 to 10 minutes. */
   readonly seconds?: number | undefined;
   /** Their largest size; a quarter of the store's quota by default. */
   readonly sizeBytes?: number | undefined;
+  /** If set, all but this many revisions are compacted every five minutes, as etcd does it. */
+  readonly revisions?: number | undefined;
 }
 
 const defaultSeconds = 600;
 /** The pause before the next attempt, in milliseconds. */
 const retryMs = 1000;
+const compactionMs = 5 * 60_000;
 
 export class History {
   readonly #closing = new AbortController();
   readonly #limits: { readonly seconds: number; readonly sizeBytes: number };
 
+  readonly #revisions: number | undefined;
+
   /** @throws RangeError */
-  constructor({ seconds, sizeBytes }: EtcdHistory = {}) {
-    for (const [name, value] of Object.entries({ seconds, sizeBytes })) {
+  constructor({ seconds, sizeBytes, revisions }: EtcdHistory = {}) {
+    for (const [name, value] of Object.entries({ seconds, sizeBytes, revisions })) {
       if (value === undefined || (Number.isSafeInteger(value) && value >= 1)) continue;
       throw new RangeError(`history.${name}: expected a whole number of at least 1, got ${value}`);
     }
+    this.#revisions = revisions;
     this.#limits = { seconds: seconds ?? defaultSeconds, sizeBytes: sizeBytes ?? 0 };
   }
 
@@ -43,6 +50,19 @@ export class History {
       }
       await setTimeout(retryMs, undefined, { ref: false });
     }
+  }
+
+  /** Compacts again and again until it is closed, if the number of revisions is limited. */
+  beginCompacting(store: Pick<EtcdStore, "range" | "compact">): void {
+    const kept = this.#revisions;
+    if (kept === undefined) return;
+    const compact = async (): Promise<void> => {
+      const { revision } = await store.range({ key: Uint8Array.of(0), countOnly: true });
+      if (revision > kept + 1) await store.compact(revision - kept);
+    };
+    // It fails if another member was first, or without a majority. The next attempt makes up for it.
+    const timer = setInterval(() => void compact().catch(() => undefined), compactionMs);
+    this.#closing.signal.addEventListener("abort", () => clearInterval(timer));
   }
 
   close(): void {

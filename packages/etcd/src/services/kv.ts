@@ -24,10 +24,18 @@ import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
 import { streamRange } from "./range-stream.ts";
 
-/** The largest request that may write, which is etcd's default. */
-const maxRequestBytes = 1.5 * 1024 * 1024;
+/** The largest request that may write, which is etcd's default, and all that the store takes. */
+export const requestBytesLimit = 1.5 * 1024 * 1024;
 
-export function kvMethods(backing: Backing): readonly Method[] {
+export interface RequestLimits {
+  /** The largest request that may write; 1.5 MiB by default and at most. */
+  readonly maxRequestBytes?: number | undefined;
+  /** The largest number of operations in a list of a transaction; 128 by default. */
+  readonly maxOperations?: number | undefined;
+}
+
+export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonly Method[] {
+  const maxRequestBytes = Math.min(limits.maxRequestBytes ?? Infinity, requestBytesLimit);
   /** Runs a single operation as a transaction. */
   const transactOne = async (operation: Operation, call: Call) => {
     const transaction = { compare: [], success: [operation], failure: [] };
@@ -73,7 +81,7 @@ export function kvMethods(backing: Backing): readonly Method[] {
       TxnRequest,
       TxnResponse,
       async (request, call) => {
-        const transaction = transactionOf(request);
+        const transaction = transactionOf(request, limits.maxOperations);
         const store = await backing.storeFor(call);
         const reply = await asked(store.transact(transaction, optionsOf(call)));
         return { ...txnResponse(reply), header: backing.header(reply.revision) };

@@ -44,8 +44,8 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
   };
   return [
     unary(`${path}/Status`, ["/v3/maintenance/status"], Nothing, StatusResponse, async (_, call) => {
-      const { leader, term, index, appliedIndex, storedBytes, usedBytes, quotaBytes, alarms, revision } =
-        await stateFor(backing, call);
+      const state = await stateFor(backing, call);
+      const { leader, term, index, appliedIndex, storedBytes, usedBytes, quotaBytes, alarms, revision } = state;
       return {
         header: backing.header(revision),
         version: etcdVersion,
@@ -61,6 +61,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
           ...(leader === 0n ? [etcdError("noLeader").message] : []),
           ...alarms.map(({ memberId, alarm }) => `memberID:${memberId} alarm:${alarm} `),
         ],
+        isLearner: state.isLearner === true,
         storageVersion,
         downgradeInfo: {},
       };
@@ -107,7 +108,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
         await backing.access.requireAdministration(call);
         if ((await backing.view()).leader !== backing.cluster.memberId) throw etcdError("notLeader");
         const target = (await backing.members()).find(({ id }) => id === targetID);
-        if (target === undefined) throw etcdError("badLeaderTransferee");
+        if (target === undefined || target.isLearner === true) throw etcdError("badLeaderTransferee");
         await asked(administrationOf(backing).transferLeadership(target.node));
         return {};
       },

@@ -31,7 +31,8 @@ export async function stateOf(backing: Backing): Promise<MemberState> {
     // A member whose store does not answer still tells what it knows.
     return status.catch(() => undefined);
   };
-  const newest = view.leader === 0n ? undefined : await read({ deadlineMs: linearizableMs });
+  // Tools compare the revision of a learner with that of the leader, to see whether it has caught up.
+  const newest = view.leader === 0n || view.isLearner === true ? undefined : await read({ deadlineMs: linearizableMs });
   const store = newest ?? (await read({ ...serializable, deadlineMs: ownMs })) ?? {};
   const { revision = 0, sizeBytes = 0, historyBytes = 0, quotaBytes = 0 } = store;
   const { memberId } = backing.cluster;
@@ -40,7 +41,7 @@ export async function stateOf(backing: Backing): Promise<MemberState> {
   return {
     ...view,
     alarms: store.isFull === true && !isRaised ? [...alarms, { memberId, alarm: "NOSPACE" }] : alarms,
-    revision: Math.max(revision, backing.knownRevision),
+    revision: view.isLearner === true ? revision : Math.max(revision, backing.knownRevision),
     // A size that is compared with the quota must be the one that the quota limits, not that of the files.
     storedBytes: quotaBytes > 0 ? sizeBytes + historyBytes : view.storedBytes,
     usedBytes: quotaBytes > 0 ? sizeBytes : view.storedBytes,

@@ -22,7 +22,7 @@ const noWatch = -1;
  * How often watches that want it receive a progress notification, in milliseconds. etcd uses the same time in
  * Kubernetes.
  */
-const progressMs = 5000;
+const defaultProgressMs = 5000;
 
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
 const maxCreating = 256;
@@ -36,18 +36,20 @@ interface Usage {
   sizeBytes: number;
 }
 
-export function watchMethods(backing: Backing, feed: Feed): readonly Method[] {
+export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultProgressMs): readonly Method[] {
   const usages = new WeakMap<Peer, Usage>();
   return [
     stream("/etcdserverpb.Watch/Watch", ["/v3/watch"], WatchRequest, WatchResponse, async (requests, send, call) => {
       const usage = usages.get(call.peer) ?? { sizeBytes: 0 };
       usages.set(call.peer, usage);
       const watches = new WatchStream(backing, feed, send, call, usage);
+      const ticking = setInterval(() => void watches.tellProgress(), progressMs);
       try {
         // The client may have sent all its requests, but still wants to receive changes.
         const gone = goneOf(call.signal);
         await Promise.race([watches.serve(requests).then(() => gone), gone, watches.failure]);
       } finally {
+        clearInterval(ticking);
         watches.close();
       }
     }),
@@ -62,7 +64,6 @@ class WatchStream {
   readonly #usage: Usage;
   readonly #watchers = new Map<WatchId, Watcher>();
   readonly #failed = Promise.withResolvers<never>();
-  readonly #ticking = setInterval(() => void this.#tellProgress(), progressMs);
   #nextId = 0;
   /** Resolves when the watches that were requested until now are created. */
   #created: Promise<void> = Promise.resolve();
@@ -103,7 +104,6 @@ class WatchStream {
 
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#ticking);
     for (const watcher of this.#watchers.values()) this.#remove(watcher);
   }
 
@@ -219,7 +219,7 @@ class WatchStream {
   }
 
   /** A member without a leader stays silent, because its clients would believe that they have missed nothing. */
-  async #tellProgress(): Promise<void> {
+  async tellProgress(): Promise<void> {
     const isWanted = [...this.#watchers.values()].some(({ request }) => request.progress_notify);
     if (!isWanted || !(await this.#backing.leader.isPresent()) || this.#isClosed) return;
     for (const watcher of this.#watchers.values()) {

@@ -3,6 +3,7 @@
  * of any system.
  */
 import { readFileSync } from "node:fs";
+import { parse } from "yaml";
 
 /**
  * The text of a file, with line feeds as line ends. @throws RangeError when the file is not text, and the error of the
@@ -10,6 +11,11 @@ import { readFileSync } from "node:fs";
  */
 export function readTextFile(path: string): string {
   return decodeText(readFileSync(path));
+}
+
+/** The content of a file in YAML or JSON. @throws Error */
+export function readYaml(path: string): unknown {
+  return parse(readTextFile(path), { logLevel: "error" });
 }
 
 export function decodeText(bytes: Uint8Array): string {

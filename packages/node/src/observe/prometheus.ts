@@ -1,7 +1,7 @@
 /** Formats the metrics for Prometheus. */
 import { AggregatorRegistry, prometheusContentType } from "prom-client";
 import { metrics } from "./metrics.ts";
-import type { Sample } from "./metrics/metric.ts";
+import type { Metric, Sample } from "./metrics/metric.ts";
 import type { Observation } from "./observer.ts";
 
 export { prometheusContentType };
@@ -9,8 +9,8 @@ export { prometheusContentType };
 /**
  * This registry is made to combine numbers that other processes have counted. Here they come from the node's threads.
  */
-export function prometheusText(seen: Observation): Promise<string> {
-  const counted = metrics.map(({ name, type, help, read }) => ({
+export function prometheusText(seen: Observation, shown: readonly Metric[] = metrics): Promise<string> {
+  const counted = shown.map(({ name, type, help, read }) => ({
     name,
     type,
     help,

@@ -18,6 +18,8 @@ import { readJson, recordOf } from "./peer-state.ts";
 export interface KeptRecord extends PeerRecord {
   readonly name?: string | undefined;
   readonly address?: string | undefined;
+  /** The id of the announced member that it is, unless it still runs one of the first nodes. */
+  readonly member?: number | undefined;
 }
 
 export class PeerFolder {
@@ -35,8 +37,9 @@ export class PeerFolder {
     const found = Object(readJson(readIfThere(join(path, "peer.json"))));
     const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
     const record = recordOf(found);
+    const member = Number.isSafeInteger(found.member) ? Number(found.member) : undefined;
     this.record = record
-      ? { ...record, name: text(found.name), address: text(found.address) }
+      ? { ...record, name: text(found.name), address: text(found.address), member }
       : { token: randomUUID() };
     // Without its record, a peer must not take its data for none.
     if (record === undefined) this.keep({ hasOldData: this.#nodeFolders.length > 0 || isThere(join(path, "former")) });

@@ -1,7 +1,7 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
 import { runPromise, type NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
-import { inProgramOnly, peerNames } from "@synod/machines/internal";
+import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
@@ -14,6 +14,7 @@ import { setTimeout } from "node:timers/promises";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { locate, makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
+import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
 import { PeerKeys } from "./peer-keys.ts";
@@ -23,15 +24,26 @@ import { askAll, listenForPeers, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
   /** Runs beside each node of the peer, until that node stops. */
-  readonly beside?: (config: NodeConfig) => Effect.Effect<void, never, Scope.Scope>;
+  readonly beside?: (node: Node, peer: PeerOfNode) => Effect.Effect<void, never, Scope.Scope>;
   /** False for a peer that may only join a cluster that exists. */
   readonly mayFound?: boolean;
+  /** Set if an administrator announces the members, as in etcd. */
+  readonly announced?: AnnouncedSettings;
+}
+
+export interface PeerOfNode {
+  readonly name: string;
+  readonly founders: readonly Founder[];
+  /** Its id among the announced members, and what their machine needs; undefined if members are not announced. */
+  readonly announced: (Required<OfCluster> & { readonly id: number }) | undefined;
 }
 
 /** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
 const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
 /** A reason to wait is logged when it has lasted this long, and then again and again. */
 const [tellAfterMs, tellAgainMs] = [2000, 60_000];
+/** How long a peer that lists only itself waits before it forms a cluster. If it was wiped, the members call it sooner. */
+const aloneMs = 3500;
 
 export class Peer implements AsyncDisposable {
   readonly #config: PeerConfig;
@@ -39,6 +51,10 @@ export class Peer implements AsyncDisposable {
   readonly #folder: PeerFolder;
   readonly #keys: PeerKeys;
   readonly #role: PeerRole;
+  readonly #announcements: Announcements | undefined;
+  readonly #startMs = performance.now();
+  /** Whether an announced member did not answer in the last round, or was not asked yet. */
+  #missesMember = false;
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
   readonly #hasNode = Promise.withResolvers<void>();
@@ -57,7 +73,8 @@ export class Peer implements AsyncDisposable {
     this.#options = options;
     this.#folder = new PeerFolder(config.data);
     this.#keys = new PeerKeys(config);
-    this.#role = new PeerRole({ mayFound: options.mayFound ?? true });
+    this.#role = new PeerRole({ mayFound: options.mayFound ?? true, isAnnounced: options.announced !== undefined });
+    this.#announcements = options.announced && new Announcements(options.announced);
   }
 
   /** Resolves when the peer answers other peers. Rejects with a ConfigurationError or a StorageError. */
@@ -105,7 +122,8 @@ export class Peer implements AsyncDisposable {
       while (!signal.aborted) {
         this.#woken = new AbortController();
         const waitedMs = this.#note(await this.#round());
-        const pauseMs = waitedMs === undefined ? restMs : Math.min(maxPauseMs, waitedMs / 10);
+        const pauseMs =
+          waitedMs === undefined ? (this.#missesMember ? maxPauseMs : restMs) : Math.min(maxPauseMs, waitedMs / 10);
         await pause(minPauseMs, signal);
         await pause(pauseMs, AbortSignal.any([signal, this.#woken.signal]));
       }
@@ -123,11 +141,11 @@ export class Peer implements AsyncDisposable {
     await this.#refreshKeys();
     if (this.#isLost && this.#node !== undefined) await this.#listen();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
-    const asked = await askAll(
-      this.#config.peers,
-      this.#keys.keys,
-      this.#waiting === undefined && this.#node !== undefined,
-    );
+    const listed = this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
+    const asked = await askAll(listed, this.#keys.keys, {
+      isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
+      announced: this.#node && this.#announcements && listed.map(showPlace),
+    });
     const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
     if (this.#node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
@@ -146,14 +164,22 @@ export class Peer implements AsyncDisposable {
       await locate(this.#node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
     if (own.founders === undefined && needsSize(this.#config))
       return "its one name may not lead to all peers; set size to the number of peers";
+    if (own.founders === undefined && this.#mayBeCalled(listed)) return "it waits for calls of an earlier cluster";
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(show);
     const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
     const round: Round = { own, answers, silent, isLost: this.#isLost, nowMs: performance.now() };
     const isJoining = own.view?.members.includes(own.node ?? 0) === false;
-    const names = isJoining ? await this.#names(placesOf(founders), founders ?? []) : undefined;
-    const step = this.#role.step({ ...round, names });
-    const places = step.kind === "claim" ? placesOf(step.founders) : [this.#own.address, ...placesOf(founders)];
-    return this.#carryOut(step, places);
+    const places = [this.#own.address, ...placesOf(founders)];
+    const names = isJoining && !this.#announcements ? await this.#names(placesOf(founders), founders ?? []) : undefined;
+    const announced = own.view && (await this.#announced(places));
+    this.#missesMember = announced !== undefined && (silent.length > 0 || announced.length !== listed.length);
+    const step = this.#role.step({ ...round, names, announced });
+    return this.#carryOut(step, step.kind === "claim" ? placesOf(step.founders) : places);
+  }
+
+  /** A cluster of announced members may have grown from one member, whose list still names only itself. */
+  #mayBeCalled(listed: readonly Place[]): boolean {
+    return this.#announcements !== undefined && listed.length === 1 && performance.now() < this.#startMs + aloneMs;
   }
 
   async #carryOut(step: PeerStep, places: readonly Place[]): Promise<string | undefined> {
@@ -177,24 +203,28 @@ export class Peer implements AsyncDisposable {
       case "claim": {
         const { members, highest } = step.view;
         const claim = { cluster: clusterOf(step.founders), name: this.#own?.name ?? "", members, highest };
-        const node = await withCluster(places, this.#keys.keys, (cluster) =>
-          cluster.clientOf(peerNames).claim(claim, { signal }),
-        ).catch(errorMessage);
-        if (typeof node === "string") return `the cluster has not given it a number: ${node}`;
-        await this.#newNode(step.founders, node);
+        const claimed = await withCluster(places, this.#keys.keys, async (cluster) => {
+          const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
+          if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
+          const { peerUrls } = announcements.settings;
+          return client.claimAnnounced({ ...claim, ...announcements.ofCluster(step.founders), peerUrls }, { signal });
+        }).catch(errorMessage);
+        if (typeof claimed === "string") return `the cluster has not given it a number: ${claimed}`;
+        await this.#newNode(step.founders, claimed.node, claimed.id);
         return "its node is starting";
       }
       case "change": {
         const { add, remove } = step;
         const what =
           add === 0
-            ? `node ${remove} is in no list of peers, and was removed`
+            ? `node ${remove} ${this.#announcements ? "" : "is in no list of peers, and "}was removed`
             : remove === 0
               ? `node ${add} was added to the members`
               : `node ${add} has replaced node ${remove}`;
         const failure = await withCluster(places, this.#keys.keys, (cluster) =>
           cluster.replace(remove, add, { signal }),
         ).then(() => undefined, errorMessage);
+        if (add === remove) return "it is a learner, and votes after `etcdctl member promote`";
         if (failure === undefined) this.#tell(what, "members");
         return failure === undefined ? "the members have changed" : `the members have not changed yet: ${failure}`;
       }
@@ -209,11 +239,21 @@ export class Peer implements AsyncDisposable {
     ).catch(() => undefined);
   }
 
-  async #newNode(founders: readonly Founder[], node: number): Promise<void> {
+  /** Undefined if members are not announced, or the cluster does not answer. The role then says so. */
+  async #announced(places: readonly Place[]): Promise<readonly AnnouncedMember[] | undefined> {
+    const [announcements, { founders, node }] = [this.#announcements, this.#folder.record];
+    if (announcements === undefined || founders === undefined || node === undefined) return undefined;
+    const own = { founders, node, name: this.#own?.name ?? "" };
+    return withCluster(places, this.#keys.keys, (cluster) =>
+      announcements.read(cluster, own, this.#stopping.signal),
+    ).catch(() => undefined);
+  }
+
+  async #newNode(founders: readonly Founder[], node: number, member?: number): Promise<void> {
     this.#folder.makeRoom();
     await runPromise(makeNodeFolder(this.#nodeConfig(founders, node)));
     // From here on, a missing folder is a lost one.
-    this.#folder.keep({ founders, node, name: this.#own?.name, hasOldData: undefined });
+    this.#folder.keep({ founders, node, member, name: this.#own?.name, hasOldData: undefined });
     this.#isLost = false;
     await this.#startNode(founders, node);
   }
@@ -226,6 +266,11 @@ export class Peer implements AsyncDisposable {
     const lose = (why: string): void => void (this.#scope === scope && this.#lose(why));
     const options = {
       ...this.#options,
+      onNotice: (notice: string, event: NoticeEvent): void => {
+        // The member may return with an empty folder, and then needs a call at once.
+        if (event === "disconnected" && this.#announcements !== undefined) this.#woken.abort();
+        this.#tell(notice, event);
+      },
       onRemoved: () => lose("it was removed"),
       peer: { answer: this.#answer, onLost: lose },
     };
@@ -235,8 +280,11 @@ export class Peer implements AsyncDisposable {
       if (!(failure instanceof StorageError && failure.reason === "corrupt")) throw failure;
       lose(failure.message);
     }
-    if (this.#isLost) return this.#listen();
-    await runPromise(Scope.provide(this.#options.beside?.(config) ?? Effect.void, scope));
+    if (this.#isLost || this.#node === undefined) return this.#listen();
+    const { member: id = number } = this.#folder.record;
+    const announced = this.#announcements && { ...this.#announcements.ofCluster(founders), id };
+    const peer = { name: this.#own?.name ?? "", founders, announced };
+    await runPromise(Scope.provide(this.#options.beside?.(this.#node, peer) ?? Effect.void, scope));
     this.#tell(
       `${this.#own?.name} runs node ${number} at ${showPlace(config.advertise)}, with its data in ${config.data}`,
       "started",
@@ -259,6 +307,7 @@ export class Peer implements AsyncDisposable {
   #lose(why: string): void {
     if (!this.#isLost) this.#tell(`node ${this.#folder.record.node} cannot continue: ${why}`, "members");
     this.#isLost = true;
+    this.#announcements?.lose();
     this.#woken.abort();
   }
 
@@ -307,6 +356,7 @@ export class Peer implements AsyncDisposable {
   }
 
   readonly #answer = (question: unknown): Promise<PeerAnswer> => {
+    this.#announcements?.hear(Object(question).announced);
     if (Object(question).isSettled !== true && this.#waiting === undefined) this.#woken.abort();
     return this.#state();
   };

@@ -29,17 +29,23 @@ export interface Asked {
   readonly answer: PeerAnswer | string;
 }
 
-/** @param isSettled false asks the other peers for a round of their own, because this one needs to be in their lists */
+export interface Question {
+  /** False asks the other peer for a round of its own, because this one needs to be in its list. */
+  readonly isSettled: boolean;
+  /** The addresses of the members, if they are announced and the asking peer runs a node. */
+  readonly announced?: readonly string[] | undefined;
+}
+
 export async function askAll(
   peers: readonly Place[],
   tls: TlsKeys | undefined,
-  isSettled: boolean,
+  question: Question,
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
     const hosts = await addressesOf(entry.host).catch(errorMessage);
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
-    return Promise.all(places.map(async (place) => ({ entry, place, answer: await ask(place, tls, isSettled) })));
+    return Promise.all(places.map(async (place) => ({ entry, place, answer: await ask(place, tls, question) })));
   };
   return (await Promise.all(peers.map(askEntry))).flat();
 }
@@ -51,7 +57,7 @@ async function addressesOf(host: string): Promise<readonly string[]> {
   return [...new Set(all.filter((each) => each.family === family).map(({ address }) => address))];
 }
 
-async function ask(place: Place, tls: TlsKeys | undefined, isSettled: boolean): Promise<PeerAnswer | string> {
+async function ask(place: Place, tls: TlsKeys | undefined, question: Question): Promise<PeerAnswer | string> {
   const { promise, resolve } = Promise.withResolvers<PeerAnswer | string>();
   const transport: NetworkTransport = new NetworkTransport({
     endpoint: addressOf("client", drawClientNumbers(Math.random)),
@@ -59,7 +65,7 @@ async function ask(place: Place, tls: TlsKeys | undefined, isSettled: boolean): 
     tls,
     gate: { introduce: () => ({ isPeer: true }), admit: refuse, recognise: (_, peer) => requirePeer(peer, tls) },
     events: {
-      opened: (endpoint) => transport.say(endpoint, JSON.stringify({ id: 1, ask: "peer", isSettled })),
+      opened: (endpoint) => transport.say(endpoint, JSON.stringify({ id: 1, ask: "peer", ...question })),
       said(_, text) {
         const { id, answer, refused } = Object(readJson(text));
         if (id === 1)

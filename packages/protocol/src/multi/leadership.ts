@@ -208,6 +208,12 @@ export class Leadership {
     const change = { add, remove };
     const { from, membership } = this.memberships.latest;
     const isInForce = this.window.commitPoint + 1 >= from;
+    if (add === remove && add > membership.highest && add <= this.#configuration.identities) {
+      const message = this.#heartbeat(0);
+      for (const role of ["acceptor", "proposer", "learner"] as const)
+        out.send.push({ to: addressOf(role, add), message });
+      return void out.send.push({ to: client, message: refusal(sequence, "it changes nothing") });
+    }
     if (this.#changing?.isSame(change) === true) return this.#changing.asks(client, sequence);
     if (isMade(membership, change)) {
       if (!isInForce) this.#begin(new Changing(change, undefined), client, sequence);

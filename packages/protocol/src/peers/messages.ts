@@ -8,6 +8,8 @@
  *     all have proposed them               each starts one of the first nodes
  *     a majority of members lists a peer   it takes a new number from the log, and replaces its former self or is added
  *     a member is in no list any more      it is removed
+ *
+ * If members are announced, as in etcd, the lists only form the cluster. Then the log says who belongs to it.
  */
 
 /** A peer with its present folder. Two processes may have one name, for example while a peer moves to another machine. */
@@ -54,6 +56,13 @@ export interface PeerState extends PeerRecord {
   readonly view?: NodeView | undefined;
 }
 
+/** A member that an administrator has announced, with the nodes that its peer has claimed. */
+export interface Announced {
+  readonly nodes: readonly number[];
+  /** Whether its first node waits until an administrator adds it. */
+  readonly needsPromotion: boolean;
+}
+
 /** The result of asking all listed addresses. Each question was sent after the peer's previous step. */
 export interface Round {
   /** This peer's own state now. */
@@ -66,6 +75,8 @@ export interface Round {
   readonly isLost: boolean;
   /** The names of the nodes that joined later, as the log has them; undefined unless this peer's node waits to join. */
   readonly names?: ReadonlyMap<number, string> | undefined;
+  /** The announced members, read from the log after the answers; undefined if the log has not answered. */
+  readonly announced?: readonly Announced[] | undefined;
   readonly nowMs: number;
 }
 
@@ -77,7 +88,7 @@ export type PeerStep =
   | { readonly kind: "found"; readonly founders: readonly Founder[]; readonly node: number }
   /** Take a number above those of the view from the log of this cluster, create its folder, record it, and start it. */
   | { readonly kind: "claim"; readonly founders: readonly Founder[]; readonly view: NodeView }
-  /** Ask the leader for this change of members; 0 for no node. */
+  /** Ask the leader for this change of members; 0 for no node. With the same node twice, that node only catches up. */
   | { readonly kind: "change"; readonly add: number; readonly remove: number }
   /** The node is no member and never will be. Stop it; it counts as lost. */
   | { readonly kind: "retire" };

@@ -8,6 +8,8 @@ import type { Founder, NodeView, PeerIdentity, PeerState, PeerStep, Round } from
 export interface PeerRules {
   /** False for a peer that may only join a cluster that exists. */
   readonly mayFound: boolean;
+  /** Whether an administrator announces and withdraws the members. The lists then never change them. */
+  readonly isAnnounced?: boolean;
 }
 
 /** A removed node may be needed until its removal is in force, which takes a moment. */
@@ -84,7 +86,11 @@ export class PeerRole {
     if (cluster === undefined) return wait(noMajority(round, seen[0]));
     const listing = cluster.members.filter(({ listed }) => placeOf(own, listed) > 0);
     if (2 * listing.length <= cluster.view.members.length)
-      return wait("it joins when most members have it in their list of peers");
+      return wait(
+        this.#rules.isAnnounced === true
+          ? "it joins when it was announced with `etcdctl member add`, and most members reach it at that address"
+          : "it joins when most members have it in their list of peers",
+      );
     return { kind: "claim", founders: cluster.founders, view: cluster.view };
   }
 
@@ -97,6 +103,7 @@ export class PeerRole {
     this.formerSinceMs = isFormer ? (this.formerSinceMs ?? nowMs) : undefined;
     if (this.formerSinceMs !== undefined)
       return nowMs - this.formerSinceMs < leavingMs ? wait("its node is no member") : { kind: "retire" };
+    if (this.#rules.isAnnounced === true) return followAnnouncements(round, cluster, node);
     return members.includes(node) ? shrink(round, cluster) : enter(round, cluster, node);
   }
 }
@@ -199,4 +206,17 @@ function shrink(round: Round, { view, members }: Seen): PeerStep {
   if (!agree || lackOf(round) !== undefined || placeOf(own, peers) !== 1) return rest;
   const remove = view.members.findLast((node) => !answers.some((each) => each.node === node));
   return remove === undefined ? rest : { kind: "change", add: 0, remove };
+}
+
+/** Adds this peer's node if it was announced, and removes a member that was withdrawn. */
+function followAnnouncements({ announced }: Round, { view: { members } }: Seen, node: number): PeerStep {
+  if (announced === undefined) return wait("the cluster does not answer");
+  if (members.includes(node)) {
+    const remove = members.find((member) => !announced.some(({ nodes }) => nodes.includes(member)));
+    return remove === undefined ? rest : { kind: "change", add: 0, remove };
+  }
+  const own = announced.find(({ nodes }) => nodes.includes(node));
+  if (own === undefined) return { kind: "retire" };
+  const former = members.find((member) => own.nodes.includes(member));
+  return { kind: "change", add: node, remove: former ?? (own.needsPromotion ? node : 0) };
 }

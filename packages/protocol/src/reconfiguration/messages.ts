@@ -27,7 +27,7 @@ export interface Reconfigure {
   readonly sequence: number;
   /** The node that joins, or 0. It must already be running. */
   readonly add: number;
-  /** The node that leaves, or 0. */
+  /** The node that leaves, or 0. If it is the joining node, that one only catches up once, and the change is refused. */
   readonly remove: number;
 }
 

@@ -37,6 +37,12 @@ const maxPauseTicks = 3600;
  */
 const heldBytes = 2 * limits.pathBytes;
 
+/** The bytes that a connection has carried since it began. */
+export interface PathTraffic {
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+}
+
 export class Connection {
   readonly endpoint: Endpoint;
   readonly instance: string;
@@ -90,6 +96,10 @@ export class Connection {
   /** The part of the waiting bytes that is still in this process. */
   get unsentBytes(): number {
     return this.#socket.destroyed ? 0 : this.#socket.writableLength;
+  }
+
+  get traffic(): PathTraffic {
+    return { sentBytes: this.#socket.bytesWritten, receivedBytes: this.#socket.bytesRead };
   }
 
   /** @returns false when too many bytes wait for the other end */

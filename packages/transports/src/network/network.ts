@@ -10,7 +10,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Server, Socket } from "node:net";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "../transport.ts";
-import { Connection } from "./connection.ts";
+import { Connection, type PathTraffic } from "./connection.ts";
 import { Dialler, usualPauseMs } from "./dialler.ts";
 import { hear, say } from "./greeting.ts";
 import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
@@ -229,6 +229,11 @@ export class NetworkTransport implements Transport {
   /** The connected endpoints, each with the number of bytes that wait for it. */
   get connected(): ReadonlyMap<Endpoint, number> {
     return new Map(Array.from(this.#paths, ([endpoint, { waitingBytes }]) => [endpoint, waitingBytes]));
+  }
+
+  /** Undefined without a connection. */
+  trafficWith(endpoint: Endpoint): PathTraffic | undefined {
+    return this.#paths.get(endpoint)?.traffic;
   }
 
   isConnected(endpoint: Endpoint): boolean {

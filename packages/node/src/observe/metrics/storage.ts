@@ -10,17 +10,17 @@ function syncsOf({ threads }: Observation): readonly (readonly [role: string, re
 }
 
 /** In Prometheus, each bucket of a histogram also counts the smaller values. */
-function histogramOf(role: string, { counts, seconds }: SyncReport): readonly Sample[] {
+export function histogramOf(
+  labels: Readonly<Record<string, string>>,
+  { counts, seconds }: Pick<SyncReport, "counts" | "seconds">,
+  bounds = syncBounds,
+): readonly Sample[] {
   let count = 0;
   const buckets = counts.map((each, index): Sample => {
     count += each;
-    return { series: "bucket", labels: { role, le: String(syncBounds[index] ?? "+Inf") }, value: count };
+    return { series: "bucket", labels: { ...labels, le: String(bounds[index] ?? "+Inf") }, value: count };
   });
-  return [
-    ...buckets,
-    { series: "sum", labels: { role }, value: seconds },
-    { series: "count", labels: { role }, value: count },
-  ];
+  return [...buckets, { series: "sum", labels, value: seconds }, { series: "count", labels, value: count }];
 }
 
 function ofLogs(field: string): Metric["read"] {
@@ -38,7 +38,7 @@ export const storageMetrics: readonly Metric[] = [
     name: "synod_sync_duration_seconds",
     type: "histogram",
     help: "The duration of a sync of a role's log to disk. Each write waits for one.",
-    read: (seen) => syncsOf(seen).flatMap(([role, report]) => histogramOf(role, report)),
+    read: (seen) => syncsOf(seen).flatMap(([role, report]) => histogramOf({ role }, report)),
   },
   {
     name: "synod_sync_running_seconds",

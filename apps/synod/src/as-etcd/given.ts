@@ -1,0 +1,109 @@
+/** Reads etcd's flags, its variables and its configuration file. As in etcd, a file replaces the other two. */
+import { nearest } from "@synod/client/internal";
+import { readYaml } from "@synod/node/internal";
+import { errorMessage } from "@synod/storage";
+import { allFlags, switches } from "./flags.ts";
+
+export interface GivenValue {
+  readonly text: string;
+  /** The flag, variable or key, as the user wrote it. */
+  readonly where: string;
+}
+
+export interface Given {
+  /** By the names of the flags. */
+  readonly values: Map<string, GivenValue>;
+  /** Lines for the log, and reasons not to start. */
+  readonly notices: string[];
+  readonly faults: string[];
+}
+
+export function readGiven(words: readonly string[], environment: Readonly<Record<string, string | undefined>>): Given {
+  const given: Given = { values: new Map(), notices: [], faults: [] };
+  readVariables(environment, given);
+  readFlags(words, given);
+  const file = given.values.get("config-file")?.text ?? "";
+  if (file === "" || given.values.has("version") || given.values.has("help")) return given;
+  const others = [...given.values].filter(([name]) => name !== "config-file").map(([, { where }]) => where);
+  if (others.length > 0) given.notices.push(`${file} has all settings, so these are ignored: ${others.join(", ")}`);
+  given.values.clear();
+  readFile(file, given);
+  return given;
+}
+
+/** Many flags had this prefix before etcd 3.6. */
+const flagOf = (name: string): string => name.replace(/^experimental-/, "");
+
+function readVariables(environment: Readonly<Record<string, string | undefined>>, { values, notices }: Given): void {
+  const unknown: string[] = [];
+  for (const [where, text = ""] of Object.entries(environment)) {
+    if (!where.startsWith("ETCD_") || text === "") continue;
+    const name = flagOf(where.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
+    // Images use ETCD_VERSION for the version that they contain.
+    if (allFlags.includes(name) && name !== "version") values.set(name, { text, where });
+    else unknown.push(where);
+  }
+  if (unknown.length > 0)
+    notices.push(`these variables are no settings of etcd, and are ignored: ${unknown.join(", ")}`);
+}
+
+function readFlags(words: readonly string[], { values, faults }: Given): void {
+  const rest = [...words];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const [, typed, attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    if (typed === undefined)
+      return void faults.push(`${word}: expected a flag; a switch takes its value as --flag=false`);
+    const name = typed === "h" ? "help" : flagOf(typed);
+    if (!allFlags.includes(name)) {
+      const meant = nearest(name, allFlags, 2);
+      return void faults.push(
+        `--${typed}: etcd has no such flag${meant === undefined ? "" : `; did you mean --${meant}?`}`,
+      );
+    }
+    const text = attached ?? (switches.includes(name) ? "true" : rest.shift());
+    if (text === undefined) faults.push(`--${typed}: expected a value`);
+    else values.set(name, { text, where: `--${typed}` });
+  }
+}
+
+/** The sections of the file with the settings of TLS, and the prefix of their flags. */
+const sections = new Map([
+  ["client-transport-security", ""],
+  ["peer-transport-security", "peer-"],
+]);
+
+function readFile(file: string, { values, notices, faults }: Given): void {
+  let content: unknown;
+  try {
+    content = readYaml(file) ?? {};
+  } catch (failure) {
+    return void faults.push(`${file}: cannot be read: ${errorMessage(failure)}`);
+  }
+  if (!isRecord(content)) return void faults.push(`${file}: expected settings such as "name: default"`);
+  const take = (name: string, value: unknown, key: string, isOfTls = false): void => {
+    // A duration is a number of nanoseconds there.
+    const unit = name === "watch-progress-notify-interval" && typeof value === "number" ? "ns" : "";
+    const [text, where] = [`${String(value ?? "")}${unit}`, `${key} in ${file}`];
+    if (text === "") return;
+    if (allFlags.includes(name)) values.set(name, { text, where });
+    else if (isOfTls) faults.push(`${where}: etcd has no such setting`);
+    else notices.push(`${where} is no setting of etcd, and is ignored`);
+  };
+  for (const [key, value] of Object.entries(content)) {
+    const prefix = sections.get(key);
+    if (prefix === undefined) take(flagOf(key), value, key);
+    else if (value !== null && !isRecord(value)) faults.push(`${key} in ${file}: expected settings such as cert-file`);
+    else
+      for (const [inner, each] of Object.entries(value ?? {}))
+        take(tlsFlagOf(prefix, inner), each, `${key}.${inner}`, true);
+  }
+}
+
+function tlsFlagOf(prefix: string, key: string): string {
+  if (key.startsWith("allowed-")) return `${prefix || "client-"}cert-${key}`;
+  return key === "crl-file" ? `${prefix || "client-"}${key}` : `${prefix}${key}`;
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,251 @@
+/** Turns the settings of etcd into those of a peer and of its server for clients. */
+import { requestBytesLimit } from "@synod/etcd/internal";
+import type { LogFormat, PeerConfig } from "@synod/node";
+import { checkCertificateFiles, maxQuotaBytes, minQuotaBytes, type PeerOptions } from "@synod/node/internal";
+import { maxAcceptors } from "@synod/protocol";
+import { isThere } from "@synod/storage";
+import { showPlace, type Place } from "@synod/transports/network";
+import { join, resolve } from "node:path";
+import { keysOf } from "../etcd/certificates.ts";
+import type { EtcdAddress, EtcdSettings } from "../etcd/serve-node.ts";
+import { ignored, refusals, type SupportedFlag } from "./flags.ts";
+import type { Given } from "./given.ts";
+import {
+  anyText,
+  cipherSuites,
+  duration,
+  hoursOrDuration,
+  namedUrls,
+  oneOf,
+  urls,
+  wholeNumber,
+  yesOrNo,
+} from "./values.ts";
+import type { Form, Url } from "./values.ts";
+
+export interface MemberConfig {
+  readonly peer: PeerConfig;
+  readonly options: Pick<PeerOptions, "mayFound" | "announced">;
+  readonly etcd: EtcdSettings;
+  /** The addresses for other members, except the first, at which the peer itself listens. */
+  readonly furtherListen: readonly Place[];
+  readonly format: LogFormat;
+}
+
+type Urls = readonly [Url, ...Url[]];
+
+/** The longest time for which the store can be told to keep its history: 68 years. */
+const foreverSeconds = 2 ** 31 - 1;
+
+/** Reads the values, and adds to their notices and faults. */
+class Reader {
+  readonly #given: Given;
+
+  constructor(given: Given) {
+    this.#given = given;
+  }
+
+  /** Undefined if the value is missing, empty or invalid. */
+  get<Value>(flag: SupportedFlag, { expected, read }: Form<Value>): Value | undefined {
+    const text = this.#given.values.get(flag)?.text.trim() ?? "";
+    const value = text === "" ? undefined : read(text);
+    if (text !== "" && value === undefined) this.fault(flag, `expected ${expected}; got ${text}`);
+    return value;
+  }
+
+  file(flag: SupportedFlag): string | undefined {
+    const path = this.get(flag, anyText);
+    return path && resolve(path);
+  }
+
+  /** A number that Synod supports only within bounds. 0 stands for the default. */
+  bounded(flag: SupportedFlag, form: Form<number>, min: number, max: number): number | undefined {
+    const wanted = this.get(flag, form) || undefined;
+    // A negative quota is none.
+    const value = wanted && (wanted < 0 ? max : Math.min(max, Math.max(min, wanted)));
+    if (value !== wanted)
+      this.#given.notices.push(`${this.#where(flag)}: Synod supports ${min} to ${max}, and uses ${value}`);
+    return value;
+  }
+
+  fault(flag: SupportedFlag, message: string): void {
+    const fault = `${this.#where(flag)}: ${message}`;
+    if (!this.#given.faults.includes(fault)) this.#given.faults.push(fault);
+  }
+
+  #where(flag: SupportedFlag): string {
+    return this.#given.values.get(flag)?.where ?? `--${flag}`;
+  }
+}
+
+/** The result may be used only if `given` has no faults afterwards. */
+export function memberConfigOf(given: Given): MemberConfig {
+  judgeUnsupported(given);
+  const read = new Reader(given);
+  const name = read.get("name", anyText) ?? "default";
+  const data = read.file("data-dir") ?? resolve(`${name}.etcd`);
+  const listen = read.get("listen-peer-urls", urls) ?? localUrls(2380);
+  const advertise = read.get("initial-advertise-peer-urls", urls) ?? localUrls(2380);
+  const listed = listedIn(read, name, advertise, isThere(join(data, "peer.json")));
+  const others = [...listed].flatMap(([each, [url]]) => (each === name || url === undefined ? [] : [url]));
+  const peers = [advertise[0], ...others].map(({ host, port }) => ({ host, port }));
+  const { seconds, keptRevisions } = historyOf(read);
+  const addresses = addressesOf(read);
+  const clientUrls = textsOf(read.get("advertise-client-urls", urls) ?? localUrls(2379));
+  return {
+    peer: {
+      ...{ name, data, peers, size: peers.length, protocol: "multi", clients: { tokens: [] } },
+      listen: placeOf(listen[0]),
+      advertise: peers[0],
+      // The port after the peer's is often the one for etcd's metrics.
+      observe: { host: "127.0.0.1", port: 0 },
+      tls: peerTlsOf(read, [...listen, ...advertise]),
+      etcd: { host: addresses[0].host, port: addresses[0].port },
+      etcdTls: addresses.every(({ isPlain }) => isPlain) ? plainClients(read) : clientTlsOf(read),
+      etcdHistorySeconds: seconds,
+      quotaBytes: read.bounded("quota-backend-bytes", wholeNumber(-Infinity), minQuotaBytes, maxQuotaBytes),
+    },
+    options: {
+      mayFound: read.get("initial-cluster-state", oneOf("new", "existing")) !== "existing",
+      announced: {
+        listed: new Map(Array.from(listed, ([each, own]) => [each, textsOf(own)])),
+        peerUrls: textsOf(advertise),
+        clientUrls,
+      },
+    },
+    etcd: {
+      addresses,
+      keptRevisions,
+      tls: tlsRulesOf(read),
+      certificatesNameUsers: read.get("client-cert-auth", yesOrNo) === true,
+      maxRequestBytes: read.bounded("max-request-bytes", wholeNumber(0), 1, requestBytesLimit),
+      maxOperations: read.bounded("max-txn-ops", wholeNumber(0), 1, 4096),
+      progressMs: read.bounded("watch-progress-notify-interval", duration, 100, 2 ** 31 - 1),
+      maxLearners: read.get("max-learners", wholeNumber(0)),
+    },
+    furtherListen: listen.slice(1).map(placeOf),
+    format: read.get("log-format", oneOf("json", "console")) === "json" ? "json" : "text",
+  };
+}
+
+function judgeUnsupported({ values, notices, faults }: Given): void {
+  for (const [flag, { text, where }] of values) {
+    const refusal = refusals.find(({ flags }) => flags.includes(flag));
+    if (refusal !== undefined && text !== "" && refusal.isHarmless?.(text) !== true)
+      faults.push(`${where}: ${refusal.why}`);
+    else if (refusal !== undefined || ignored.includes(flag))
+      notices.push(`${where} has no meaning in Synod, and is ignored`);
+  }
+}
+
+function localUrls(port: number): Urls {
+  return [{ host: "localhost", port, text: `http://localhost:${port}`, isPlain: true }];
+}
+
+function textsOf(all: readonly Url[]): readonly string[] {
+  return all.map(({ text }) => text);
+}
+
+/** The address at which to listen. As in Go, 0.0.0.0 includes IPv6. */
+function placeOf({ host, port }: Url): Place {
+  return { host: host === "localhost" ? "127.0.0.1" : host === "0.0.0.0" ? "::" : host, port };
+}
+
+/** As in etcd, the list need not fit the member any more once that has data. */
+function listedIn(read: Reader, name: string, own: Urls, hasData: boolean): ReadonlyMap<string, readonly Url[]> {
+  const entries = read.get("initial-cluster", namedUrls) ?? own.map((url) => ({ name, url }));
+  const listed = new Map<string, readonly Url[]>();
+  for (const entry of entries) listed.set(entry.name, [...(listed.get(entry.name) ?? []), entry.url]);
+  const shown = entries.map(({ url }) => showPlace(url));
+  const twice = shown.find((each, index) => shown.indexOf(each) !== index);
+  if (twice !== undefined) read.fault("initial-cluster", `${twice} is listed twice`);
+  if (listed.size > maxAcceptors) read.fault("initial-cluster", `expected at most ${maxAcceptors} members`);
+  if (!hasData && listed.get(name)?.some((url) => showPlace(url) === showPlace(own[0])) !== true)
+    read.fault("initial-cluster", `expected ${name}=${own[0].text}, as in --name and --initial-advertise-peer-urls`);
+  return listed;
+}
+
+function addressesOf(read: Reader): EtcdSettings["addresses"] {
+  const addressOf = (flag: SupportedFlag, url: Url): EtcdAddress => ({
+    ...placeOf(url),
+    flag: `--${flag}`,
+    isPlain: url.isPlain,
+    hasOnlyPages: flag === "listen-metrics-urls",
+  });
+  const [first, ...others] = read.get("listen-client-urls", urls) ?? localUrls(2379);
+  return [
+    addressOf("listen-client-urls", first),
+    ...others.map((url) => addressOf("listen-client-urls", url)),
+    ...(["listen-client-http-urls", "listen-metrics-urls"] as const).flatMap(
+      (flag) => read.get(flag, urls)?.map((url) => addressOf(flag, url)) ?? [],
+    ),
+  ];
+}
+
+/** Without automatic compaction, the history ends only when it reaches its size. */
+function historyOf(read: Reader): { readonly seconds: number; readonly keptRevisions?: number | undefined } {
+  if (read.get("auto-compaction-mode", oneOf("periodic", "revision")) === "revision")
+    return {
+      seconds: foreverSeconds,
+      keptRevisions: read.get("auto-compaction-retention", wholeNumber(0)) || undefined,
+    };
+  const keptMs = read.get("auto-compaction-retention", hoursOrDuration) || Infinity;
+  return { seconds: Math.min(foreverSeconds, Math.ceil(keptMs / 1000)) };
+}
+
+function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
+  const flags = { certificate: "peer-cert-file", key: "peer-key-file", authority: "peer-trusted-ca-file" } as const;
+  if (all.every(({ isPlain }) => isPlain)) {
+    if (read.get("peer-client-cert-auth", yesOrNo) === true)
+      read.fault("peer-client-cert-auth", "certificates need https in the peer URLs");
+    return "plain";
+  }
+  if (all.some(({ isPlain }) => isPlain))
+    read.fault("listen-peer-urls", "expected https in all peer URLs or in none, also in --initial-advertise-peer-urls");
+  const [certificate = "", key = "", authority = ""] = Object.values(flags).map((flag) => {
+    const path = read.file(flag);
+    if (path === undefined) read.fault(flag, "missing; with https, members always check each other's certificates");
+    return path;
+  });
+  const files = { certificate, key, authority };
+  if (certificate && key && authority)
+    for (const [file, message] of checkCertificateFiles(files).faults) read.fault(flags[file], message);
+  return files;
+}
+
+function plainClients(read: Reader): "plain" {
+  if (read.get("client-cert-auth", yesOrNo) === true)
+    read.fault("client-cert-auth", "certificates need https in --listen-client-urls");
+  return "plain";
+}
+
+/** As in etcd, a trusted authority makes certificates of clients necessary, even without `client-cert-auth`. */
+function clientTlsOf(read: Reader): PeerConfig["etcdTls"] {
+  const [certificate, key, authority] = [read.file("cert-file"), read.file("key-file"), read.file("trusted-ca-file")];
+  if (authority === undefined && read.get("client-cert-auth", yesOrNo) === true)
+    read.fault(
+      "trusted-ca-file",
+      "missing; --client-cert-auth needs the authority that signed the clients' certificates",
+    );
+  if (certificate === undefined || key === undefined)
+    return void read.fault("cert-file", "an address with https needs --cert-file and --key-file");
+  try {
+    keysOf({ certificate, key, authority });
+  } catch (failure) {
+    read.fault("cert-file", String(failure));
+  }
+  return { certificate, key, authority };
+}
+
+/** These concern clients. Members always use TLS 1.3 among themselves. */
+function tlsRulesOf(read: Reader): NonNullable<EtcdSettings["tls"]> {
+  const versions = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
+  const version = oneOf("TLS1.2", "TLS1.3");
+  const [min, max] = [
+    read.get("tls-min-version", version) ?? "TLS1.2",
+    read.get("tls-max-version", version) ?? "TLS1.3",
+  ];
+  if (min > max) read.fault("tls-min-version", `expected at most ${max}, as in --tls-max-version`);
+  const ciphers = read.get("cipher-suites", cipherSuites)?.join(":");
+  return { minVersion: versions[min], maxVersion: versions[max], ...(ciphers && { ciphers }) };
+}

@@ -1,0 +1,86 @@
+/** etcd's membership for peers. This announces and withdraws members in the log; their peers add and remove the nodes. */
+import type { ClientOf, ClusterStatus, RemoteCluster } from "@synod/client";
+import { membersOf } from "@synod/client/prompt";
+import type { Membership, MemberView, SeenMember } from "@synod/etcd";
+import { etcdError } from "@synod/etcd/internal";
+import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
+import type { PeerOfNode } from "@synod/node/internal";
+import { recently } from "./seen-nodes.ts";
+
+/** As in etcd, a learner must have this part of the log before it is promoted. */
+const readyPart = 0.9;
+/** As long as etcd tries, in milliseconds. */
+const changing = { deadlineMs: 7000 };
+
+export class AnnouncedMembers implements Membership {
+  readonly #cluster: RemoteCluster;
+  readonly #log: ClientOf<typeof peerNames>;
+  readonly #ofCluster: OfCluster;
+  readonly #status: () => Promise<ClusterStatus>;
+  readonly #maxLearners: number;
+  #known: readonly AnnouncedMember[];
+
+  constructor(
+    cluster: RemoteCluster,
+    { cluster: name, first }: NonNullable<PeerOfNode["announced"]>,
+    status: () => Promise<ClusterStatus>,
+    maxLearners = 1,
+  ) {
+    this.#cluster = cluster;
+    this.#log = cluster.clientOf(peerNames);
+    this.#ofCluster = { cluster: name, first };
+    this.#status = status;
+    this.#maxLearners = maxLearners;
+    this.#known = first;
+  }
+
+  /** @param isFresh false to read the log only if a node runs that is not known yet */
+  async members(isFresh: boolean): Promise<readonly SeenMember[]> {
+    const { roles } = await this.#status();
+    const voters = membersOf(roles) ?? [];
+    const highest = Math.max(...this.#known.flatMap(({ nodes }) => nodes));
+    if (isFresh || roles.some(({ node }) => node > highest))
+      this.#known = (await recently((options) => this.#log.announced(this.#ofCluster, options))) ?? this.#known;
+    return this.#known.map(({ id, name, peerUrls, clientUrls, needsPromotion, nodes }) => {
+      const voter = nodes.find((node) => voters.includes(node));
+      const isLearner = needsPromotion && voter === undefined;
+      return { key: String(id), node: voter ?? nodes.at(-1) ?? 0, name, peerUrls, clientUrls, isLearner };
+    });
+  }
+
+  async add(peerUrls: readonly string[], needsPromotion: boolean): Promise<string> {
+    const learners = (await this.members(true)).filter(({ isLearner }) => isLearner);
+    const isAgain = learners.some((each) => each.peerUrls.some((url) => peerUrls.includes(url)));
+    if (needsPromotion && !isAgain && learners.length >= this.#maxLearners) throw etcdError("tooManyLearners");
+    const id = await this.#log.announce({ ...this.#ofCluster, peerUrls, needsPromotion }, changing);
+    if (id === "taken") throw etcdError("peerUrlsExist");
+    return String(id);
+  }
+
+  async update({ key }: MemberView, peerUrls: readonly string[]): Promise<void> {
+    const result = await this.#log.update({ ...this.#ofCluster, id: Number(key), peerUrls }, changing);
+    if (result !== "done") throw etcdError(result === "taken" ? "peerUrlsExist" : "memberNotFound");
+  }
+
+  async promote({ node }: MemberView): Promise<void> {
+    const { roles } = await this.#status();
+    const slotOf = (field: string, among: typeof roles): number =>
+      Math.max(0, ...among.map(({ report }) => Number(report?.status[field] ?? 0)));
+    const own = roles.filter((role) => role.node === node);
+    const applied = slotOf("delivered", own);
+    if (applied === 0 || applied < readyPart * slotOf("commitPoint", roles)) throw etcdError("learnerNotReady");
+    await this.#cluster.add(node, changing);
+  }
+
+  async remove({ key, node }: MemberView): Promise<void> {
+    const { roles } = await this.#status();
+    const voters = membersOf(roles) ?? [];
+    const remaining = voters.filter((each) => each !== node);
+    const running = remaining.filter((each) => roles.some((role) => role.node === each && role.running));
+    if (2 * running.length <= remaining.length) throw etcdError("notEnoughStarted");
+    const result = await this.#log.withdraw({ ...this.#ofCluster, id: Number(key) }, changing);
+    if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
+    // The peers would do this, too, but the caller may stop the member as soon as it has the answer.
+    if (voters.includes(node)) await this.#cluster.remove(node, changing);
+  }
+}

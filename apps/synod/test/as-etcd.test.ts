@@ -1,0 +1,87 @@
+/** How the flags, variables and file of etcd become the settings of a peer. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { readGiven } from "../src/as-etcd/given.ts";
+import { memberConfigOf } from "../src/as-etcd/member-config.ts";
+import { newFolder } from "./program.ts";
+
+function configOf(line: string, variables = {}) {
+  const given = readGiven(line.split(" ").filter(Boolean), variables);
+  return { ...memberConfigOf(given), notices: given.notices, faults: given.faults };
+}
+
+test("Patroni's variables and flags describe three members", () => {
+  const variables = {
+    ETCD_LISTEN_PEER_URLS: "http://0.0.0.0:2380",
+    ETCD_INITIAL_CLUSTER: "etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380",
+    ...{ ETCD_INITIAL_CLUSTER_STATE: "new", ETCD_INITIAL_CLUSTER_TOKEN: "tutorial", ETCD_UNSUPPORTED_ARCH: "arm64" },
+  };
+  const line = "--name etcd2 --initial-advertise-peer-urls http://etcd2:2380 --auto-compaction-retention=1";
+  expect(configOf(line, variables)).toMatchObject({
+    peer: {
+      ...{ name: "etcd2", tls: "plain", listen: { host: "::", port: 2380 }, etcdHistorySeconds: 3600 },
+      peers: [{ host: "etcd2" }, { host: "etcd1" }, { host: "etcd3" }],
+    },
+    options: { mayFound: true },
+    notices: [expect.stringContaining("ETCD_UNSUPPORTED_ARCH"), expect.stringContaining("ETCD_INITIAL_CLUSTER_TOKEN")],
+    faults: [],
+  });
+});
+
+test("a file replaces flags and variables, however it was saved", () => {
+  const file = join(newFolder(), "etcd.yaml");
+  const lines = [
+    ...["\ufeffname: a", "initial-cluster-state: existing", "discovery:", "proxy: 'off'", "log-outputs: [stderr]"],
+    ...["watch-progress-notify-interval: 2000000000", "auto-compaction-retention: 1h30m"],
+    ...["cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256]"],
+    ...["peer-transport-security:", "  cert-file:", "  auto-tls: false"],
+  ];
+  writeFileSync(file, lines.join("\r\n"), "utf16le");
+  expect(configOf(`--config-file ${file} --name b`, { ETCD_QUOTA_BACKEND_BYTES: "2000000" })).toMatchObject({
+    peer: { name: "a", quotaBytes: undefined, etcdHistorySeconds: 5400 },
+    options: { mayFound: false },
+    etcd: { progressMs: 2000, tls: { ciphers: "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305" } },
+    faults: [],
+  });
+  writeFileSync(file, "peer-transport-security:\n  allowed-cn: [etcd]\n  client-auth: true");
+  expect(configOf(`--config-file ${file}`).faults).toEqual([
+    expect.stringMatching(/client-auth in .*no such setting/),
+    expect.stringMatching(/allowed-cn in .*accepts every certificate/),
+  ]);
+});
+
+test.each([
+  ["--client-crl-file revoked.pem", "revoked certificates"],
+  ["--auto-tls", "self-signed"],
+  ["--auth-token-ttl 300", "24 hours"],
+  ["--discovery-srv example.com", "no discovery"],
+  ["--client-cert-auth", "need https"],
+  ["--peer-client-cert-auth=true", "need https"],
+  ["--client-cert-auth false", "expected a flag"],
+  ["--listen-client-urls https://127.0.0.1:2379", "needs --cert-file"],
+  ["--listen-peer-urls https://127.0.0.1:2380", "https in all peer URLs"],
+  ["--listen-client-urls unix://etcd:0", "with http or https"],
+  ["--initial-cluster other=http://localhost:2380", "expected default=http://localhost:2380"],
+  ["--cipher-suites TLS_RSA_WITH_RC4_128_SHA", "expected cipher suites"],
+  ["--auto-compaction-retention soon", "expected a number of hours"],
+  ["--data-dirs x", "did you mean --data-dir?"],
+  ["--name", "expected a value"],
+])("%s is refused", (line, reason) => {
+  expect(configOf(line).faults.join("\n")).toContain(reason);
+});
+
+test("limits beyond those of Synod are lowered with a notice", () => {
+  expect(configOf("-max-request-bytes 10485760 --quota-backend-bytes=-1")).toMatchObject({
+    peer: { quotaBytes: 8 * 2 ** 30 },
+    etcd: { maxRequestBytes: 1_572_864 },
+    notices: [expect.stringContaining("--quota-backend-bytes"), expect.stringContaining("--max-request-bytes")],
+  });
+});
+
+test("a member with data starts although its list is outdated", () => {
+  const data = join(newFolder(), "data");
+  mkdirSync(data);
+  writeFileSync(join(data, "peer.json"), "{}");
+  expect(configOf(`--data-dir ${data} --initial-cluster old=http://10.0.0.1:2380`).faults).toEqual([]);
+});

@@ -1,0 +1,86 @@
+/** Counts the calls of gRPC, for metrics. */
+import { performance } from "node:perf_hooks";
+import { codes, GrpcError, nameOfCode } from "../errors.ts";
+import type { Call, Method } from "./method.ts";
+
+export interface MethodCounts {
+  readonly service: string;
+  readonly method: string;
+  readonly type: "unary" | "server_stream" | "bidi_stream";
+  started: number;
+  /** The calls that have ended, by the name of their code. */
+  readonly handled: Map<string, number>;
+  /** These calls by their duration: a count for each of `boundsSeconds`, and one for longer calls. */
+  readonly durations: { readonly counts: number[]; seconds: number };
+}
+
+/** The other streams have only one request. */
+const bidirectional = ["Watch", "LeaseKeepAlive"];
+
+export class CallCounts {
+  /** The same as in etcd. */
+  readonly boundsSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+  readonly methods: MethodCounts[] = [];
+  receivedBytes = 0;
+  sentBytes = 0;
+
+  /** The same method, whose calls are counted. As in etcd, calls with JSON count, too, but their bytes do not. */
+  counting(method: Method): Method {
+    const [, service = "", name = ""] = method.path.split("/");
+    const type = method.kind === "unary" ? "unary" : bidirectional.includes(name) ? "bidi_stream" : "server_stream";
+    const durations = { counts: [...this.boundsSeconds, Infinity].map(() => 0), seconds: 0 };
+    const counts: MethodCounts = { service, method: name, type, started: 0, handled: new Map([["OK", 0]]), durations };
+    this.methods.push(counts);
+    const sent = (answer: Buffer): Buffer => {
+      this.sentBytes += answer.length;
+      return answer;
+    };
+    if (method.kind === "unary") {
+      return {
+        ...method,
+        callBinary: (request: Buffer, call: Call) => {
+          this.receivedBytes += request.length;
+          return this.#count(counts, call, () => method.callBinary(request, call).then(sent));
+        },
+        callJson: (request: unknown, call: Call) => this.#count(counts, call, () => method.callJson(request, call)),
+      };
+    }
+    return {
+      ...method,
+      callBinary: (requests, send, call) =>
+        this.#count(counts, call, () =>
+          method.callBinary(this.#received(requests), (answer) => send(sent(answer)), call),
+        ),
+      callJson: (requests, send, call) => this.#count(counts, call, () => method.callJson(requests, send, call)),
+    };
+  }
+
+  async #count<Answer>(counts: MethodCounts, call: Call, run: () => Promise<Answer>): Promise<Answer> {
+    const since = performance.now();
+    let code = "OK";
+    counts.started += 1;
+    try {
+      return await run();
+    } catch (failure) {
+      const known = failure instanceof GrpcError ? failure.code : codes.unknown;
+      // A client that leaves a stream is no failure of the server.
+      const hasLeft = counts.type !== "unary" && call.signal.aborted;
+      code = hasLeft || known === codes.cancelled ? "Canceled" : nameOfCode(known);
+      throw failure;
+    } finally {
+      const { handled, durations } = counts;
+      const seconds = (performance.now() - since) / 1000;
+      const index = this.boundsSeconds.findLastIndex((bound) => bound < seconds) + 1;
+      handled.set(code, (handled.get(code) ?? 0) + 1);
+      durations.counts[index] = (durations.counts[index] ?? 0) + 1;
+      durations.seconds += seconds;
+    }
+  }
+
+  async *#received(requests: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+    for await (const request of requests) {
+      this.receivedBytes += request.length;
+      yield request;
+    }
+  }
+}
