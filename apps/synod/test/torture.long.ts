@@ -40,3 +40,10 @@ test("the answers that etcd's clients get during such faults are those of the mo
   );
   expect(report.etcd?.revisions).toBeGreaterThan(0);
 });
+
+test("a peer that is killed and wiped replaces its node without any command", async () => {
+  const words = ["torture", "--peers", "--minutes", "0.01", "--seed", "2", "--faults", "wipe", "--loopback", "--json"];
+  const { code, stdout, stderr } = await run(words);
+  const { violations, faults }: TortureReport = JSON.parse(stdout);
+  expect({ code, stderr, violations, faults }).toEqual({ code: 0, stderr: "", violations: [], faults: { wipe: 1 } });
+});

@@ -37,6 +37,12 @@ export const tortureCommand = Command.make(
       ),
       Flag.withDefault(false),
     ),
+    peers: Flag.Boolean("peers").pipe(
+      Flag.withDescription(
+        "Start the nodes with --peers. They must then replace lost and damaged folders by themselves",
+      ),
+      Flag.withDefault(false),
+    ),
     faults: Flag.String("faults").pipe(
       Flag.withMetavar("NAME,..."),
       Flag.filterMap(readFaults, () => `some of ${faultNames.join(", ")}`),

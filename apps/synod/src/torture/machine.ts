@@ -7,10 +7,11 @@ import { killedWithParent } from "./tools.ts";
 
 /** A node on a machine. */
 export interface MachineNode {
+  /** For a peer, whose nodes change, this is the number of the machine. */
   readonly node: number;
   /** The folder with its configuration and data. */
   readonly folder: string;
-  /** Flags in addition to its configuration. */
+  /** The flags that say which node it is, and where it listens. */
   readonly flags: readonly string[];
   /** Where it serves etcd's protocol, if it does. */
   readonly etcd: string | undefined;
@@ -30,6 +31,8 @@ export class Machine {
   #failure: string | undefined;
   #isDismissed = false;
   #longestStartMs = 0;
+  /** Pending while a fault changes the files of the node. */
+  #downtime: Promise<unknown> = Promise.resolve();
 
   constructor(number: number, network: Network) {
     this.number = number;
@@ -57,7 +60,7 @@ export class Machine {
     this.#tenant = tenant;
     this.#isDismissed = false;
     // The port for health and metrics is not used, so any free one will do.
-    const words = ["node", "--config", join(folder, "node.yaml"), "--observe", "127.0.0.1:0", ...sizes, ...flags];
+    const words = ["node", "--observe", "127.0.0.1:0", ...sizes, ...flags];
     if (etcd !== undefined) words.push("--etcd", etcd, ...etcdHistory);
     this.#process = new NodeProcess({
       command: this.#network.on(this.number, killedWithParent(withClock(folder, synodCommand(...words)))),
@@ -70,6 +73,7 @@ export class Machine {
 
   /** Resolves when the node takes part, or has ended. */
   async start(): Promise<void> {
+    await this.#downtime;
     const since = performance.now();
     await this.#process?.start();
     this.#longestStartMs = Math.max(this.#longestStartMs, performance.now() - since);
@@ -94,6 +98,13 @@ export class Machine {
 
   async kill(): Promise<void> {
     await this.#process?.end("SIGKILL");
+  }
+
+  /** Kills the node, and changes its files. Other faults cannot start it meanwhile. */
+  async whileDown(change: () => Promise<void>): Promise<void> {
+    const done = this.kill().then(change);
+    this.#downtime = Promise.allSettled([done]);
+    await done;
   }
 
   /** Stops the node properly. */

@@ -19,6 +19,7 @@ const longestStartMs = 300_000;
 export class NodeProcess {
   readonly #options: NodeProcessOptions;
   #child: ChildProcess | undefined;
+  #exited: Promise<unknown> | undefined;
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
@@ -33,7 +34,7 @@ export class NodeProcess {
     const { promise: started, resolve } = Promise.withResolvers<void>();
     createInterface(child.stderr).on("line", (line) => {
       note(log, line);
-      if (line.includes(" runs at ")) resolve();
+      if (/ runs (node \d+ )?at /.test(line)) resolve();
     });
     this.#child = child;
     const ended = (how: string): void => {
@@ -52,16 +53,16 @@ export class NodeProcess {
     clearTimeout(patience);
   }
 
-  /** Resolves when the process has ended. Resolves immediately if it does not run. */
+  /** Resolves when the process has ended, also if an earlier call has sent the signal. */
   async end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
     const child = this.#child;
-    if (child === undefined) return;
+    if (child === undefined) return void (await this.#exited);
     this.#child = undefined;
-    const exited = once(child, "exit");
+    this.#exited = once(child, "exit");
     child.kill(signal);
     // A paused process does not react to other signals.
     child.kill("SIGCONT");
-    await exited;
+    await this.#exited;
   }
 
   /** Pauses the process, as when a machine swaps or is moved to another host. */

@@ -19,6 +19,7 @@ export interface TortureSettings {
   readonly seed: number;
   readonly nodes: number;
   readonly etcd: boolean;
+  readonly peers: boolean;
   readonly faults: readonly FaultName[];
   /** The folder for all files of the run. By default, a temporary folder that is kept only if a rule was broken. */
   readonly data: string | undefined;

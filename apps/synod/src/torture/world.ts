@@ -1,23 +1,25 @@
 /** The tested cluster: its machines, the network between them, and the connection of the clients. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { loadClientConfig } from "@synod/node";
-import { addNode, initCluster } from "@synod/node/init";
+import { addNode } from "@synod/node/init";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { ProgramError } from "../failure.ts";
-import { asProgramError, attempt } from "./attempt.ts";
+import { attempt } from "./attempt.ts";
 import { Machine, type MachineNode } from "./machine.ts";
 import { isIsolated } from "./network/isolation.ts";
 import { openLoopback } from "./network/loopback.ts";
 import { openNamespaces } from "./network/namespaces.ts";
 import type { Network } from "./network/network.ts";
+import { configured, planNodes, planPeers } from "./plans.ts";
 import { mountSmallDisk, unmountSmallDisk } from "./small-disk.ts";
 import { Turns } from "./turns.ts";
 
 export interface World {
   readonly network: Network;
+  /** Whether the nodes were started with `--peers`. */
+  readonly hasPeers: boolean;
   /** The machines whose nodes are members. */
   readonly machines: readonly Machine[];
   /** A machine that has a node only sometimes. */
@@ -36,7 +38,7 @@ const startMs = 120_000;
 
 export const openWorld = Effect.fnUntraced(function* (
   folder: string,
-  { nodes, etcd: servesEtcd }: { readonly nodes: number; readonly etcd: boolean },
+  { nodes, etcd: servesEtcd, peers: hasPeers }: Readonly<{ nodes: number; etcd: boolean; peers: boolean }>,
 ): Effect.fn.Return<World, ProgramError, Scope.Scope> {
   const numbers = Array.from({ length: nodes + 1 }, (_, index) => index + 1);
   const network = yield* isIsolated ? openNamespaces(folder, numbers) : openLoopback(folder, numbers);
@@ -61,22 +63,12 @@ export const openWorld = Effect.fnUntraced(function* (
 
   const dir = join(folder, "nodes");
   const addresses = yield* attempt(() => Promise.all(machines.map(({ number }) => network.settle(number))));
-  const hosts = new Map(addresses.map(({ host }, index) => [index + 1, host]));
-  const made = yield* Effect.scoped(initCluster({ dir, hosts })).pipe(Effect.mapError(asProgramError));
+  const { tenants, client: settings } = yield* (hasPeers ? planPeers : planNodes)(dir, addresses);
   yield* attempt(async () => {
-    for (const [index, machine] of machines.entries()) {
-      const [{ node, folder: own } = { node: 0, folder: "" }, { flags, etcd } = { flags: [], etcd: undefined }] = [
-        made.nodes[index],
-        addresses[index],
-      ];
-      await moveIn(machine, { node, folder: own, flags, etcd });
-    }
+    for (const [index, tenant] of tenants.entries()) await moveIn(machines[index] ?? spare, tenant);
     await Promise.all(machines.map((machine) => machine.start()));
   });
 
-  const settings = yield* loadClientConfig({ file: join(made.client, "synod.yaml"), environment: {} }).pipe(
-    Effect.mapError(asProgramError),
-  );
   const cluster = yield* Effect.acquireRelease(
     attempt(() => connect({ ...settings, deadlineMs: startMs })),
     (opened) => Effect.promise(() => opened.close()),
@@ -90,13 +82,13 @@ export const openWorld = Effect.fnUntraced(function* (
   const settle = async (machine: Machine): Promise<number> => {
     latest += 1;
     const node = latest;
-    const { host, flags, etcd } = await network.settle(machine.number);
-    const { folder: own } = await Effect.runPromise(addNode(dir, node, host));
-    await moveIn(machine, { node, folder: own, flags, etcd });
+    const address = await network.settle(machine.number);
+    const { folder: own } = await Effect.runPromise(addNode(dir, node, address.host));
+    await moveIn(machine, configured({ node, folder: own }, address));
     return node;
   };
   const keys = settings.tls;
   const tls =
     keys === "plain" ? undefined : createSecureContext({ ca: keys.authority, cert: keys.certificate, key: keys.key });
-  return { network, machines, spare, cluster, tls, changes: new Turns(), settle };
+  return { network, hasPeers, machines, spare, cluster, tls, changes: new Turns(), settle };
 });

@@ -8,11 +8,13 @@ export const full: Fault = {
   about: "the disk of a node is full, and then has room again",
   machines: 1,
   impossible: ({ network }) => (network.isAlone ? undefined : "small disks need a run in its own namespaces"),
-  async begin(_world, [{ tenant }]) {
+  async begin({ hasPeers, changes }, [{ tenant }]) {
     if (tenant === undefined) return async () => undefined;
     const filler = join(tenant.folder, "data", "filler");
     // `cat` ends with an error when there is no room left, which is ignored.
-    await runTool("sh", "-c", 'cat /dev/zero > "$0" 2>/dev/null || true', filler);
+    const fill = () => runTool("sh", "-c", 'cat /dev/zero > "$0" 2>/dev/null || true', filler);
+    // A peer that was just wiped does not start on a full disk.
+    await (hasPeers ? changes.run(fill) : fill());
     return () => rm(filler, { force: true });
   },
 };

@@ -2,6 +2,7 @@
 import { clock } from "./clock.ts";
 import { full } from "./disk.ts";
 import type { Fault } from "./fault.ts";
+import { damage, wipe } from "./healing.ts";
 import { cut, delay, isolate, loss, oneWay } from "./links.ts";
 import { grow, replace } from "./members.ts";
 import { oldFolder } from "./old-folder.ts";
@@ -22,4 +23,6 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   grow,
   replace,
   "old-folder": oldFolder,
+  wipe,
+  damage,
 };

@@ -8,9 +8,12 @@ const deadlineMs = 20_000;
 /** The time limit for a change of members, even if other faults happen in the same round. */
 const longestMs = 300_000;
 
+const impossible = ({ hasPeers }: World) => (hasPeers ? "peers change their members themselves" : undefined);
+
 export const replace: Fault = {
   about: "the disk of a node is erased, and a new node replaces it",
   machines: 1,
+  impossible,
   async begin(world, [machine], signal) {
     // Three nodes do not survive two lost disks. So the next disk is erased only after the last node was replaced.
     await world.changes.run(() => replaceNode(world, machine, signal));
@@ -30,6 +33,7 @@ export async function replaceNode(world: World, machine: Machine, signal: AbortS
 export const grow: Fault = {
   about: "a node is added, and removed",
   machines: 1,
+  impossible,
   async begin(world, _machines, signal) {
     const { spare, cluster, changes } = world;
     const node = await changes.run(async () => {

@@ -13,6 +13,8 @@ export const faultNames = [
   "grow",
   "replace",
   "old-folder",
+  "wipe",
+  "damage",
 ] as const;
 
 export type FaultName = (typeof faultNames)[number];

@@ -2,10 +2,11 @@
  * Fault: the folder of a node is restored from an old copy, as if it were a backup. The copy lacks the node's later
  * promises, so the node must refuse to take part.
  */
-import { cp, readFile, rename, rm } from "node:fs/promises";
+import { cp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Fault } from "./fault.ts";
+import { healed, nodeOfPeer } from "./healing.ts";
 import { replaceNode } from "./members.ts";
 
 /** How long the node continues after the copy was made. It makes further promises in that time. */
@@ -22,9 +23,10 @@ export const oldFolder: Fault = {
     // Only one node at a time may be lost for good, as with erased disks.
     await world.changes.run(async () => {
       const { tenant } = machine;
-      if (tenant === undefined) return;
+      if (tenant === undefined || signal.aborted) return;
+      const node = world.hasPeers ? await nodeOfPeer(machine) : tenant.node;
       const data = join(tenant.folder, "data");
-      const [folder, restored] = [join(data, `node-${tenant.node}`), join(data, "restored")];
+      const folder = join(data, `node-${node}`);
       // Another fault may fill the disk of the node at the same time.
       const copy = join(tenant.folder, "copy");
       const log = join(tenant.folder, "log.txt");
@@ -39,30 +41,30 @@ export const oldFolder: Fault = {
         }
         return true;
       };
-      await machine.kill();
-      await rm(copy, { recursive: true, force: true });
-      await cp(folder, copy, { recursive: true });
+      await machine.whileDown(async () => {
+        await rm(copy, { recursive: true, force: true });
+        await cp(folder, copy, { recursive: true });
+      });
       const copied = (await readFile(log)).length;
       await machine.start();
       // A copy counts as old only after another node has learned of a later start.
       if (!(await says(connection, copied))) {
         if (signal.aborted) return;
-        throw new Error(`node ${tenant.node} was not connected to another node within ${longestMs / 1000} s`);
+        throw new Error(`node ${node} was not connected to another node within ${longestMs / 1000} s`);
       }
       await pause(agesMs);
-      machine.dismiss();
-      await machine.kill();
-      await rm(folder, { recursive: true });
-      await rm(join(data, "filler"), { force: true });
-      // The folder is renamed as a whole, because another fault may start the node at any time.
-      await cp(copy, restored, { recursive: true });
-      await rename(restored, folder);
+      if (!world.hasPeers) machine.dismiss();
+      await machine.whileDown(async () => {
+        await rm(folder, { recursive: true });
+        await rm(join(data, "filler"), { force: true });
+        await cp(copy, folder, { recursive: true });
+      });
       const replaced = (await readFile(log)).length;
       await machine.start();
       if (!(await says(refusal, replaced)) && !signal.aborted) {
-        throw new Error(`node ${tenant.node} takes part with an old copy of its folder`);
+        throw new Error(`node ${node} takes part with an old copy of its folder`);
       }
-      await replaceNode(world, machine, signal);
+      await (world.hasPeers ? healed(world, machine, node, signal) : replaceNode(world, machine, signal));
     });
     return async () => undefined;
   },
