@@ -14,7 +14,7 @@ import {
 
 /** In the order in which they are registered. */
 const names =
-  "basic, multi, fast, byzantine, fast-byzantine, generalized, cheap, commit, two-phase, three-phase, primary-backup, derecho";
+  "basic, multi, fast, byzantine, fast-byzantine, generalized, cheap, commit, two-phase, three-phase, primary-backup, derecho, peers";
 
 interface Counter {
   total: number;

@@ -177,6 +177,26 @@ test.each([
   const read = { node: 1, client: addressOf("client", 101), query: value("q") };
   reads.chosen(1);
   now += 50_000;
+  const question = { node: 1, client: addressOf("learner", 1), query: value("mark") };
+  reads.asks(question);
+  reads.confirms(question);
+  reads.arrives(read, ageMs * 1000);
+  reads.answers(read, 0);
+  expect(messages()).toMatch(message);
+});
+
+test.each([
+  [50, /^$/],
+  [49, /its last confirmed question is older than the read accepts/],
+])("a replica whose question of 50 ms ago was just confirmed answers a read that accepts %d ms", (ageMs, message) => {
+  const { report, messages } = cluster();
+  let now = 1000;
+  const reads = new StaleReadsChecker(() => now, report);
+  const question = { node: 1, client: addressOf("learner", 1), query: value("mark") };
+  const read = { node: 1, client: addressOf("client", 101), query: value("q") };
+  reads.asks(question);
+  now += 50_000;
+  reads.confirms(question);
   reads.arrives(read, ageMs * 1000);
   reads.answers(read, 0);
   expect(messages()).toMatch(message);
