@@ -1,7 +1,7 @@
 import { joinCluster, makeNodeFolder } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { newFolder } from "./folders.ts";
@@ -65,4 +65,11 @@ test("instances of a service form a cluster with joinCluster, and one returns wi
   await using returned = await start(2);
   expect(await returned.client().get("greeting", patient)).toBe("hello");
   await vi.waitFor(() => expect(notices.join("\n")).toMatch(/node 4 has replaced node \d/), patiently);
+
+  await returned.close();
+  const disks = join(folder, "2", "node-4", "disks.json");
+  writeFileSync(disks, readFileSync(disks, "utf8").replace("-", "+"));
+  writeFileSync(join(folder, "2", "lock.sqlite"), "this is no database, but damage".repeat(20));
+  await using _healed = await start(2);
+  await vi.waitFor(() => expect(notices.join("\n")).toContain("node 5 has replaced node 4"), patiently);
 }, 180_000);

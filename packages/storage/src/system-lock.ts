@@ -7,12 +7,13 @@
  * takes one in addition, for a descriptor of this process. On systems without this command, only SQLite's lock is used.
  */
 import { spawnSync } from "node:child_process";
-import { openSync } from "node:fs";
+import { openSync, truncateSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import { closeFile } from "./node-files.ts";
 
 /** SQLite's primary result code for "another connection has the lock". */
 const busy = 5;
+const notADatabase = 26;
 /** How long to try. Two processes that start at the same moment may block each other for an instant. */
 const patienceMs = 100;
 
@@ -45,7 +46,7 @@ export function takeLock(path: string): (() => void) | undefined {
   return undefined;
 }
 
-function connect(path: string): DatabaseSync | undefined {
+function connect(path: string, mayRepair = true): DatabaseSync | undefined {
   const { DatabaseSync } = loadSqlite();
   const connection = new DatabaseSync(path, { timeout: patienceMs });
   try {
@@ -56,7 +57,10 @@ function connect(path: string): DatabaseSync | undefined {
     connection.close();
     const result = typeof cause === "object" && cause !== null && "errcode" in cause ? Number(cause.errcode) : 0;
     if ((result & 0xff) === busy) return undefined;
-    throw cause;
+    if (result !== notADatabase || !mayRepair) throw cause;
+    // The file has no content that matters, and nobody has its lock.
+    truncateSync(path);
+    return connect(path, false);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";
 import { Refused } from "@synod/transports/network";
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { remedyFor } from "./remedy.ts";
 import type { NodeNetwork } from "./settings.ts";
@@ -53,8 +53,9 @@ export class KnownDisks {
 
   #keep(disks: ReadonlyMap<number, readonly string[]>): void {
     const noted = Array.from(disks, ([node, own]) => [node, own.length === 1 ? own[0] : own]);
+    const byNode = Object.fromEntries(noted);
     try {
-      writeWholeFile(this.#path, `${JSON.stringify(Object.fromEntries(noted))}\n`);
+      writeWholeFile(this.#path, `${JSON.stringify({ ...byNode, checksum: checksumOf(byNode) })}\n`);
     } catch (cause) {
       // The node will call again, and by then the disk may have room.
       throw new Refused(`its disk cannot be recorded here: ${String(cause)}`, { cause });
@@ -67,9 +68,16 @@ function readDisks(path: string): Map<number, readonly string[]> {
   const text = readIfThere(path);
   if (text === undefined) return new Map();
   try {
-    const disks = Object.entries<unknown>(Object(JSON.parse(text)));
+    const { checksum, ...byNode } = Object(JSON.parse(text));
+    // With a damaged name, this node would refuse a healthy one. Earlier releases write no checksum.
+    if (checksum !== undefined && checksum !== checksumOf(byNode)) throw new Error("the checksum is wrong");
+    const disks = Object.entries<unknown>(byNode);
     return new Map(disks.map(([node, disk]) => [Number(node), [disk].flat().map(String)]));
   } catch (cause) {
     throw new StorageError("corrupt", path, "expected the disks of the nodes, as JSON", { cause });
   }
+}
+
+function checksumOf(byNode: object): string {
+  return createHash("sha256").update(JSON.stringify(byNode)).digest("hex").slice(0, 16);
 }

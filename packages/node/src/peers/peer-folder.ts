@@ -8,7 +8,7 @@
  */
 import { ConfigurationError } from "@synod/cluster";
 import type { PeerRecord } from "@synod/protocol/internal";
-import { isThere, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
+import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
 import { randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -58,7 +58,8 @@ export class PeerFolder {
 
   /** The other nodes with which a node has been connected. */
   metBy(node: number): readonly number[] {
-    return Object.keys(Object(readJson(readIfThere(join(this.folderOf(node), "disks.json"))))).map(Number);
+    const disks = Object(readJson(readIfThere(join(this.folderOf(node), "disks.json"))));
+    return Object.keys(disks).map(Number).filter(Number.isInteger);
   }
 
   /** Sets the folder of the last node aside. If that node never was a member, the one before stays instead. */
@@ -79,4 +80,10 @@ export class PeerFolder {
   get #nodeFolders(): readonly string[] {
     return readdirSync(this.#path).filter((name) => /^node-\d+$/.test(name));
   }
+}
+
+/** Whether a node could not start because a file of its folder is damaged. Errors of its thread arrive only as text. */
+export function isDamage(failure: unknown): boolean {
+  if (failure instanceof StorageError) return failure.reason === "corrupt";
+  return /\.json: (expected .*, as JSON|the folder holds node)/.test(errorMessage(failure));
 }

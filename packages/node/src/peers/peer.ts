@@ -16,7 +16,7 @@ import { locate, makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
-import { PeerFolder } from "./peer-folder.ts";
+import { isDamage, PeerFolder } from "./peer-folder.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf, viewOf, withCluster } from "./peer-node.ts";
 import { clusterOf, type PeerAnswer } from "./peer-state.ts";
@@ -277,8 +277,8 @@ export class Peer implements AsyncDisposable {
     try {
       this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
     } catch (failure) {
-      if (!(failure instanceof StorageError && failure.reason === "corrupt")) throw failure;
-      lose(failure.message);
+      if (!isDamage(failure)) throw failure;
+      lose(errorMessage(failure));
     }
     if (this.#isLost || this.#node === undefined) return this.#listen();
     const { member: id = number } = this.#folder.record;
