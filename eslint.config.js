@@ -140,4 +140,6 @@ export default tseslint.config(
       ],
     },
   },
+  // Node ignores the promise of a listener. These two handle their errors, or may end the process with them.
+  { files: ["examples/08-service/service.ts"], rules: { "@typescript-eslint/no-misused-promises": "off" } },
 );

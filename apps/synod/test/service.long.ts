@@ -98,7 +98,7 @@ class Deployment {
 
   /** As behind a load balancer, an instance gets SIGTERM when it has answered its orders. */
   async stop(node: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    const open = this.serving.get(node) ?? [];
+    const open = this.serving.get(node) ?? new Set<Promise<void>>();
     this.serving.delete(node);
     if (signal === "SIGTERM") await Promise.all(open);
     expect(await this.#running.get(node)?.signal(signal)).toMatchObject({ code: signal === "SIGTERM" ? 0 : signal });

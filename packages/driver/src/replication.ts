@@ -127,7 +127,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         const { slot, value, memberships } = delivery;
         // When a snapshot arrives, the learner may already have delivered slots in the same turn that the snapshot
         // contains. After an older snapshot, it delivers the later slots again.
-        if (slot <= replica.appliedSlot || (slot > replica.appliedSlot + 1 && this.#comparisons !== undefined)) return;
+        const ahead = slot - replica.appliedSlot;
+        if (ahead <= 0 || (ahead > 1 && this.#comparisons !== undefined)) return;
         if (memberships !== undefined) this.#governedBy(memberships);
         replica.apply(slot, memberships === undefined ? value : noOp, this.#respond);
         applied?.(slot, value);
