@@ -15,7 +15,7 @@ function load(client: KeyValueClient): () => Promise<void> {
   let written = 0;
   let isStopped = false;
   const writing = (async () => {
-    const from = (await client.revision({ deadlineMs })) + 1;
+    const from = await client.revision({ deadlineMs });
     void (async () => {
       for await (const { changes } of client.changes({ prefix: "load/", from, signal: over.signal })) {
         seen.push(...changes.map(({ record: { key } }) => Number(Buffer.from(key).subarray(5).toString())));

@@ -7,10 +7,9 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { onTestFinished, vi } from "vitest";
+import { program } from "./program.ts";
 
-const main = fileURLToPath(new URL("../src/main.ts", import.meta.url));
 export const secret = "a secret for the peers of tests";
 export const patiently = { timeout: 90_000, interval: 100 };
 
@@ -51,7 +50,7 @@ export class Peers {
       SYNOD_LISTEN: this.addressOf(peer),
       SYNOD_OBSERVE: `127.0.0.1:${this.#ports[2 * peer + 1]}`,
     };
-    const child = spawn(process.execPath, ["--conditions=@synod/source", main, "node", ...flags], {
+    const child = spawn(process.execPath, [...program(), "node", ...flags], {
       env: { ...process.env, ...settings },
       stdio: ["ignore", "ignore", "pipe"],
     });

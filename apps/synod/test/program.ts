@@ -26,7 +26,8 @@ const latest = globSync("{apps,packages}/*/src/**", { cwd: placeOf("") }).some(
   : [placeOf("apps/synod/bin/synod.js")];
 
 /** Modules that a test loads into the program by `NODE_OPTIONS` may need the sources. */
-const program = (): readonly string[] => (process.env["NODE_OPTIONS"]?.includes(condition) ? fromSources : latest);
+export const program = (): readonly string[] =>
+  process.env["NODE_OPTIONS"]?.includes(condition) ? fromSources : latest;
 
 export interface Ended {
   /** The exit code, or the signal that ended it. */
