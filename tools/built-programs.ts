@@ -24,7 +24,7 @@ void Cluster.start({ machines: [auctions], placement: "cluster" }).then(async (c
 `;
 
 const inTest = `import { Cluster, defineMachine } from "synod";
-import { expect, test } from "vitest";
+import { expect, test } from "${import.meta.resolve("vitest")}";
 
 const counter = defineMachine(import.meta, {
   name: "counter",

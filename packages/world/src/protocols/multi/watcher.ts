@@ -66,7 +66,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     const electorates = this.#checkers.consensus.electorates.since(slot + 1);
     if (node === nodeOf(learner) || electorates.some(({ membership }) => membership.members.includes(node))) return;
     this.#options.report(
-      "copies",
+      "members",
       `${showAddress(learner)} has a snapshot of slot ${slot}, but still takes node ${node} for a member`,
     );
   }
