@@ -11,7 +11,14 @@ const layers = [
   { sourceTag: "layer:ground", onlyDependOnLibsWithTags: ["layer:ground"] },
   { sourceTag: "layer:adapter", onlyDependOnLibsWithTags: ["layer:ground"] },
   { sourceTag: "layer:runtime", onlyDependOnLibsWithTags: ["layer:runtime", "layer:adapter", "layer:ground"] },
-  { sourceTag: "layer:app", onlyDependOnLibsWithTags: ["layer:runtime", "layer:adapter", "layer:ground"] },
+  {
+    sourceTag: "layer:command",
+    onlyDependOnLibsWithTags: ["layer:command", "layer:runtime", "layer:adapter", "layer:ground"],
+  },
+  {
+    sourceTag: "layer:app",
+    onlyDependOnLibsWithTags: ["layer:command", "layer:runtime", "layer:adapter", "layer:ground"],
+  },
   { sourceTag: "package:protocol", notDependOnLibsWithTags: ["*"] },
   { sourceTag: "package:linearizability", notDependOnLibsWithTags: ["*"] },
   { sourceTag: "package:wire", onlyDependOnLibsWithTags: ["package:protocol"] },
@@ -78,8 +85,11 @@ export default tseslint.config(
         {
           depConstraints: layers,
           allowCircularSelfDependency: true,
-          // Loaded later where it is not always needed: what makes certificates, and what signs messages.
-          checkDynamicDependenciesExceptions: ["@synod/node", "@synod/signatures"],
+          // The tests of the test tools run their commands as the program does.
+          allow: ["../../../apps/synod/test/*"],
+          // Loaded later where it is not always needed: what makes certificates, and what signs messages. Only tests
+          // import the test tools at once.
+          checkDynamicDependenciesExceptions: ["@synod/node", "@synod/signatures", "@synod/test-tools/internal"],
         },
       ],
       "@typescript-eslint/consistent-type-imports": ["error", { disallowTypeAnnotations: false }],

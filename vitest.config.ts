@@ -12,7 +12,7 @@ const condition = "@synod/source";
 process.env["NODE_COMPILE_CACHE"] ??= join(tmpdir(), "node-compile-cache");
 
 /** Files that take long would otherwise begin last, and keep one core waiting for the other. */
-const longOnes = /cluster\/test\/|apps\/synod\/test\//;
+const longOnes = /(cluster|test-tools)\/test\/|apps\/synod\/test\//;
 
 class LongOnesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

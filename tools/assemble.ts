@@ -26,7 +26,8 @@ for (const one of packages) {
 const apart = ["piscina", "prom-client", "@opentelemetry/api", "etcd3"];
 // A module whose name ends with `worker` or `-thread` counts as the script of a thread, and gets its own copy of each library.
 const starts = [
-  ...["command/dist/main.js", "command/dist/bench/counter.js", "command/dist/bench/goals/measured-program.js"],
+  "command/dist/main.js",
+  ...["test-tools/dist/bench/counter.js", "test-tools/dist/bench/goals/measured-program.js"],
   ...globSync("*/dist/**/{worker,*-worker,*-thread}.js", { cwd: join(root, "dist") }),
 ];
 const made = new Set(globSync("dist/*/bin/*.js", { cwd: root }).map((path) => join(root, path)));
@@ -49,8 +50,8 @@ for (const path of globSync("dist/**/*.{js,js.map}", { cwd: root })) {
 }
 
 // `synod bench --etcd` builds its load generator from these files.
-const load = "bin/etcd-load";
-cpSync(join(root, "apps", "synod", load), join(root, "dist", "command", load), { recursive: true });
+const load = "test-tools/bin/etcd-load";
+cpSync(join(root, "packages", load), join(root, "dist", load), { recursive: true });
 
 // The command serves the page of the playground.
 const page = "playground/dist/page";

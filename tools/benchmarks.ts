@@ -3,7 +3,7 @@
  * machine.
  */
 import { protocols } from "@synod/actors";
-import type { BenchReport } from "../apps/synod/src/bench/bench.ts";
+import type { BenchReport } from "../packages/test-tools/src/bench/bench.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 /** Runs of every protocol. One client shows the cost of a single command, and many clients show the throughput. */

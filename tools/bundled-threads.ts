@@ -16,7 +16,7 @@ const folder = join(root, "node_modules", ".synod-threads");
 const scripts: ReadonlyMap<string, string> = new Map([
   ["packages/actors/src/worker-script.ts", "packages/actors/src/worker.ts"],
   ["packages/signatures/src/pool.ts", "packages/signatures/src/pool-thread.ts"],
-  ["apps/synod/src/check/pool.ts", "apps/synod/src/check/worker.ts"],
+  ["packages/test-tools/src/check/pool.ts", "packages/test-tools/src/check/worker.ts"],
 ]);
 
 /** The path of the bundle for a source file. */

@@ -4,7 +4,7 @@
  * allocate most.
  */
 import { counted } from "./counted-copies.ts";
-import { copyGoals, showGoal } from "../apps/synod/src/bench/goals/goals.ts";
+import { copyGoals, showGoal } from "../packages/test-tools/src/bench/goals/goals.ts";
 import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { FileLog } from "@synod/storage";
 import { mkdtempSync, rmSync } from "node:fs";

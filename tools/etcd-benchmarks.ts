@@ -2,7 +2,7 @@
  * Writes the section about etcd clients in docs/benchmarks.md: `npm run benchmarks:etcd`. It takes about five minutes
  * on an idle machine with etcd and Go.
  */
-import type { EtcdReport } from "../apps/synod/src/bench/etcd/compare.ts";
+import type { EtcdReport } from "../packages/test-tools/src/bench/etcd/compare.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 type Row = EtcdReport["rows"][number];

@@ -16,8 +16,8 @@ import { request, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { serverSeconds } from "../apps/synod/src/bench/networked/contender.ts";
-import { Server } from "../apps/synod/src/bench/networked/processes.ts";
+import { serverSeconds } from "../packages/test-tools/src/bench/networked/contender.ts";
+import { Server } from "../packages/test-tools/src/bench/networked/processes.ts";
 import { grouped, writeFigures } from "./figures.ts";
 import { root } from "./workspace.ts";
 

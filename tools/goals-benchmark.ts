@@ -2,7 +2,7 @@
  * Measures the figures for which the project has goals, and writes them to docs/benchmarks.md: `npm run benchmarks:goals`. It
  * takes eight minutes on an idle machine.
  */
-import type { GoalFigure, GoalsReport } from "../apps/synod/src/bench/goals/measure-goals.ts";
+import type { GoalFigure, GoalsReport } from "../packages/test-tools/src/bench/goals/measure-goals.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 const { figures }: GoalsReport = JSON.parse(bench(["--goals", "--seconds", "10"]));

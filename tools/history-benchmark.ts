@@ -2,7 +2,7 @@
  * Writes the section about a long history in docs/benchmarks.md. This is a part of `npm run benchmarks`, and takes
  * about ten minutes.
  */
-import type { SoakReport } from "../apps/synod/src/bench/soak.ts";
+import type { SoakReport } from "../packages/test-tools/src/bench/soak.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 const { tenths, lastToFirst, restartMs }: SoakReport = JSON.parse(bench(["--commands", "100000000"]));

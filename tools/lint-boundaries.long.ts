@@ -47,7 +47,7 @@ test.each<[name: string, forbidden: Readonly<Record<string, readonly string[]>>]
   ["driver", { effect: [imports], "effect/testing": [imports], "@effect/platform-node": [imports] }],
   ["world", { "node:timers": [imports], effect: [imports] }],
   ["actors", { effect: [imports] }],
-  ["cluster", { "../../../apps/synod/src/main.ts": [boundary] }],
+  ["cluster", { "../../../apps/synod/src/main.ts": [boundary], "@synod/cli/output": [boundary] }],
 ])("%s may not import some modules", async (name, forbidden) => {
   const broken = await brokenByImports(`packages/${name}/src/index.ts`, Object.keys(forbidden));
   for (const [specifier, rules] of Object.entries(forbidden)) {

@@ -2,7 +2,7 @@
  * Writes the comparison of networked nodes with etcd in docs/benchmarks.md: `npm run benchmarks:networked`. It takes
  * about ten minutes on an idle machine with etcd.
  */
-import type { NetworkedReport, Run } from "../apps/synod/src/bench/networked/networked.ts";
+import type { NetworkedReport, Run } from "../packages/test-tools/src/bench/networked/networked.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 const { runs, ratios, failovers }: NetworkedReport = JSON.parse(

@@ -3,7 +3,7 @@
  * `npm run benchmarks:peers`. It takes 20 minutes on an idle machine with Go and Rust. `npm run benchmarks:peers:short`
  * measures only etcd-io/raft, in 10 minutes, and needs no Rust.
  */
-import type { BenchReport } from "../apps/synod/src/bench/bench.ts";
+import type { BenchReport } from "../packages/test-tools/src/bench/bench.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 import { buildPeers, type PeerLoad, type PeerReport } from "./peers.ts";
 

@@ -3,7 +3,7 @@
  * there are more than the limits below allow. `npm run put-path -- 40` also lists the 40 functions that are called
  * most.
  */
-import { putPathGoals, showGoal } from "../apps/synod/src/bench/goals/goals.ts";
+import { putPathGoals, showGoal } from "../packages/test-tools/src/bench/goals/goals.ts";
 import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { Session } from "node:inspector";
 

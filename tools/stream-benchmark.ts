@@ -3,8 +3,8 @@
  * program without a protocol, and with Multi-Paxos under the same load. This is a part of `npm run benchmarks`, and
  * takes about six minutes.
  */
-import type { BenchReport } from "../apps/synod/src/bench/bench.ts";
-import type { StreamReport } from "../apps/synod/src/bench/stream/bench.ts";
+import type { BenchReport } from "../packages/test-tools/src/bench/bench.ts";
+import type { StreamReport } from "../packages/test-tools/src/bench/stream/bench.ts";
 import { bench, grouped, writeFigures } from "./figures.ts";
 
 const small = 16;

@@ -107,8 +107,8 @@ describe.each(packages)("$name", (one) => {
 
   test("has a README with an example that runs", () => {
     const readme = read(`${one.folder}/README.md`);
-    // The README of a package that is only a command shows commands instead of programs.
-    if (one.exports.size > 0) expect(readmeExamples(readme)).not.toEqual([]);
+    // The private packages make up the command, and their READMEs show commands instead of programs.
+    if (!one.isPrivate) expect(readmeExamples(readme)).not.toEqual([]);
   });
 
   test("declares what it needs, and needs what it declares", () => {
@@ -130,10 +130,10 @@ describe.each(packages)("$name", (one) => {
 describe("synod, which has all packages inside,", () => {
   const synod = readManifest(read("package.json"));
 
-  test("exports what they export", () => {
+  test("exports what the public ones export", () => {
     const exported = [...synod.exports].filter(([subpath]) => subpath !== ".");
     expect(Object.fromEntries(exported.map(([subpath, targets]) => [subpath, Object.fromEntries(targets)]))).toEqual(
-      Object.fromEntries(entriesOf(packages)),
+      Object.fromEntries(entriesOf(packages.filter(({ isPrivate }) => !isPrivate))),
     );
   });
 

@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, openSync, readFileSync, writeFileSync } from "
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { killedWithParent } from "../../apps/synod/src/torture/tools.ts";
+import { killedWithParent } from "../../packages/test-tools/src/torture/tools.ts";
 import { ObjectClient } from "./object-client.ts";
 
 /** The folder is outside the clone, so that all clones share the program, whose build takes a quarter of an hour. */

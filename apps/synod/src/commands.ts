@@ -28,13 +28,13 @@ const groups = [
   { names: ["lock", "elect"], open: async () => (await import("./lock/command.ts")).lockCommands },
   { names: ["trace"], open: async () => [(await import("./trace-command.ts")).traceCommand] },
   { names: ["play"], open: async () => [(await import("./play/command.ts")).playCommand] },
-  { names: ["bench"], open: async () => [(await import("./bench/command.ts")).benchCommand] },
+  { names: ["bench"], open: async () => [(await import("@synod/test-tools/bench")).benchCommand] },
   {
     names: ["check", "replay", "museum"],
-    open: async () => (await import("./check/commands.ts")).simulatingCommands,
+    open: async () => (await import("@synod/test-tools/check")).simulatingCommands,
   },
-  { names: ["explore"], open: async () => [(await import("./explore/command.ts")).exploreCommand] },
-  { names: ["torture"], open: async () => [(await import("./torture/command.ts")).tortureCommand] },
+  { names: ["explore"], open: async () => [(await import("@synod/test-tools/explore")).exploreCommand] },
+  { names: ["torture"], open: async () => [(await import("@synod/test-tools/torture")).tortureCommand] },
 ];
 
 /** The program with the group of commands that contains the first word, or with all commands if none does. */

@@ -7,7 +7,7 @@ import * as Layer from "effect/Layer";
 import * as Runtime from "effect/Runtime";
 import * as Command from "effect/cli/Command";
 import { wordsAsEtcd } from "./as-etcd/words.ts";
-import { cliConventions } from "./command-line.ts";
+import { cliConventions } from "@synod/cli/command-line";
 import { synodFor } from "./commands.ts";
 import { withEtcdPlace } from "./etcd/words.ts";
 import { separateCommand } from "./lock/command-words.ts";

@@ -5,8 +5,8 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json } from "./command-line.ts";
-import { failWith } from "./failure.ts";
+import { json } from "@synod/cli/command-line";
+import { failWith } from "@synod/cli/failure";
 import { listScenarios, trace } from "./trace.ts";
 
 export const traceCommand = Command.make(

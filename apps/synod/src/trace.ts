@@ -1,7 +1,7 @@
 /** `synod trace`: shows the messages of a protocol in a scenario. The real roles send them. */
 import { costOf, drawSequence, scenarios, type Scenario, type Trace } from "@synod/stage";
 import * as Effect from "effect/Effect";
-import { ProgramError } from "./failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 
 export interface TraceSettings {
   readonly protocol: string | undefined;

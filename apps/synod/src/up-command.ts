@@ -3,10 +3,10 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { folder, loaded, nodes, placement, protocol, signatures, volatile } from "./cluster-flags.ts";
-import { quorums, reads, recovery, replies, wholeNumber } from "./command-line.ts";
+import { folder, loaded, nodes, placement, protocol, signatures, volatile } from "@synod/cli/cluster-flags";
+import { quorums, reads, recovery, replies, wholeNumber } from "@synod/cli/command-line";
 import { etcd, etcdHistory } from "./etcd/flag.ts";
-import { failWith } from "./failure.ts";
+import { failWith } from "@synod/cli/failure";
 import { up } from "./up.ts";
 
 export const upCommand = Command.make(

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { openRelay, Way } from "../src/torture/network/relay.ts";
+import { openRelay, Way } from "@synod/test-tools/internal";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 

@@ -8,7 +8,7 @@ import * as Runtime from "effect/Runtime";
 import * as Command from "effect/cli/Command";
 import { Readable } from "node:stream";
 import { vi } from "vitest";
-import { cliConventions } from "../src/command-line.ts";
+import { cliConventions } from "@synod/cli/command-line";
 import { synodFor } from "../src/commands.ts";
 import { platform } from "../src/platform.ts";
 import type { Ended } from "./program.ts";

@@ -5,7 +5,7 @@ import type * as Scope from "effect/Scope";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { refusalOf } from "../etcd/refusal.ts";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 
 /** As many as the node accepts. */
 const maxConnections = 4096;

@@ -6,7 +6,7 @@ import { unwatchFile, watchFile } from "node:fs";
 import { createSecureContext } from "node:tls";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 
 /** How often the files are checked for changes, in milliseconds. The node checks its own files equally often. */
 const lookMs = 10_000;

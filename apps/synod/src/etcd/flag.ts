@@ -2,7 +2,7 @@
 import { readPlace } from "@synod/transports/network";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
-import { wholeNumber } from "../command-line.ts";
+import { wholeNumber } from "@synod/cli/command-line";
 import { usualEtcdPlace } from "./words.ts";
 
 export const etcd = Flag.String("etcd").pipe(

@@ -5,10 +5,10 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { plainFlag } from "../command-line.ts";
-import { failWith, ProgramError } from "../failure.ts";
-import { print } from "../output.ts";
-import { pathFlag } from "../path-flag.ts";
+import { plainFlag } from "@synod/cli/command-line";
+import { failWith, ProgramError } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { pathFlag } from "@synod/cli/path-flag";
 import { attempt, place, reach, type Place } from "../remote/reach.ts";
 
 type Asked = Place & {

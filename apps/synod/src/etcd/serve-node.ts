@@ -7,7 +7,7 @@ import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { TlsOptions } from "node:tls";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 import { AnnouncedMembers } from "./announced-members.ts";
 import { followEtcdKeys, followNodeKeys, permissionsOf } from "./certificates.ts";
 import { metricsFor } from "./metrics.ts";

@@ -5,7 +5,7 @@ import { showPlace, type Place } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 import { refusalOf } from "./refusal.ts";
 
 /** Clients of etcd see the process as one member, because they reach all its nodes at one address. */

@@ -6,8 +6,8 @@ import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { hostname } from "node:os";
-import { wholeNumber } from "../command-line.ts";
-import { CommandFailed, failWith, ProgramError } from "../failure.ts";
+import { wholeNumber } from "@synod/cli/command-line";
+import { CommandFailed, failWith, ProgramError } from "@synod/cli/failure";
 import { place, reach, type Place } from "../remote/reach.ts";
 import { runHeld } from "./run-held.ts";
 

@@ -2,7 +2,7 @@
 import type { LockToken } from "@synod/client";
 import { ShellError } from "@synod/client/prompt";
 import * as Flag from "effect/cli/Flag";
-import { plainFlag } from "../command-line.ts";
+import { plainFlag } from "@synod/cli/command-line";
 
 /** The variables for a command that holds a lock. */
 export function environmentOf({ key, token }: LockToken): Readonly<Record<string, string>> {

@@ -5,7 +5,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { clearTimeout, setTimeout } from "node:timers";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 import { environmentOf } from "./held-lock.ts";
 
 /** Shells add the number of a signal to this to get the exit code. */

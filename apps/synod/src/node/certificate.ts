@@ -7,9 +7,9 @@ import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
-import { wholeWord } from "../command-line.ts";
-import { failWith } from "../failure.ts";
-import { pathArgument } from "../path-flag.ts";
+import { wholeWord } from "@synod/cli/command-line";
+import { failWith } from "@synod/cli/failure";
+import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "./cluster-folder.ts";
 
 /** The code for certificates is loaded only by these commands. */

@@ -1,7 +1,7 @@
 /** The flag for the folder that `synod init` creates, and the display of paths in it. */
 import * as Flag from "effect/cli/Flag";
 import { relative } from "node:path";
-import { pathFlag } from "../path-flag.ts";
+import { pathFlag } from "@synod/cli/path-flag";
 
 export const folderOfCluster = pathFlag("dir", "directory").pipe(
   Flag.withMetavar("FOLDER"),

@@ -2,7 +2,7 @@
 import type { Variable } from "@synod/node";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
-import { namedFlag, pathFlag } from "../path-flag.ts";
+import { namedFlag, pathFlag } from "@synod/cli/path-flag";
 
 export const configFile = pathFlag("config", "file").pipe(
   Flag.withMetavar("FILE"),

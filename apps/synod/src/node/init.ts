@@ -8,9 +8,9 @@ import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
-import { json, quorums, wholeNumber } from "../command-line.ts";
-import { failWith, ProgramError } from "../failure.ts";
-import { namedFlag } from "../path-flag.ts";
+import { json, quorums, wholeNumber } from "@synod/cli/command-line";
+import { failWith, ProgramError } from "@synod/cli/failure";
+import { namedFlag } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "./cluster-folder.ts";
 
 /** The code for certificates is loaded only by this command. */

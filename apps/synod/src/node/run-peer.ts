@@ -6,7 +6,7 @@ import { errorMessage } from "@synod/storage";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import type { EtcdSettings } from "../etcd/serve-node.ts";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 
 export const runPeer = Effect.fnUntraced(function* (
   config: PeerConfig,

@@ -8,7 +8,7 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { failNode, ProgramError } from "../failure.ts";
+import { failNode, ProgramError } from "@synod/cli/failure";
 import { configFile, flagsOf, typedFlags } from "./flags.ts";
 import { runPeer } from "./run-peer.ts";
 

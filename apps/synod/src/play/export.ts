@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import * as Effect from "effect/Effect";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 import { readPage } from "./page.ts";
 
 export interface Exported {

@@ -6,7 +6,7 @@ import { extname, join, posix, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { ProgramError } from "../failure.ts";
+import { ProgramError } from "@synod/cli/failure";
 import { pagesOf } from "./chapter-pages.ts";
 
 /** The page is beside this program, both in the workspace and in the package `synod`. */

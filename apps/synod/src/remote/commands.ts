@@ -6,11 +6,11 @@ import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json, plainFlag, replies, wholeNumber } from "../command-line.ts";
-import { failWith } from "../failure.ts";
+import { json, plainFlag, replies, wholeNumber } from "@synod/cli/command-line";
+import { failWith } from "@synod/cli/failure";
 import { heldLock, ifHeld } from "../lock/held-lock.ts";
-import { print, write } from "../output.ts";
-import { pathArgument } from "../path-flag.ts";
+import { print, write } from "@synod/cli/output";
+import { pathArgument } from "@synod/cli/path-flag";
 import { runCommands } from "../shell/conversation.ts";
 import {
   checkWords,

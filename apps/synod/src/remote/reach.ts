@@ -5,9 +5,9 @@ import { ShellError, showJson } from "@synod/client/prompt";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";
-import { failWith, ProgramError, Refused } from "../failure.ts";
+import { failWith, ProgramError, Refused } from "@synod/cli/failure";
 import { configFile, flagsOf, typedFlags } from "../node/flags.ts";
-import { print } from "../output.ts";
+import { print } from "@synod/cli/output";
 
 export const place = { config: configFile, ...flagsOf(clientVariables) };
 export type Place = { readonly config: Option.Option<string> } & Readonly<Record<ClientFlag, Option.Option<string>>>;

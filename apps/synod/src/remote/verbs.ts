@@ -5,7 +5,7 @@
 import type { CallOptions, CopyProgress, RemoteCluster } from "@synod/client";
 import { witnessesOf } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
-import { openLine } from "../progress-line.ts";
+import { openLine } from "@synod/cli/progress-line";
 import { resolve } from "node:path";
 import { membersOf, parseNode, ShellError, showBytes, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
 import { writeBackup } from "./write-backup.ts";

@@ -8,8 +8,8 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json, wholeNumber } from "../command-line.ts";
-import { print } from "../output.ts";
+import { json, wholeNumber } from "@synod/cli/command-line";
+import { print } from "@synod/cli/output";
 import { attempt, explained, following, place, reach, type Place } from "./reach.ts";
 
 interface Asked extends Place {

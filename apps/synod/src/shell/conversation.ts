@@ -1,7 +1,7 @@
 /** Reads commands until there are no more, and answers each before it reads the next. */
 import type { ClusterStatus } from "@synod/client";
 import * as Effect from "effect/Effect";
-import { ProgramError, ReaderGone, Refused } from "../failure.ts";
+import { ProgramError, ReaderGone, Refused } from "@synod/cli/failure";
 import { LineError } from "./lines.ts";
 import { complete, runLine, showJson, showStatus, showText, type Reply } from "@synod/client/prompt";
 import type { PromptCommands } from "./services.ts";

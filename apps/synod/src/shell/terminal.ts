@@ -3,7 +3,7 @@
  * Notices go to stderr in both cases.
  */
 import { createInterface, type Interface } from "node:readline";
-import { outputError } from "../output.ts";
+import { outputError } from "@synod/cli/output";
 import { visibleData, visibleLines, type Completion } from "@synod/client/prompt";
 import { readLines, type LineError } from "./lines.ts";
 

@@ -1,0 +1,94 @@
+/**
+ * The errors with which the program ends: one line that says what failed, where, and what to do. The exit code is 1.
+ */
+import type { StartError } from "@synod/cluster";
+import * as Data from "effect/Data";
+import * as Effect from "effect/Effect";
+import * as Runtime from "effect/Runtime";
+import * as CliError from "effect/cli/CliError";
+import { showError } from "@synod/client/prompt";
+
+export class ProgramError extends Data.TaggedError("ProgramError")<{ readonly message: string }> {
+  override get [CliError.userMessage](): string {
+    return showError(this.message);
+  }
+}
+
+/**
+ * Nobody reads stdout any more, for example because of `| head -1`. The program ends silently, as SIGPIPE would end it.
+ */
+export class ReaderGone extends Data.TaggedError("ReaderGone") {
+  override readonly [Runtime.errorExitCode] = 141;
+  override readonly [Runtime.errorReported] = false;
+}
+
+/** A simulated run has broken a rule. The report is already printed. */
+export class RuleBroken extends Data.TaggedError("RuleBroken") {
+  override readonly [Runtime.errorExitCode] = 1;
+  override readonly [Runtime.errorReported] = false;
+}
+
+/** A command was refused in a strict run. The refusal is already printed. */
+export class Refused extends Data.TaggedError("Refused") {
+  override readonly [Runtime.errorExitCode] = 1;
+  override readonly [Runtime.errorReported] = false;
+}
+
+/** A command of the system has ended with this exit code, which becomes the exit code of this program. */
+export class CommandFailed extends Data.TaggedError("CommandFailed")<{ readonly code: number }> {
+  override get [Runtime.errorExitCode](): number {
+    return this.code;
+  }
+  override readonly [Runtime.errorReported] = false;
+}
+
+/** Reads what the user gave, such as a link, and converts an error in it into an error of the command. */
+export function readInput<Read>(command: string, read: () => Read): Effect.Effect<Read, ProgramError> {
+  return Effect.try({
+    try: read,
+    catch: (failure) =>
+      new ProgramError({ message: `${command}: ${failure instanceof Error ? failure.message : String(failure)}` }),
+  });
+}
+
+type Reported = RuleBroken | Refused;
+
+type StorageError = Extract<StartError, { readonly reason: string }>;
+
+const advice: Readonly<Record<StorageError["reason"], string>> = {
+  corrupt: "restore the folder from a copy, or use another with --data",
+  version: "use the version of synod that wrote it, or another folder with --data",
+  "in-use": "stop that one first, or use another folder with --data",
+  full: "make room on that disk, or use a folder on another one with --data",
+  io: "name a folder that can be read and written with --data",
+};
+
+/**
+ * This advice is for a single node. It must not be restored from a copy, because it would forget its later promises.
+ */
+const nodeAdvice: typeof advice = {
+  ...advice,
+  corrupt:
+    "replace it by a new node (see synod certificate node --help); do not restore the folder from a copy, because the copy lacks later promises",
+};
+
+function explain(failure: StartError | ProgramError, advised: typeof advice): string {
+  if ("reason" in failure) return `${failure.message}; ${advised[failure.reason]}`;
+  if (failure._tag === "ActorError" && failure.storageFailure !== undefined) {
+    return `${failure.message}; correct the problem, or ${advised.corrupt}`;
+  }
+  return failure.message;
+}
+
+const failBy = (advised: typeof advice) =>
+  Effect.mapError((failure: StartError | ProgramError | ReaderGone | Reported) =>
+    failure instanceof ReaderGone || failure instanceof RuleBroken || failure instanceof Refused
+      ? failure
+      : new ProgramError({ message: explain(failure, advised) }),
+  );
+
+/** Converts a failure into an error that the command line prints. */
+export const failWith = failBy(advice);
+
+/** The same for one node of a cluster. */
+export const failNode = failBy(nodeAdvice);

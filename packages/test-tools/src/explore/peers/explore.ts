@@ -1,0 +1,67 @@
+/** `synod explore peers`. Each case has its own thread. */
+import type { Target } from "@synod/museum";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import { rounded } from "../../bench/measure.ts";
+import { attempt, openPool } from "../../check/pool.ts";
+import { RuleBroken, type ProgramError, type ReaderGone } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { showProgress, visitedIn } from "../explore.ts";
+import type { ExploreReport } from "../report.ts";
+import { showExplored, showSearched } from "../show.ts";
+import { peerCases } from "./cases.ts";
+import type { PeersViolation } from "./search.ts";
+
+/** The output of `--json`. The playground cannot show peers, so a violation has sentences instead of a link. */
+export interface PeersReport extends Omit<ExploreReport, "violations"> {
+  readonly violations: readonly PeersViolation[];
+}
+
+export const exploreAllPeers = Effect.fnUntraced(function* (
+  target: Target,
+  json: boolean,
+): Effect.fn.Return<void, ProgramError | ReaderGone | RuleBroken, Scope.Scope> {
+  const pool = yield* openPool;
+  const began = performance.now();
+  const cases = Object.entries(peerCases).map(([name, { what, bounds }]) => {
+    return { name, what, bounds, visited: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT) };
+  });
+  const tell = (found: readonly PeersViolation[], interrupted: boolean) => {
+    const report: PeersReport = {
+      protocol: "peers",
+      ...(target.kind === "exhibit" ? { exhibit: target.name } : {}),
+      bounds: cases[0]?.bounds ?? {},
+      states: cases.reduce((sum, each) => sum + visitedIn(each), 0),
+      cases: cases.map((each) => ({ name: each.name, what: each.what, bounds: each.bounds, states: visitedIn(each) })),
+      wallSeconds: rounded((performance.now() - began) / 1000, 3),
+      threads: Math.min(pool.threads, cases.length),
+      interrupted,
+      violations: found.toSorted((one, other) => one.steps.length - other.steps.length).slice(0, 1),
+    };
+    return print(json ? JSON.stringify(report) : showPeers(report));
+  };
+  const searching = Effect.forEach(
+    cases,
+    ({ name, visited }) => attempt("explore", () => pool.run("explorePeers", { target, begins: name, visited })),
+    { concurrency: pool.threads },
+  );
+  const exploring = Effect.scoped(Effect.andThen(showProgress(cases), searching));
+  const found = (yield* Effect.onInterrupt(exploring, () => tell([], true))).flatMap((each) => each ?? []);
+  yield* tell(found, false);
+  if (found.length > 0) return yield* new RuleBroken();
+});
+
+function showPeers({ violations: [violation], ...report }: PeersReport): string {
+  if (violation === undefined) return showExplored({ ...report, violations: [] });
+  const { rule, begins, steps } = violation;
+  return [
+    `peers${report.exhibit === undefined ? "" : ` with ${report.exhibit}`}: ${rule}`,
+    ...showSearched(report),
+    "",
+    `the fewest steps that break the rule when ${begins}:`,
+    "",
+    ...steps.map((step, index) => `${String(index + 1).padStart(4)}  ${step}`),
+    "",
+    `VIOLATION: ${rule}`,
+  ].join("\n");
+}
