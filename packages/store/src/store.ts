@@ -99,8 +99,8 @@ export class Store implements KeyWrites {
 
   put(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number, start: number, end: number): void {
     const revisions = this.#revisions;
-    const otherBytes = found === absent ? entryBytes + keyEnd - keyStart : -this.state.entries.valueBytes(found);
-    revisions.requireRoom(end - start + otherBytes);
+    if (found === absent) revisions.requireRoom(entryBytes + keyEnd - keyStart + end - start);
+    else if (!revisions.hasRoom(end - start)) revisions.requireRoom(end - start - this.state.entries.valueBytes(found));
     revisions.put(found, bytes, keyStart, keyEnd, bytes, start, end);
     revisions.commit();
   }

@@ -20,7 +20,7 @@
  * Version 1, which an earlier store writes, lacks the lines from the quota to the import. Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
  */
 import { limits } from "@synod/protocol";
-import { ByteWriter } from "@synod/wire";
+import { ByteWriter, setIntegerAt } from "@synod/wire";
 import { newContents, type Contents } from "../contents.ts";
 import { none, type ChangesLog } from "../revisions/changes-log.ts";
 import { absent } from "../memory/key-table.ts";
@@ -29,7 +29,14 @@ import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from 
 import { Revisions } from "../revisions/revisions.ts";
 import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
 import { numberOf } from "./transactions.ts";
-import { newStamp, readStampAt, writeEntry, type Stamp, type VersionElsewhere } from "../memory/stored-entries.ts";
+import {
+  completeStamp,
+  newStamp,
+  readStampAt,
+  writeEntry,
+  type Stamp,
+  type VersionElsewhere,
+} from "../memory/stored-entries.ts";
 
 /** Replaces the length of a key after the last entry. */
 const lastEntry = 0xffffffff;
@@ -156,14 +163,16 @@ class Versions {
     const stamp = this.#stamp;
     writeEntry(this.#captured.chunks, place, writer);
     readStampAt(this.#captured.chunks, place, stamp);
-    // Versions from before the first revision have no stamp.
-    const isStamped = stamp.modified !== 0;
-    writer.integer(isStamped ? stamp.created : this.#first);
-    writer.integer(isStamped ? stamp.modified : this.#first);
-    writer.integer(isStamped ? stamp.version : 1);
-    writer.u32(stamp.leaseLow);
-    writer.u32(stamp.leaseHigh);
-    writer.u32(stamp.modified >= this.#oldest ? this.log.numberOf(stamp.change) - this.log.kept + 1 : 0);
+    const writtenBy = stamp.modified >= this.#oldest ? this.log.numberOf(stamp.change) - this.log.kept + 1 : 0;
+    completeStamp(stamp, this.#first);
+    const at = writer.reserve(36);
+    const { numbers } = writer;
+    setIntegerAt(numbers, at, stamp.created);
+    setIntegerAt(numbers, at + 8, stamp.modified);
+    setIntegerAt(numbers, at + 16, stamp.version);
+    numbers.setUint32(at + 24, stamp.leaseLow, true);
+    numbers.setUint32(at + 28, stamp.leaseHigh, true);
+    numbers.setUint32(at + 32, writtenBy, true);
   }
 }
 

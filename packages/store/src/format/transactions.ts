@@ -112,15 +112,16 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
   const kind = reader.u8("operation");
   switch (kind) {
     case operationKind.put: {
-      const [key, value, flag] = [reader.bytes("key"), reader.bytes("value"), reader.u8("flags")];
-      const has = (each: number): boolean => (flag & each) !== 0;
+      const key = reader.bytes("key");
+      const value = reader.bytes("value");
+      const flag = reader.u8("flags");
       return {
         kind: "put",
         key,
         value,
-        previous: has(putFlag.previous),
-        keepValue: has(putFlag.keepValue),
-        keepLease: has(putFlag.keepLease),
+        previous: (flag & putFlag.previous) !== 0,
+        keepValue: (flag & putFlag.keepValue) !== 0,
+        keepLease: (flag & putFlag.keepLease) !== 0,
         lease: readNumber(reader, "lease"),
       };
     }
@@ -205,7 +206,7 @@ export function readNumber(reader: ByteReader, field: string): bigint {
 
 /** Joins the two halves of a number. */
 export function numberOf(low: number, high: number): bigint {
-  return (BigInt(high) << 32n) | BigInt(low);
+  return low === 0 && high === 0 ? 0n : (BigInt(high) << 32n) | BigInt(low);
 }
 
 function readList<Item>(reader: ByteReader, field: string, read: (reader: ByteReader) => Item): Item[] {

@@ -3,7 +3,7 @@
  * moves when it needs more room or when most of its chunk is free. So no pause is longer than copying one chunk. A
  * lasting piece never moves or changes, and lasting pieces are dropped in the order in which they were added.
  *
- *     piece    number u32 | its words u32 | the content
+ *     piece    number u32 | its words u32, always an even number | the content
  *
  * Captured content is never overwritten: a capture keeps its chunks as they were, and a captured piece is moved before
  * it changes.
@@ -25,6 +25,8 @@ const gone = 0xffffffff;
 export class Chunk {
   readonly words: Uint32Array<ArrayBuffer>;
   readonly bytes: Uint8Array<ArrayBuffer>;
+  /** Two words at a time, for copying. */
+  readonly pairs: BigInt64Array<ArrayBuffer>;
   /** The number of used words, and how many of them belong to removed pieces. */
   taken = 0;
   gone = 0;
@@ -34,6 +36,7 @@ export class Chunk {
   constructor(words: number) {
     this.words = new Uint32Array(words);
     this.bytes = new Uint8Array(this.words.buffer);
+    this.pairs = new BigInt64Array(this.words.buffer);
   }
 
   /** Removes all pieces. Their words stay as they were. */
@@ -83,6 +86,8 @@ export class Arena {
   /** The chunks of lasting pieces, oldest first, and the last one, to which pieces are added. */
   readonly #lasting: number[] = [];
   #lastingOpen = noChunk;
+  /** The place of the first word of that chunk. */
+  #lastingStart = 0;
   /** Dropped chunks: those that a capture still needs, and those that can be used again. */
   readonly #captured: Chunk[] = [];
   readonly #spare: Chunk[] = [];
@@ -119,29 +124,20 @@ export class Arena {
     this.#leave(place);
   }
 
-  /** Adds a lasting piece of this many words, and returns its place. The number is for the owner of the piece. */
-  addLasting(number: number, words: number): number {
-    if (this.#lastingOpen.taken + words > this.#lastingOpen.words.length) {
-      this.#lastingOpen = this.#newChunk(2 * (this.#lastingOpen.words.length + words));
-      this.#lasting.push(this.#addChunk(this.#lastingOpen));
-    }
-    const chunk = this.#lastingOpen;
+  /**
+   * Adds a lasting piece of this many words, and returns its place. The number is for the owner of the piece.
+   *
+   * @param from the chunk with a piece whose content is copied, which begins at the word `start`
+   */
+  addLasting(number: number, words: number, from?: Chunk, start = 0): number {
+    let chunk = this.#lastingOpen;
+    if (chunk.taken + words > chunk.words.length) chunk = this.#openLasting(words);
     const word = chunk.taken;
-    chunk.taken += words;
+    chunk.taken = word + words;
     chunk.words[word] = number;
     chunk.words[word + 1] = words;
-    return (((this.#lasting[this.#lasting.length - 1] ?? 0) << placeBits) | word) >>> 0;
-  }
-
-  /**
-   * Copies this many words of a numbered piece to a new lasting piece with the number `mark`, and returns the place of
-   * the copy.
-   */
-  keep(number: number, mark: number, words: number): number {
-    const to = this.addLasting(mark, words);
-    const from = this.place(number);
-    copyWords(chunkOf(this.chunks, from), wordOf(from), chunkOf(this.chunks, to), wordOf(to), words);
-    return to;
+    if (from !== undefined) copyWords(from, start, chunk, word, words);
+    return this.#lastingStart + word;
   }
 
   /** Drops the chunks of lasting pieces that were all added before the one at a place. */
@@ -200,6 +196,15 @@ export class Arena {
     this.#open = this.#addChunk(chunk);
     const isMoved = last.words.length < mostWords || isWorn(last);
     if (isMoved && last.taken - last.gone + words <= chunk.words.length) this.#clear(index, last);
+    return chunk;
+  }
+
+  #openLasting(words: number): Chunk {
+    const chunk = this.#newChunk(2 * (this.#lastingOpen.words.length + words));
+    const index = this.#addChunk(chunk);
+    this.#lasting.push(index);
+    this.#lastingOpen = chunk;
+    this.#lastingStart = (index << placeBits) >>> 0;
     return chunk;
   }
 
@@ -269,6 +274,9 @@ function isWorn(chunk: Chunk): boolean {
 
 /** Copies a piece without its head. */
 function copyWords(from: Chunk, start: number, to: Chunk, at: number, count: number): void {
-  if (count > 64) to.words.set(from.words.subarray(start + headWords, start + count), at + headWords);
-  else for (let i = headWords; i < count; i++) to.words[at + i] = from.words[start + i] ?? 0;
+  if (count > 96) return to.words.set(from.words.subarray(start + headWords, start + count), at + headWords);
+  const source = from.pairs;
+  const target = to.pairs;
+  const end = (start + count) >> 1;
+  for (let i = (start >> 1) + 1, j = (at >> 1) + 1; i < end; i++, j++) target[j] = source[i] ?? 0n;
 }

@@ -5,7 +5,7 @@
  *     version    the header of its piece | key bytes u32 | value bytes u32 | stamp | key | value | unused space
  *     stamp      created, modified, version, lease: 2 words each | change u32
  *
- * Until the store has revisions, the words of a stamp are 0.
+ * A key that was created before the store had revisions begins with a stamp of zeroes: see `completeStamp`.
  */
 import { copyBytes, joined, type ByteWriter } from "@synod/wire";
 import { Arena, headWords, noChunk, placeBits, wordMask, type Captured, type Chunk, type Chunks } from "./arena.ts";
@@ -37,6 +37,14 @@ export interface Stamp {
 
 export function newStamp(): Stamp {
   return { created: 0, modified: 0, version: 0, leaseLow: 0, leaseHigh: 0, change: 0 };
+}
+
+/** A key from before the `first` revision counts as created in it. Its stored stamp has only the later writes. */
+export function completeStamp(stamp: Stamp, first: number): void {
+  if (stamp.created !== 0) return;
+  stamp.created = first;
+  stamp.modified ||= first;
+  stamp.version += 1;
 }
 
 /** A version that is not in the arena yet. */
@@ -87,10 +95,12 @@ export function isVersionAt(chunks: Chunks, place: number): boolean {
 /** Writes the key and the value of a version, each after its length. */
 export function writeEntry(chunks: Chunks, place: number, writer: ByteWriter): void {
   const { chunk, key, keyBytes, value, valueBytes } = versionAt(chunks, place);
-  writer.u32(keyBytes);
-  writer.rawPart(chunk.bytes, key, value);
-  writer.u32(valueBytes);
-  writer.rawPart(chunk.bytes, value, value + valueBytes);
+  const at = writer.reserve(8 + keyBytes + valueBytes);
+  const { memory, numbers } = writer;
+  numbers.setUint32(at, keyBytes, true);
+  copyBytes(chunk.bytes, key, value, memory, at + 4);
+  numbers.setUint32(at + 4 + keyBytes, valueBytes, true);
+  copyBytes(chunk.bytes, value, value + valueBytes, memory, at + 8 + keyBytes);
 }
 
 /** Reads the stamp of the version at a place. */
@@ -136,6 +146,13 @@ export class Versions {
 
   valueBytes(place: number): number {
     return versionAt(this.#arena.chunks, place).valueBytes;
+  }
+
+  /** The size of the key and the value together. */
+  sizeBytes(place: number): number {
+    const { words } = this.#arena.chunks[place >>> placeBits] ?? noChunk;
+    const at = (place & wordMask) + headWords;
+    return (words[at] ?? 0) + (words[at + 1] ?? 0);
   }
 
   /** A copy of the key. */
@@ -234,7 +251,7 @@ export class StoredEntries implements Keys {
     const words = wordsFor(keyBytes + valueBytes + end - start);
     if (words > roomOf(version)) {
       // Reserves half as much again, so that a value that grows byte by byte is not copied each time.
-      this.#arena.move(number, words + (words >>> 1), wordsFor(keyBytes + valueBytes));
+      this.#arena.move(number, words + 2 * (words >>> 2), wordsFor(keyBytes + valueBytes));
       version = this.#present(number);
     }
     writeValue(version, valueBytes, bytes, start, end);
@@ -256,8 +273,38 @@ export class StoredEntries implements Keys {
    * @param mark the number of the copy
    */
   keep(number: number, mark: number): number {
-    const { keyBytes, valueBytes } = this.#present(number);
-    return this.#arena.keep(number, mark, wordsFor(keyBytes + valueBytes));
+    const { chunk, word, keyBytes, valueBytes } = this.#present(number);
+    return this.#arena.addLasting(mark, wordsFor(keyBytes + valueBytes), chunk, word);
+  }
+
+  /**
+   * Writes the next version of an entry, and returns the place of a copy of the previous one. This does the work of `keep`,
+   * `replace` and `stamp`, but finds the entry only once, because most commands are such puts.
+   *
+   * @param stamp its `created` and `version` are ignored, because they follow from the previous version
+   */
+  supersede(number: number, bytes: Uint8Array, start: number, end: number, stamp: Stamp): number {
+    const arena = this.#arena;
+    const place = arena.places[number] ?? 0;
+    let chunk = arena.chunks[place >>> placeBits] ?? noChunk;
+    let word = place & wordMask;
+    const keyBytes = chunk.words[word + headWords] ?? 0;
+    const valueBytes = chunk.words[word + headWords + 1] ?? 0;
+    const kept = arena.addLasting(number, wordsFor(keyBytes + valueBytes), chunk, word);
+    if (end - start === valueBytes && word >= chunk.captured) {
+      copyBytes(bytes, start, end, chunk.bytes, 4 * (word + startWords) + keyBytes);
+    } else {
+      this.replace(number, bytes, start, end);
+      ({ chunk, word } = this.#present(number));
+    }
+    const { words } = chunk;
+    const at = word + stampAt;
+    setPair(words, at + 2, stamp.modified);
+    setPair(words, at + 4, pair(words, at + 4) + 1);
+    words[at + 6] = stamp.leaseLow;
+    words[at + 7] = stamp.leaseHigh;
+    words[at + 8] = stamp.change;
+    return kept;
   }
 
   /** Stores a version that was never an entry here. */
@@ -292,8 +339,11 @@ export class StoredEntries implements Keys {
 
   /** Whether an entry has this key. */
   hasKey(number: number, bytes: Uint8Array, start: number, end: number): boolean {
-    const { chunk, key, keyBytes } = this.#present(number);
-    return keyBytes === end - start && isSame(chunk.bytes, key, bytes, start, end);
+    const { chunks, places } = this.#arena;
+    const place = places[number] ?? 0;
+    const { words, bytes: held } = chunks[place >>> placeBits] ?? noChunk;
+    const word = place & wordMask;
+    return words[word + headWords] === end - start && isSame(held, 4 * (word + startWords), bytes, start, end);
   }
 
   /** Whether an entry has this value. */
@@ -358,9 +408,9 @@ export class StoredEntries implements Keys {
   }
 }
 
-/** The number of words for a version whose key and value have `sizeBytes` bytes together. */
+/** The even number of words for a version whose key and value have `sizeBytes` bytes together. */
 function wordsFor(sizeBytes: number): number {
-  return startWords + ((sizeBytes + 3) >>> 2);
+  return 2 * ((4 * startWords + sizeBytes + 7) >>> 3);
 }
 
 /** How many words an entry may use at its present place; 0 when it belongs to a capture. */

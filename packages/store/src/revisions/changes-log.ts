@@ -23,7 +23,9 @@ const superseded = 0xfffffffe;
 /** The memory that a change needs in addition to the key and value that it replaced. */
 const changeBytes = 64;
 
-const blockChanges = 1024;
+const blockBits = 10;
+const blockChanges = 1 << blockBits;
+const blockMask = blockChanges - 1;
 
 /** The result of a change that was not made by this log. */
 export interface WrittenElsewhere {
@@ -36,7 +38,8 @@ class Block {
   readonly revisions = new Float64Array(blockChanges);
   /** The place of the previous version. The version has the mark of the change. */
   readonly places = new Uint32Array(blockChanges);
-  readonly sizes = new Uint32Array(blockChanges);
+  /** The size of all earlier changes of the log, including the freed ones. */
+  readonly offsets = new Float64Array(blockChanges);
   /** The distance to the next change of the same key; 0 if there is none, or it has not been determined. */
   readonly steps = new Uint32Array(blockChanges);
 }
@@ -44,16 +47,18 @@ class Block {
 export class ChangesLog {
   readonly #entries: StoredEntries;
   #blocks: Block[] = [];
-  /** The last block. */
-  #open = new Block();
+  /** A freed block for later use. No block with a change below `#capturedNext` is used again. */
+  #spare: Block | undefined;
+  #capturedNext = 0;
   /** The number of the first change of the first block. */
   #start = 0;
-  #next = 0;
-  #kept = 0;
-  #sizeBytes = 0;
-  /** The first change that is still in memory, and the size of those from there up to `#kept`. */
   #oldest = 0;
-  #heldBytes = 0;
+  #kept = 0;
+  #next = 0;
+  /** The offsets of these three changes. */
+  #oldestOffset = 0;
+  #keptOffset = 0;
+  #nextOffset = 0;
   /** The steps of all changes before this one are known. */
   #linked = 0;
   readonly #captured: Chunks | undefined;
@@ -76,7 +81,7 @@ export class ChangesLog {
 
   /** The memory for the remembered changes, as reported by the caller. */
   get sizeBytes(): number {
-    return this.#sizeBytes;
+    return this.#nextOffset - this.#keptOffset;
   }
 
   /** The first change that is still in memory. */
@@ -86,7 +91,12 @@ export class ChangesLog {
 
   /** The memory for changes that are forgotten, but not freed. */
   get heldBytes(): number {
-    return this.#heldBytes;
+    return this.#keptOffset - this.#oldestOffset;
+  }
+
+  /** The size of all changes that were ever forgotten. */
+  get forgottenBytes(): number {
+    return this.#keptOffset;
   }
 
   /** The number of a change that is in memory, from its lower 32 bits. */
@@ -95,7 +105,7 @@ export class ChangesLog {
   }
 
   revision(change: number): number {
-    return this.#blockOf(change).revisions[change % blockChanges] ?? 0;
+    return this.#blockOf(change).revisions[change & blockMask] ?? 0;
   }
 
   isDeletion(change: number): boolean {
@@ -111,7 +121,7 @@ export class ChangesLog {
   /** The place of the version that a change wrote; `none` for a deletion. */
   written(change: number): number {
     this.#link();
-    const steps = this.#blockOf(change).steps[change % blockChanges] ?? 0;
+    const steps = this.#blockOf(change).steps[change & blockMask] ?? 0;
     if (steps > 0) return this.before(change + steps);
     const mark = this.#mark(change);
     return mark === deletion ? none : this.#entries.place(mark);
@@ -123,9 +133,9 @@ export class ChangesLog {
     return before === none ? this.written(change) : before;
   }
 
-  /** Adds a put. The entry must still contain the previous version. */
-  addPut(revision: number, entry: number): void {
-    this.#addOver(revision, this.#entries.keep(entry, entry));
+  /** Adds a put. `replaced` is the place of the previous version, as `supersede` has returned it. */
+  addPut(revision: number, replaced: number): void {
+    this.#addOver(revision, replaced);
   }
 
   /** Adds the creation of a key. */
@@ -149,7 +159,7 @@ export class ChangesLog {
   get isWhole(): boolean {
     this.#link();
     for (let change = this.#kept; change < this.#next; change++) {
-      const isOpen = (this.#blockOf(change).steps[change % blockChanges] ?? 0) === 0;
+      const isOpen = (this.#blockOf(change).steps[change & blockMask] ?? 0) === 0;
       if (isOpen && this.#mark(change) === superseded) return false;
     }
     return true;
@@ -157,32 +167,46 @@ export class ChangesLog {
 
   /** Forgets all changes before a revision. They can be read until `freeBefore`. */
   forgetBefore(revision: number): void {
-    for (; this.#kept < this.#next; this.#kept++) {
-      const block = this.#blockOf(this.#kept);
-      const at = this.#kept % blockChanges;
-      if ((block.revisions[at] ?? 0) >= revision) return;
-      this.#sizeBytes -= block.sizes[at] ?? 0;
-      this.#heldBytes += block.sizes[at] ?? 0;
+    this.#kept = Math.max(this.#kept, this.after(revision - 1));
+    this.#keptOffset = this.#offset(this.#kept);
+  }
+
+  /**
+   * Forgets the oldest revisions until the rest is within the limits, but never the `newest` one, however large it is.
+   *
+   * @returns the last forgotten revision, or 0
+   */
+  fit(maxChanges: number, maxBytes: number, newest: number): number {
+    const next = this.#next;
+    let forgotten = 0;
+    for (let kept = this.#kept; kept < next; kept++) {
+      const block = this.#blockOf(kept);
+      const revision = block.revisions[kept & blockMask] ?? 0;
+      const offset = block.offsets[kept & blockMask] ?? 0;
+      const fits = next - kept <= maxChanges && this.#nextOffset - offset <= maxBytes;
+      if (revision > forgotten && (fits || revision === newest)) {
+        this.#kept = kept;
+        this.#keptOffset = offset;
+        return forgotten;
+      }
+      forgotten = revision;
     }
+    this.#kept = next;
+    this.#keptOffset = this.#nextOffset;
+    return forgotten;
   }
 
   /** Frees the memory of the forgotten changes before a revision. */
   freeBefore(revision: number): void {
-    let block = this.#blocks[0];
-    let at = this.#oldest % blockChanges;
-    while (block !== undefined && this.#oldest < this.#next) {
-      if (this.#oldest === this.#kept || (block.revisions[at] ?? 0) >= revision) {
-        return this.#entries.forget(block.places[at] ?? 0);
-      }
-      this.#heldBytes -= block.sizes[at] ?? 0;
-      this.#oldest += 1;
-      at += 1;
-      if (at < blockChanges) continue;
-      this.#blocks.shift();
-      this.#start += blockChanges;
-      block = this.#blocks[0];
-      at = 0;
+    // A search is needed only while a reader holds forgotten changes.
+    const isHeld = this.#oldest < this.#kept && this.revision(this.#kept - 1) >= revision;
+    this.#oldest = isHeld ? this.after(revision - 1) : this.#kept;
+    this.#oldestOffset = this.#offset(this.#oldest);
+    for (; this.#oldest - this.#start >= blockChanges; this.#start += blockChanges) {
+      const block = this.#blocks.shift();
+      if (this.#start >= this.#capturedNext) this.#spare = block;
     }
+    if (this.#oldest < this.#next) this.#entries.forget(this.#place(this.#oldest));
   }
 
   /** The first change in memory after a revision. */
@@ -201,6 +225,7 @@ export class ChangesLog {
    */
   capture(chunks: Chunks): ChangesLog {
     const captured = new ChangesLog(this.#entries, chunks);
+    this.#capturedNext = this.#next;
     captured.#blocks = [...this.#blocks];
     captured.#start = this.#start;
     captured.#next = this.#next;
@@ -211,19 +236,24 @@ export class ChangesLog {
 
   /** Adds a change that has replaced or deleted the version at a place. */
   #addOver(revision: number, place: number): void {
-    const { versions } = this.#entries;
-    this.#add(revision, place, changeBytes + versions.keyBytes(place) + versions.valueBytes(place));
+    this.#add(revision, place, changeBytes + this.#entries.versions.sizeBytes(place));
   }
 
   #add(revision: number, place: number, sizeBytes: number): void {
-    const at = this.#next % blockChanges;
-    if (at === 0) this.#blocks.push((this.#open = new Block()));
-    const block = this.#open;
+    const at = this.#next & blockMask;
+    if (at === 0) this.#addBlock();
+    const block = this.#blockOf(this.#next);
     block.revisions[at] = revision;
     block.places[at] = place;
-    block.sizes[at] = sizeBytes;
+    block.offsets[at] = this.#nextOffset;
     this.#next += 1;
-    this.#sizeBytes += sizeBytes;
+    this.#nextOffset += sizeBytes;
+  }
+
+  #addBlock(): void {
+    this.#spare?.steps.fill(0);
+    this.#blocks.push(this.#spare ?? new Block());
+    this.#spare = undefined;
   }
 
   /** Finds out for each version that was replaced since the last time which change had written it. */
@@ -235,7 +265,7 @@ export class ChangesLog {
       const writer = this.numberOf(versions.change(before));
       // The store may have forgotten the change with this number.
       if (writer >= change || this.revision(writer) !== versions.modified(before)) continue;
-      this.#blockOf(writer).steps[writer % blockChanges] = change - writer;
+      this.#blockOf(writer).steps[writer & blockMask] = change - writer;
     }
     this.#linked = this.#next;
   }
@@ -245,12 +275,18 @@ export class ChangesLog {
   }
 
   #place(change: number): number {
-    return this.#blockOf(change).places[change % blockChanges] ?? 0;
+    return this.#blockOf(change).places[change & blockMask] ?? 0;
+  }
+
+  #offset(change: number): number {
+    return change === this.#next ? this.#nextOffset : (this.#blockOf(change).offsets[change & blockMask] ?? 0);
   }
 
   #blockOf(change: number): Block {
-    const block = this.#blocks[Math.floor((change - this.#start) / blockChanges)];
-    if (block === undefined) throw new RangeError(`change ${change} is not remembered`);
-    return block;
+    return this.#blocks[(change - this.#start) >> blockBits] ?? notRemembered(change);
   }
+}
+
+function notRemembered(change: number): never {
+  throw new RangeError(`change ${change} is not remembered`);
 }

@@ -19,7 +19,7 @@ import { Leases } from "../leases/leases.ts";
 import type { Recent } from "@synod/replica/internal";
 import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
-import { newStamp, type Stamp } from "../memory/stored-entries.ts";
+import { completeStamp, newStamp, type Stamp } from "../memory/stored-entries.ts";
 
 export const defaultRetention: Retention = { changes: 100_000, sizeBytes: 32 * 1024 * 1024 };
 
@@ -40,8 +40,6 @@ export class Revisions {
   #current: number;
   #compacted: number;
   #oldest: number;
-  /** The size of all changes that this replica has forgotten. */
-  #forgottenBytes = 0;
   /** The number of changes of the present write. */
   #written = 0;
   /** The slot of the last command, and the revision before this slot. */
@@ -114,16 +112,21 @@ export class Revisions {
         : { changes: Infinity, sizeBytes: history.sizeBytes || this.quota.sizeBytes / 4, seconds: history.seconds };
   }
 
-  /** Refuses a write that adds this much if the quota has no room for it. The history makes room, so it does not count. */
+  /** Whether the quota has room for this much more. The history makes room, so it does not count. */
+  hasRoom(addedBytes: number): boolean {
+    return this.sizeBytes + addedBytes <= this.quota.sizeBytes;
+  }
+
+  /** Refuses a write that adds this much if the quota has no room for it. */
   requireRoom(addedBytes: number): void {
-    if (addedBytes <= 0 || this.sizeBytes + addedBytes <= this.quota.sizeBytes) return;
+    if (addedBytes <= 0 || this.hasRoom(addedBytes)) return;
     this.quota.refusedBytes = addedBytes;
     throw new StoreError("noSpace");
   }
 
   /** Whether the last refused write would still be refused, or the quota was lowered below the size of the store. */
   get isFull(): boolean {
-    return this.sizeBytes + this.quota.refusedBytes > this.quota.sizeBytes;
+    return !this.hasRoom(this.quota.refusedBytes);
   }
 
   /** Called before a command of this slot. */
@@ -139,14 +142,14 @@ export class Revisions {
 
   /** Called a few times a second. */
   passTime(nowMs: number): void {
-    this.holds.passTime(nowMs, this.#forgottenBytes);
+    this.holds.passTime(nowMs, this.log.forgottenBytes);
     if (this.#oldest < this.#compacted) this.#free();
   }
 
   /** Frees the compacted changes that no reader holds. Readers that fall too far behind lose their holds. */
   #free(): void {
     const { holds, log, quota } = this;
-    holds.passBytes(this.#forgottenBytes, Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2));
+    holds.passBytes(log.forgottenBytes, Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2));
     const heldBytes = this.sizeBytes + log.sizeBytes + log.heldBytes;
     if (heldBytes > 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes)) holds.clear();
     this.#oldest = Math.max(this.#oldest, Math.min(this.#compacted, holds.oldest));
@@ -175,35 +178,39 @@ export class Revisions {
     leaseLow = 0,
     leaseHigh = 0,
   ): number {
-    const { log, state, leases } = this;
     const stamp = this.#stamp;
-    const { next } = log;
-    const revision = this.#current + 1;
-    let entry = found;
-    if (found === absent) {
-      entry = state.add(bytes, keyStart, keyEnd, value, valueStart, valueEnd);
-      log.addCreation(revision, entry);
-      stamp.created = revision;
-      stamp.version = 1;
-      stamp.leaseLow = 0;
-      stamp.leaseHigh = 0;
-    } else {
-      this.readStamp(state.entries.place(found), stamp);
-      log.addPut(revision, found);
-      state.entries.replace(found, value, valueStart, valueEnd);
-      stamp.version += 1;
-    }
-    if (stamp.leaseLow !== leaseLow || stamp.leaseHigh !== leaseHigh) {
-      leases.detach(numberOf(stamp.leaseLow, stamp.leaseHigh), entry);
-      leases.attach(numberOf(leaseLow, leaseHigh), entry);
-      stamp.leaseLow = leaseLow;
-      stamp.leaseHigh = leaseHigh;
-    }
-    stamp.modified = revision;
-    stamp.change = next >>> 0;
-    state.entries.stamp(entry, stamp);
+    stamp.modified = this.#current + 1;
+    stamp.leaseLow = leaseLow;
+    stamp.leaseHigh = leaseHigh;
+    stamp.change = this.log.next >>> 0;
     this.#written += 1;
+    if (found === absent) return this.#created(this.state.add(bytes, keyStart, keyEnd, value, valueStart, valueEnd));
+    const replaced = this.state.entries.supersede(found, value, valueStart, valueEnd, stamp);
+    this.log.addPut(stamp.modified, replaced);
+    if (this.leases.size > 0) this.#changeLease(found, replaced, leaseLow, leaseHigh);
+    return found;
+  }
+
+  /** Ends the put of a new key. */
+  #created(entry: number): number {
+    const stamp = this.#stamp;
+    stamp.created = stamp.modified;
+    stamp.version = 1;
+    this.state.entries.stamp(entry, stamp);
+    this.log.addCreation(stamp.modified, entry);
+    if (stamp.leaseLow !== 0 || stamp.leaseHigh !== 0) {
+      this.leases.attach(numberOf(stamp.leaseLow, stamp.leaseHigh), entry);
+    }
     return entry;
+  }
+
+  /** Moves an entry to a lease, from that of the version that it has replaced. */
+  #changeLease(entry: number, replaced: number, leaseLow: number, leaseHigh: number): void {
+    const before = this.#stamp;
+    this.readStamp(replaced, before);
+    if (before.leaseLow === leaseLow && before.leaseHigh === leaseHigh) return;
+    this.leases.detach(numberOf(before.leaseLow, before.leaseHigh), entry);
+    this.leases.attach(numberOf(leaseLow, leaseHigh), entry);
   }
 
   /** Appends to the value of a key, as a separate write. */
@@ -248,13 +255,8 @@ export class Revisions {
     const { changes, sizeBytes } = this.#retention;
     const roomBytes = quota.sizeBytes - this.sizeBytes;
     if (quota.refusedBytes <= roomBytes) quota.refusedBytes = 0;
-    const maxBytes = Math.max(0, Math.min(sizeBytes, roomBytes));
-    while (log.next - log.kept > changes || log.sizeBytes > maxBytes) {
-      const oldest = log.revision(log.kept);
-      // The newest change is always kept, however large it is.
-      if (oldest === this.#current) break;
-      this.#forgetBefore(oldest + 1);
-    }
+    const forgotten = log.fit(changes, roomBytes < sizeBytes ? roomBytes : sizeBytes, this.#current);
+    if (forgotten > 0) this.#compacted = forgotten + 1;
   }
 
   /** Forgets the state before a revision. @throws StoreError when it is already forgotten, or does not exist yet */
@@ -266,10 +268,7 @@ export class Revisions {
 
   #forgetBefore(revision: number): void {
     this.#compacted = revision;
-    const { log } = this;
-    const before = log.sizeBytes;
-    log.forgetBefore(revision);
-    this.#forgottenBytes += before - log.sizeBytes;
+    this.log.forgetBefore(revision);
   }
 
   /** Continues this many revisions later. All earlier ones count as compacted. */
@@ -286,11 +285,7 @@ export class Revisions {
   /** Reads the stamp of the version at a place. */
   readStamp(place: number, stamp: Stamp): void {
     this.state.entries.versions.readStamp(place, stamp);
-    // Versions from before the first revision have no stamp.
-    if (stamp.modified !== 0) return;
-    stamp.created = this.first;
-    stamp.modified = this.first;
-    stamp.version = 1;
+    completeStamp(stamp, this.first);
   }
 
   /** The place of a key's version before a change of the log, found from a later version; or `none`. */

@@ -5,8 +5,8 @@ import { StoreError } from "../format/store-error.ts";
 import type { Operation, Transaction } from "../format/types.ts";
 
 interface Writes {
-  readonly puts: ReadonlyMap<string, Uint8Array>;
-  readonly deletes: readonly Bounds[];
+  readonly puts: Map<string, Uint8Array>;
+  readonly deletes: Bounds[];
 }
 
 /** Refuses a transaction that writes a key twice, or writes a key of a range that it deletes. @throws StoreError */
@@ -26,34 +26,38 @@ export function mayWrite({ success, failure }: Transaction): boolean {
 }
 
 function writesOfList(operations: readonly Operation[]): Writes {
-  const puts = new Map<string, Uint8Array>();
-  const deletes: Bounds[] = [];
+  const writes: Writes = { puts: new Map(), deletes: [] };
   for (const operation of operations) {
-    const more = writesOf(operation);
-    for (const [name, key] of more.puts) {
-      if (puts.has(name) || deletes.some((range) => isWithin(range, key))) throw new StoreError("duplicateKey");
-    }
-    for (const range of more.deletes) {
-      for (const key of puts.values()) if (isWithin(range, key)) throw new StoreError("duplicateKey");
-    }
-    for (const [name, key] of more.puts) puts.set(name, key);
-    deletes.push(...more.deletes);
+    if (operation.kind === "put") {
+      const name = byteString(operation.key);
+      requireUnwritten(writes, name, operation.key);
+      writes.puts.set(name, operation.key);
+    } else if (operation.kind === "delete") {
+      const range = boundsOf(operation);
+      requireNoPut(writes, range);
+      writes.deletes.push(range);
+    } else if (operation.kind === "transaction") addNested(writes, operation.transaction);
   }
-  return { puts, deletes };
+  return writes;
 }
 
-function writesOf(operation: Operation): Writes {
-  switch (operation.kind) {
-    case "put":
-      return { puts: new Map([[byteString(operation.key), operation.key]]), deletes: [] };
-    case "delete":
-      return { puts: new Map(), deletes: [boundsOf(operation)] };
-    case "range":
-      return { puts: new Map(), deletes: [] };
-    case "transaction": {
-      // Only one of the two lists runs, so both may write the same key.
-      const [one, other] = [writesOfList(operation.transaction.success), writesOfList(operation.transaction.failure)];
-      return { puts: new Map([...one.puts, ...other.puts]), deletes: [...one.deletes, ...other.deletes] };
-    }
+/** Only one of the two lists runs, so both may write the same key. */
+function addNested(writes: Writes, { success, failure }: Transaction): void {
+  const lists = [writesOfList(success), writesOfList(failure)];
+  for (const { puts, deletes } of lists) {
+    for (const [name, key] of puts) requireUnwritten(writes, name, key);
+    for (const range of deletes) requireNoPut(writes, range);
   }
+  for (const { puts, deletes } of lists) {
+    for (const [name, key] of puts) writes.puts.set(name, key);
+    writes.deletes.push(...deletes);
+  }
+}
+
+function requireUnwritten({ puts, deletes }: Writes, name: string, key: Uint8Array): void {
+  if (puts.has(name) || deletes.some((range) => isWithin(range, key))) throw new StoreError("duplicateKey");
+}
+
+function requireNoPut({ puts }: Writes, range: Bounds): void {
+  for (const key of puts.values()) if (isWithin(range, key)) throw new StoreError("duplicateKey");
 }

@@ -27,6 +27,8 @@ export interface Room {
   readonly isPaged: boolean;
 }
 
+const noNested: Chosen["nested"] = new Map();
+
 /** A result of this size is never left out, because that would save nothing. */
 const smallBytes = 128;
 
@@ -56,11 +58,11 @@ export class Transactions {
   #choose({ compare, success, failure }: Transaction): Chosen {
     const succeeded = compare.every((each) => this.#holds(each));
     const operations = succeeded ? success : failure;
-    const nested = new Map<Transaction, Chosen>();
+    let nested: Map<Transaction, Chosen> | undefined;
     for (const each of operations) {
-      if (each.kind === "transaction") nested.set(each.transaction, this.#choose(each.transaction));
+      if (each.kind === "transaction") (nested ??= new Map()).set(each.transaction, this.#choose(each.transaction));
     }
-    return { succeeded, operations, nested };
+    return { succeeded, operations, nested: nested ?? noNested };
   }
 
   #holds(comparison: Comparison): boolean {
@@ -111,8 +113,12 @@ export class Transactions {
 
   /** @throws StoreError if the transaction adds more than the quota allows */
   #requireRoom(chosen: Chosen): void {
-    const { state, sizeBytes, quota } = this.#revisions;
+    const { state } = this.#revisions;
     const operations = operationsOf(chosen);
+    let maxBytes = 0;
+    for (const each of operations)
+      if (each.kind === "put") maxBytes += entryBytes + each.key.length + each.value.length;
+    if (this.#revisions.hasRoom(maxBytes)) return;
     let addedBytes = 0;
     for (const operation of operations) {
       if (operation.kind !== "put" || operation.keepValue === true) continue;
@@ -120,7 +126,7 @@ export class Transactions {
       const found = state.find(key, 0, key.length);
       addedBytes += value.length + (found === absent ? entryBytes + key.length : -state.entries.valueBytes(found));
     }
-    if (addedBytes <= 0 || sizeBytes + addedBytes <= quota.sizeBytes) return;
+    if (addedBytes <= 0 || this.#revisions.hasRoom(addedBytes)) return;
     const deleted = new Set(operations.flatMap((each) => (each.kind === "delete" ? [...this.#ranges.now(each)] : [])));
     for (const entry of deleted) addedBytes -= state.entries.bytesOf(entry);
     this.#revisions.requireRoom(addedBytes);
@@ -165,7 +171,8 @@ export class Transactions {
     const isTold = previous === true && found !== absent;
     reply.u8(isTold ? 1 : 0);
     if (isTold) this.#ranges.writeRecord(state.entries.place(found), reply);
-    let [leaseLow, leaseHigh] = [Number(lease & 0xffffffffn), Number(lease >> 32n)];
+    let leaseLow = lease === 0n ? 0 : Number(lease & 0xffffffffn);
+    let leaseHigh = lease === 0n ? 0 : Number(lease >> 32n);
     if (keepLease === true) {
       this.#revisions.readStamp(state.entries.place(found), this.#stamp);
       ({ leaseLow, leaseHigh } = this.#stamp);
