@@ -3,7 +3,7 @@
  * proposes what follows from that, so that it is decided through the log.
  */
 import {
-  builtInMachines,
+  firstBuiltInMachines,
   StoreWithMachines,
   Versions,
   type MachineDefinition,
@@ -25,10 +25,10 @@ export class MemberFacts {
 
   /**
    * @param node the number of this node, if the others are in other processes
-   * @param isPeer every peer has the first version of each built-in machine, and a wiped peer needs one of them to return
+   * @param isPeer every peer has the first built-in machines, and a wiped peer needs one of them to return
    */
   constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
-    this.#assumed = isPeer ? new Versions(builtInMachines.filter(({ version }) => version === 1)).facts : undefined;
+    this.#assumed = isPeer ? new Versions(firstBuiltInMachines).facts : undefined;
     this.own = { store: storeFormat, ...wish, node };
     this.#greeted = node === undefined ? undefined : new Map([[node, this.own]]);
   }
@@ -57,7 +57,7 @@ export class MemberFacts {
   /** Whether a node with these facts would apply commands in another way than this one. */
   isTooOld(facts: Facts): boolean {
     const machine = this.#machine;
-    if (machine instanceof StoreWithMachines && machine.hasMachines && facts["machines"] === undefined) return true;
+    if (machine instanceof StoreWithMachines && machine.needsLaterRelease(facts)) return true;
     return machine?.format === storeFormat && facts["store"] !== storeFormat;
   }
 

@@ -6,6 +6,7 @@ import { builtInMachines } from "./built-in.ts";
 import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.ts";
 import { writeValue } from "./defined/value-bytes.ts";
 import { peerNames } from "./peer-names.ts";
+import { revisionTimes } from "./revision-times.ts";
 
 /**
  * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
@@ -34,8 +35,9 @@ export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string
   if (machineName !== storeMachine) return parts;
   const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
   const { states, store } = splitSnapshot(restOf(reader));
-  // The names of peers belong to the old cluster.
+  // The names of peers belong to the old cluster, and so does the history.
   states.delete(peerNames.name);
+  states.delete(revisionTimes.name);
   for (const [machine, { state }] of states) {
     const empty = builtInMachines.find((each) => each.name === machine)?.initial();
     if (checksumOf(state) === checksumOf(empty)) continue;

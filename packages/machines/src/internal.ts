@@ -1,6 +1,6 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export * from "./index.ts";
-export { builtInMachines } from "./built-in.ts";
+export { builtInMachines, firstBuiltInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
 export { timeEntryFor, type TimeSource } from "./defined/log-time.ts";
@@ -11,6 +11,7 @@ export type { Timer } from "./defined/timers.ts";
 export { readValue as readPlainData, writeValue as writePlainData } from "./defined/value-bytes.ts";
 export { Versions } from "./defined/versions.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
+export { markAsOf, markOf, revisionTimes, type TimeMark } from "./revision-times.ts";
 export { encodeCheck, encodeHalted, isOfClient, utf8Text, type Check } from "@synod/replica/internal";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";

@@ -33,6 +33,11 @@ export class KeyValueMachine implements StateMachine {
     return this.#store.state.size;
   }
 
+  /** The present revision and the oldest one that can be read; undefined for a store without revisions. */
+  get revisions(): Pick<Revisions, "current" | "compacted"> | undefined {
+    return this.#store instanceof PlainStore ? undefined : this.#store.contents.revisions;
+  }
+
   get format(): string | undefined {
     return this.#store.format;
   }

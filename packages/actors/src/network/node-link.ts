@@ -3,7 +3,7 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import { hasCommandOf, hasLeaderCommand, isOfClient, isRead, peerNames } from "@synod/machines/internal";
+import { hasCommandOf, hasLeaderCommand, isOfClient, isRead, peerNames, revisionTimes } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import {
   isCommand,
@@ -32,6 +32,9 @@ import { Progress } from "./progress.ts";
 import { KnownPlaces } from "./known-places.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
+
+/** Only clients that may administer can send commands to these machines. */
+const reservedMachines = [peerNames.name, revisionTimes.name];
 
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
@@ -230,8 +233,8 @@ export class NodeLink {
     const isStore = this.#options.machine === storeMachine;
     if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
     if (client.may === "administer") return true;
-    const namesPeers = message.command instanceof Uint8Array && hasCommandOf(message.command, peerNames.name);
-    const administers = isStore && (namesPeers || needsAdministration(message));
+    const isReserved = message.command instanceof Uint8Array && hasCommandOf(message.command, reservedMachines);
+    const administers = isStore && (isReserved || needsAdministration(message));
     return !administers && permissions.indexOf(client.may) >= permissions.indexOf(needed);
   }
 

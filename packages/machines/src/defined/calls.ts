@@ -110,11 +110,12 @@ export function hasLeaderCommand(request: Uint8Array): boolean {
   return hasCallOfKind(request, true, leaderKinds);
 }
 
-/** Whether a request contains a command for this machine. */
-export function hasCommandOf(request: Uint8Array, machine: string): boolean {
+/** Whether a request contains a command for one of these machines. */
+export function hasCommandOf(request: Uint8Array, machines: readonly string[]): boolean {
   return hasCall(request, true, (at) => {
-    const end = at + 5 + machine.length;
-    if (request[at] !== callKind.command || end > request.length) return false;
-    return u32(request, at + 1) === machine.length && byteString(request, at + 5, end) === machine;
+    if (request[at] !== callKind.command || at + 5 > request.length) return false;
+    const end = at + 5 + u32(request, at + 1);
+    if (end > request.length) return false;
+    return machines.some((name) => name.length === end - at - 5 && byteString(request, at + 5, end) === name);
   });
 }

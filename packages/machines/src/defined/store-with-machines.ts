@@ -7,16 +7,17 @@
  *     0xfffffffd u32 | 1 u32 | time integer | seed 2 u32 | count u32 | (name text | pieces) for each machine | the store
  */
 import { isExhaustion, MachineError, messageOf, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
-import { utf8Text, type DueCommand, type DueHost, type Recent } from "@synod/replica/internal";
+import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
 import type { StateMachine, Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
-import { callKind, encodeActivate, type RunningVersion } from "./calls.ts";
+import { markAfterMs, revisionTimes, type TimeMark } from "../revision-times.ts";
+import { callKind, encodeActivate, encodeMachineCommand, type RunningVersion } from "./calls.ts";
 import type { MachineDefinition } from "./definition.ts";
 import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
-import { fingerprintOf, Versions } from "./versions.ts";
+import { fingerprintOf, has, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
@@ -64,6 +65,12 @@ export class StoreWithMachines implements StateMachine {
     return { now: this.#time.now, states: this.#states };
   }
 
+  /** The times of the store's revisions; undefined until all members run a release that has them. */
+  get marks(): readonly TimeMark[] | undefined {
+    const state = this.#states.get(revisionTimes.name)?.state as ReturnType<typeof revisionTimes.initial> | undefined;
+    return state?.marks;
+  }
+
   get fingerprint(): number {
     const running = Array.from(this.#states, ([name, { version }]) => this.#versions.find(name, version));
     return fingerprintOf(
@@ -74,6 +81,12 @@ export class StoreWithMachines implements StateMachine {
   get failure(): MachineError | undefined {
     const lacking = [...this.#states].find(([name, { version }]) => !this.#versions.find(name, version));
     return lacking && lacksCode(lacking[0], lacking[1].version);
+  }
+
+  /** Whether a node with these facts runs a release that lacks a machine that has begun. */
+  needsLaterRelease(facts: NodeFacts): boolean {
+    if (this.marks !== undefined) return !has(facts, revisionTimes.name, 1);
+    return this.hasMachines && facts["machines"] === undefined;
   }
 
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
@@ -154,6 +167,21 @@ export class StoreWithMachines implements StateMachine {
       if (timer === undefined || timer.at > now) continue;
       yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, this.#host) };
     }
+    return yield* this.#dueMark();
+  }
+
+  /** The clock is read after the revision, so all writes up to this revision were made before that time. */
+  *#dueMark(): Generator<DueCommand, undefined> {
+    const { marks } = this;
+    const { revisions } = this.store;
+    const marked = marks?.at(-1)?.revision ?? 0;
+    if (marks === undefined || revisions === undefined || revisions.current <= marked) return undefined;
+    const write = (command: ByteWriter): void => {
+      const { current: revision, compacted } = revisions;
+      const input = { revision, compacted, atMs: Math.floor(this.#host.wallClock()) + 1 };
+      encodeMachineCommand(command, { machine: revisionTimes.name, name: "mark", input });
+    };
+    yield { name: `mark after revision ${marked}`, afterMs: marked === 0 ? 0 : markAfterMs, write };
     return undefined;
   }
 

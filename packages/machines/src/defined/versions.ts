@@ -55,7 +55,8 @@ function factOf(name: string, version: number): string {
   return `${name} ${version}`;
 }
 
-function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
+/** Whether a node with these facts has the code of a version. */
+export function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
   const machines = facts?.["machines"];
   return Array.isArray(machines) && machines.includes(factOf(name, version));
 }

@@ -1,5 +1,5 @@
 /** Runs of Multi-Paxos whose clients use a queue and a schedule instead of the store. */
-import { builtInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
+import { firstBuiltInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
@@ -35,7 +35,7 @@ export function withJobs(protocol: MultiProtocol): MultiProtocol {
 }
 
 /** @param machines the real ones, unless a test plants a mistake in them */
-export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = builtInMachines): HostingCast {
+export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = firstBuiltInMachines): HostingCast {
   const { report } = setting;
   const randomness = setting.randomness.stream("job-cast");
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
