@@ -84,6 +84,11 @@ test("two machines and a witness serve clients of etcd while either machine is d
     vi.waitFor(() => etcdctl(`--endpoints=${etcdOf(node)}`, ...words), { timeout: 60_000 });
   const client = ["--config", join(folder, "client", "synod.yaml")];
   const members = async (): Promise<string> => (await runHere(["members", ...client])).stdout;
+  // The leader removes a machine that is slow for a moment, so each kill follows directly on this check.
+  const bothCanTakeOver = (): Promise<void> =>
+    vi.waitFor(async () => expect(await members()).toMatch(/^1 .* (leads|follows)\n2 .* (leads|follows)$/m), {
+      timeout: 60_000,
+    });
   const [first, second] = await Promise.all([start(1), start(2), start(3)]);
 
   await at(1, "put", "city", "Vienna");
@@ -91,12 +96,13 @@ test("two machines and a witness serve clients of etcd while either machine is d
   expect(await members()).toMatch(/^3 .* is the witness$/m);
   expect((await runHere(["status", ...client])).stdout).toContain("witness: node 3");
 
+  await bothCanTakeOver();
   await first.signal("SIGKILL");
   expect(await at(2, "put", "city", "Graz", "--prev-kv")).toContain("OK");
   await vi.waitFor(async () => expect(await members()).not.toMatch(/^1 /m), { timeout: 60_000 });
   await start(1);
-  await vi.waitFor(async () => expect(await members()).toMatch(/^1 .* follows$/m), { timeout: 60_000 });
   await at(2, "put", "city", "Linz");
+  await bothCanTakeOver();
   await second.signal("SIGKILL");
   expect(await at(1, "get", "city")).toBe("city\nLinz\n");
 }, 300_000);

@@ -10,3 +10,4 @@ export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, type Known } from "./base/known-options.ts";
 export { JobClients } from "./jobs/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
+export { standingOf } from "./prompt/standing.ts";

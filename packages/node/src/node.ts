@@ -144,7 +144,7 @@ export class Node implements AsyncDisposable {
       tokens: config.clients.tokens,
     };
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.
-    const observer = new Observer({ node: String(node), cluster, protocol: config.protocol, isPeer: config.isPeer });
+    const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
     observer.shows(keys);
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
     const whenStarted = Promise.withResolvers<Node>();

@@ -3,7 +3,7 @@
  * commands of the program.
  */
 import type { CallOptions, CopyProgress, RemoteCluster } from "@synod/client";
-import { witnessesOf } from "@synod/client/internal";
+import { standingOf, witnessesOf } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
 import { openLine } from "@synod/cli/progress-line";
 import { resolve } from "node:path";
@@ -96,22 +96,27 @@ function showCopy(node: number, { slot, knownSlot, fetchedBytes, sizeBytes }: Co
 
 async function showMembers(cluster: RemoteCluster): Promise<Report> {
   const { leader, roles } = await cluster.status();
-  const members = (membersOf(roles) ?? [...cluster.nodes.keys()]).map((node) => ({
+  const latest = membersOf(roles);
+  const isCatchingUp = (node: number): boolean => {
+    const own = roles.filter((role) => role.node === node);
+    const statusOf = (role: string) => own.find((each) => each.role === role)?.report?.status ?? {};
+    const isInformed = String(membersOf(own) ?? latest) === String(latest);
+    return !isInformed || standingOf(node, statusOf) !== "member";
+  };
+  const members = (latest ?? [...cluster.nodes.keys()]).map((node) => ({
     node,
     address: cluster.nodes.get(node) ?? "unknown",
     leads: node === leader,
     running: roles.some((role) => role.node === node && role.running),
     ...(witnessesOf(roles).includes(node) && { isWitness: true }),
+    ...(isCatchingUp(node) && { isCatchingUp: true }),
   }));
-  const lines = members.map(({ node, address, leads, running, isWitness }) => {
-    const state = isWitness
-      ? `is the witness${running ? "" : ", and is down"}`
-      : leads
-        ? "leads"
-        : running
-          ? "follows"
-          : "is down";
-    return `${node}  ${address}  ${state}`;
-  });
+  const stateOf = (member: (typeof members)[number]): string => {
+    if (member.isWitness) return `is the witness${member.running ? "" : ", and is down"}`;
+    if (member.leads) return "leads";
+    if (!member.running) return "is down";
+    return member.isCatchingUp ? "is catching up" : "follows";
+  };
+  const lines = members.map((member) => `${member.node}  ${member.address}  ${stateOf(member)}`);
   return { text: lines.join("\n"), data: { members } };
 }

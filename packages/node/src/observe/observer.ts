@@ -14,7 +14,6 @@ export type About = Readonly<Record<"node" | "cluster" | "protocol", string>>;
 
 export interface Observation {
   readonly about: About;
-  readonly isPeer?: boolean;
   /** When the node's certificate expires, in milliseconds since 1970; undefined for a network without TLS. */
   readonly certificateEnds: number | undefined;
   /** The threads and the failed roles of the node; undefined while it starts. */
@@ -32,7 +31,6 @@ const usualDeadlineMs = 500;
 
 export class Observer {
   readonly #about: About;
-  readonly #isPeer: boolean;
   readonly #deadlineMs: number;
   #certificateEnds: number | undefined;
   #observed: Observed | undefined;
@@ -40,12 +38,8 @@ export class Observer {
   #heardAt = performance.now();
   #asking: Promise<void> | undefined;
 
-  constructor(
-    { isPeer = false, ...about }: About & { readonly isPeer?: boolean | undefined },
-    deadlineMs = usualDeadlineMs,
-  ) {
+  constructor(about: About, deadlineMs = usualDeadlineMs) {
     this.#about = about;
-    this.#isPeer = isPeer;
     this.#deadlineMs = deadlineMs;
   }
 
@@ -69,7 +63,6 @@ export class Observer {
     }
     return {
       about: this.#about,
-      isPeer: this.#isPeer,
       certificateEnds: this.#certificateEnds,
       actors: this.#observed?.actors,
       threads: this.#threads,

@@ -1,4 +1,5 @@
 /** Determines whether a node can serve, and the reason if it cannot. */
+import { standingOf } from "@synod/client/internal";
 import { limits } from "@synod/protocol";
 import type { Observation } from "./observer.ts";
 import { statusOf } from "./statuses.ts";
@@ -18,10 +19,12 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (ageSeconds > patienceSeconds) {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
-  const { leader, members } = statusOf(seen, "proposer");
+  const { leader } = statusOf(seen, "proposer");
   if (leader === 0) return "it knows no leader: too few nodes are running, or it cannot reach them";
-  // A rollout stops the next peer when this one is ready, so this one must vote by then.
-  if (seen.isPeer === true && !String(members).split(",").includes(seen.about.node)) return "it is not a member";
+  // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
+  const standing = standingOf(Number(seen.about.node), (role) => statusOf(seen, role));
+  if (standing === "no member") return "it is not a member";
+  if (standing === "catching up") return "it has just become a member, and is catching up";
   const { halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
   if (lostView === true) {
     return "half or more of the members have lost their data, so the cluster cannot continue: start a new one from a backup";

@@ -5,6 +5,7 @@ import type { Observation } from "../../src/observe/observer.ts";
 
 export interface Said {
   readonly proposer?: RoleStatus;
+  readonly acceptor?: RoleStatus;
   readonly learner?: RoleStatus;
   readonly ageSeconds?: number;
 }
@@ -13,12 +14,12 @@ export const about = { node: "1", cluster: "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11
 
 export const plan = { node: 1, roles: ["proposer", "acceptor", "learner"], endpoint: 1 } as const;
 
-export function threadSaying({ proposer, learner }: Said): ThreadReport {
+export function threadSaying({ proposer, acceptor, learner }: Said): ThreadReport {
   const role = { node: 1, thread: 1 };
   return {
     roles: [
       { ...role, role: "proposer", status: { state: "following", leader: 2, commitPoint: 10, ...proposer } },
-      { ...role, role: "acceptor", status: { highestSlot: 12 } },
+      { ...role, role: "acceptor", status: { highestSlot: 12, ...acceptor } },
       { ...role, role: "learner", status: { delivered: 10, known: 10, ...learner } },
     ],
     utilization: 0.5,

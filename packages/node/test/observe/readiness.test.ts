@@ -2,10 +2,13 @@ import { expect, test } from "vitest";
 import { lagOf, whyNotReady } from "../../src/observe/readiness.ts";
 import { observed, plan } from "./observations.ts";
 
+const returned = (chosenThrough: number) =>
+  observed({ proposer: { members: "1,2,3", memberFrom: 140 }, acceptor: { chosenThrough } });
+
 test("a node is ready when its roles run, it knows a leader, and it has applied almost all chosen slots", () => {
   expect(whyNotReady(observed())).toBeUndefined();
   expect(whyNotReady(observed({ learner: { delivered: 1, known: 1025 } }))).toBeUndefined();
-  expect(whyNotReady({ ...observed({ proposer: { members: "1,2,3" } }), isPeer: true })).toBeUndefined();
+  expect(whyNotReady(returned(139))).toBeUndefined();
 });
 
 const failed = new Map([["acceptor", "the disk has failed"]] as const);
@@ -19,7 +22,8 @@ test.each([
   ["its acceptor has stopped: the disk has failed", { ...observed(), actors: [{ plan, running: true, failed }] }],
   ["its roles have not reported for 7 seconds", observed({ ageSeconds: 7 })],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
-  ["it is not a member", { ...observed({ proposer: { members: "2,3,11" } }), isPeer: true }],
+  ["it is not a member", observed({ proposer: { members: "2,3,11" } })],
+  ["it has just become a member, and is catching up", returned(138)],
   ["it does not belong to a working group of members", observed({ learner: { state: "frozen" } })],
   ["start a new one from a backup", observed({ learner: { state: "frozen", lostView: true } })],
   [

@@ -178,7 +178,9 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   status(): RoleStatus {
     const leading = this.#leadership;
-    const { membership } = (leading?.memberships ?? this.#known.memberships).latest;
+    const { latest, periods } = leading?.memberships ?? this.#known.memberships;
+    const { membership } = latest;
+    const isNew = periods[0]?.membership.members.includes(this.#node) === false;
     return {
       state: leading !== undefined ? "leading" : this.#preparation !== undefined ? "preparing" : "following",
       ballot: leading !== undefined ? this.#ballot : this.#election.highest,
@@ -194,6 +196,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       leaderships: this.#election.leaderships,
       membership: membership.number,
       members: membership.members.join(","),
+      ...(isNew && membership.members.includes(this.#node) && { memberFrom: latest.from }),
       highestNode: membership.highest,
       ...(membership.auxiliaries.length > 0 && { witnesses: membership.auxiliaries.join(",") }),
     };

@@ -174,6 +174,21 @@ describe("a proposer", () => {
     expect(to(taken(out), "Accept")).toEqual([main, other, auxiliary]);
   });
 
+  test("reports the first slot in which a returned main votes again, because the main needs all earlier ones", () => {
+    const first = membershipOf([1, 2, 3], configuration.quorums, { auxiliaries: [3] });
+    const without = cheap.withoutMain(first, 2) ?? first;
+    const { bytes } = Memberships.first(first, configuration.alphaSlots)
+      .chosen(1, encodeMembership(without))
+      .chosen(100, encodeMembership(cheap.withMain(without, 2)));
+    const [stayed, returned] = [1, 2].map((node) => {
+      const role = new cheap.Proposer(configuration, node, () => 0);
+      role.step(leader, { kind: "Heartbeat", ballot: 1, commitPoint: 100, round: 1, memberships: bytes }, newOut());
+      return role.status();
+    });
+    expect(returned).toMatchObject({ members: "1,2,3", memberFrom: 100 + configuration.alphaSlots });
+    expect(stayed).not.toHaveProperty("memberFrom");
+  });
+
   test("does not lead once it learns that it was removed", () => {
     const first = membershipOf([1, 2, 3], configuration.quorums, { auxiliaries: [3] });
     const { bytes } = Memberships.first(first, configuration.alphaSlots).chosen(
