@@ -20,6 +20,11 @@ const groups = [
     ],
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },
+  { names: ["history"], open: async () => [(await import("./history/history-command.ts")).historyCommand] },
+  {
+    names: ["restore-prefix"],
+    open: async () => [(await import("./history/restore-command.ts")).restorePrefixCommand],
+  },
   { names: ["import", "export"], open: async () => (await import("./etcd/copy-commands.ts")).copyCommands },
   {
     names: ["reset-accounts"],

@@ -5,6 +5,7 @@ export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
 export { continued } from "./key-value/changes.ts";
+export { keyRangeOf } from "./key-value/requests.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, type Known } from "./base/known-options.ts";

@@ -93,6 +93,11 @@ export class RemoteCluster implements AsyncDisposable {
     return this.#network.addresses;
   }
 
+  /** The name that the cluster got when it was created. */
+  get name(): string {
+    return this.#network.cluster.cluster;
+  }
+
   /** The name of the state machine that it runs: "kv/1" is the key-value store, for which `client` is. */
   get machine(): string {
     return this.#network.cluster.machine;

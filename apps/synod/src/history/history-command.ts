@@ -1,0 +1,134 @@
+/** `synod history KEY` prints the changes of a key that the store still has, with their times. */
+import type { KeyValueClient } from "@synod/client";
+import { showJson, textOrBase64 } from "@synod/client/prompt";
+import { StoreError, type KeyChange, type KeyRecord } from "@synod/machines";
+import { markOf, type TimeMark } from "@synod/machines/internal";
+import * as Effect from "effect/Effect";
+import * as Argument from "effect/cli/Argument";
+import * as Command from "effect/cli/Command";
+import * as Flag from "effect/cli/Flag";
+import { json, wholeNumber } from "@synod/cli/command-line";
+import { print } from "@synod/cli/output";
+import { attempt, explained, following, place, reach, type Place } from "../remote/reach.ts";
+import { showTime } from "../time-flag.ts";
+import { changesUntilNow, marksOf, storeOf } from "./past.ts";
+import { base64, counted, readKey, shortValue } from "./typed-key.ts";
+
+interface KeyHistory {
+  /** The oldest revision whose changes were read. */
+  readonly begin: number;
+  /** The version from before that revision, if the key existed then. */
+  readonly before: KeyRecord | undefined;
+  /** The number of changes that were left out, because there are enough newer ones. */
+  readonly omitted: number;
+  readonly changes: readonly KeyChange[];
+}
+
+/** A full history loses its oldest revision with each write, so each further attempt begins later. */
+async function readHistory(client: KeyValueClient, key: Uint8Array, limit: number): Promise<KeyHistory> {
+  let begin = Math.max(1, (await storeOf(client).status()).compacted);
+  for (let margin = 0; ; margin = 2 * margin + 1) {
+    try {
+      return await readFrom(client, key, begin, limit);
+    } catch (failure) {
+      if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
+      begin = Math.min(failure.revision + margin, (await storeOf(client).status()).revision);
+    }
+  }
+}
+
+async function readFrom(client: KeyValueClient, key: Uint8Array, begin: number, limit: number): Promise<KeyHistory> {
+  let [before] = (await client.range({ key, beginRevisions: false })).records;
+  const changes: KeyChange[] = [];
+  let count = 0;
+  for await (const revision of changesUntilNow(client, { key, from: begin, previous: true })) {
+    for (const { kind, record, previous } of revision.changes) {
+      if (count++ === 0) before = previous;
+      if (changes.push({ kind, record }) > limit) changes.shift();
+    }
+  }
+  return { begin, before, omitted: count - changes.length, changes };
+}
+
+/** Undefined if the revision has no mark yet, or is older than all marks. */
+function timeOf(marks: readonly TimeMark[], revision: number): number | undefined {
+  return revision < (marks[0]?.revision ?? Infinity) ? undefined : markOf(marks, revision)?.atMs;
+}
+
+function showHistory({ begin, before, omitted, changes }: KeyHistory, marks: readonly TimeMark[]): string {
+  const marked = marks.at(-1)?.revision ?? Infinity;
+  const when = (revision: number): string => {
+    const atMs = timeOf(marks, revision);
+    return atMs !== undefined ? showTime(atMs) : revision > marked ? "just now" : "time unknown";
+  };
+  const width = String(changes.at(-1)?.record.modRevision ?? begin).length;
+  const line = (time: string, { kind, record: { modRevision, value, lease } }: KeyChange): string => {
+    const what = kind === "delete" ? "delete" : `put ${shortValue(value)}${lease === 0n ? "" : ` (lease ${lease})`}`;
+    return `${time.padEnd(showTime(0).length)}  revision ${String(modRevision).padEnd(width)}  ${what}`;
+  };
+  return [
+    `the history begins at revision ${begin} (${when(begin)})`,
+    ...(before === undefined ? [] : [line("before the history", { kind: "put", record: before })]),
+    ...(omitted === 0 ? [] : [`... ${counted(omitted, "change")} not shown; a higher --limit shows them`]),
+    ...changes.map((change) => line(when(change.record.modRevision), change)),
+    ...(changes.length > 0 ? [] : [`the key has not ${before === undefined ? "existed" : "changed"} since then`]),
+  ].join("\n");
+}
+
+function dataOf({ begin, before, omitted, changes }: KeyHistory, marks: readonly TimeMark[]): object {
+  const point = (revision: number): object => {
+    const atMs = timeOf(marks, revision);
+    return { revision, time: atMs === undefined ? null : new Date(atMs).toISOString() };
+  };
+  const version = ({ kind, record: { modRevision, value, lease } }: KeyChange): object => ({
+    ...point(modRevision),
+    value: kind === "delete" ? null : textOrBase64(value),
+    lease: lease === 0n ? null : String(lease),
+  });
+  return {
+    begin: point(begin),
+    before: before === undefined ? null : version({ kind: "put", record: before }),
+    omitted,
+    changes: changes.map(version),
+  };
+}
+
+interface Asked extends Place {
+  readonly word: string;
+  readonly base64: boolean;
+  readonly limit: number;
+  readonly json: boolean;
+}
+
+const printHistory = Effect.fnUntraced(function* ({ word, base64: isBase64, limit, json: asJson, ...flags }: Asked) {
+  const key = yield* attempt(async () => readKey(word, isBase64));
+  const cluster = yield* reach(flags);
+  const shown = yield* attempt(async () => {
+    const history = await explained(cluster, readHistory(cluster.client(), key, limit));
+    const recorded = await marksOf(cluster);
+    if (typeof recorded === "string") process.stderr.write(`${recorded}\n`);
+    const marks = typeof recorded === "string" ? [] : recorded;
+    return asJson ? showJson({ answer: { text: "", data: dataOf(history, marks) } }) : showHistory(history, marks);
+  });
+  yield* print(shown);
+});
+
+export const historyCommand = Command.make(
+  "history",
+  {
+    word: Argument.String("KEY").pipe(Argument.withDescription("The key, which may have been deleted")),
+    limit: wholeNumber("limit", 1, Number.MAX_SAFE_INTEGER).pipe(
+      Flag.withDescription("Print only this many changes, the newest ones. Default: 100"),
+      Flag.withDefault(100),
+    ),
+    base64: base64("KEY"),
+    json: json.pipe(Flag.withDescription("Print one JSON value, with whole values")),
+    ...place,
+  },
+  following(printHistory),
+).pipe(
+  Command.withDescription(
+    "Print the changes of a key that the cluster still has, oldest first, each with its time, revision and value",
+  ),
+  Command.withShortDescription("prints when a key changed"),
+);
