@@ -8,7 +8,7 @@ import * as Command from "effect/cli/Command";
 const groups = [
   { names: ["up"], open: async () => [(await import("./up-command.ts")).upCommand] },
   { names: ["init"], open: async () => [(await import("./node/init.ts")).initCommand] },
-  { names: ["certificate"], open: async () => [(await import("./node/certificate.ts")).certificateCommand] },
+  { names: ["certificate"], open: async () => [(await import("./certificate/command.ts")).certificateCommand] },
   { names: ["node"], open: async () => [(await import("./node/run.ts")).nodeCommand] },
   { names: ["etcd"], open: async () => [(await import("./as-etcd/command.ts")).etcdCommand] },
   {

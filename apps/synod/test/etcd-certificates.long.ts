@@ -1,5 +1,6 @@
-/** Renews the certificates of a node that serves clients of etcd. A node checks its files only every 10 seconds. */
+/** Renews the certificates of a node that serves clients of etcd. */
 import { connect } from "@synod/client";
+import { RenewableKeys } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -9,7 +10,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createServer, type TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { permissionsOf, RenewableKeys } from "../src/etcd/certificates.ts";
+import { permissionsOf } from "../src/etcd/certificates.ts";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 

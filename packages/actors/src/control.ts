@@ -211,13 +211,19 @@ export interface NetworkNotice {
   readonly message: string;
 }
 
+/** All keys that the node refuses, each as the SHA-256 of the public key. */
+export interface RevokedKeys {
+  readonly kind: "revoked";
+  readonly keys: readonly string[];
+}
+
 /** The log of a role in memory refers to other buffers now, which must outlive the thread. */
 export interface LogBufferChange extends BufferChange {
   readonly kind: "buffers";
   readonly role: NodeRole;
 }
 
-export type WorkerMessage = WorkerNotice | NetworkNotice | Question | LogBufferChange;
+export type WorkerMessage = WorkerNotice | NetworkNotice | Question | RevokedKeys | LogBufferChange;
 
 /** A message of a thread about one of its nodes. */
 export interface NodeMessage {

@@ -2,6 +2,7 @@
 export * from "./control.ts";
 export * from "./errors.ts";
 export * from "./machine-module.ts";
+export type { NodeCertificates } from "./network/certificate-questions.ts";
 export { newDisk } from "./network/known-disks.ts";
 export * from "./network/settings.ts";
 export type * from "./network/traffic.ts";

@@ -45,6 +45,11 @@ export class MemberFacts {
     if (first !== undefined) this.#members = first;
   }
 
+  /** Undefined if the node has no replica, or runs another state machine. */
+  get store(): StoreWithMachines | undefined {
+    return this.#machine instanceof StoreWithMachines ? this.#machine : undefined;
+  }
+
   /** This node has the code of these machines. */
   has(definitions: readonly MachineDefinition[]): void {
     Object.assign(this.own, new Versions(definitions).facts);
@@ -56,9 +61,8 @@ export class MemberFacts {
 
   /** Whether a node with these facts would apply commands in another way than this one. */
   isTooOld(facts: Facts): boolean {
-    const machine = this.#machine;
-    if (machine instanceof StoreWithMachines && machine.needsLaterRelease(facts)) return true;
-    return machine?.format === storeFormat && facts["store"] !== storeFormat;
+    if (this.store?.needsLaterRelease(facts) === true) return true;
+    return this.#machine?.format === storeFormat && facts["store"] !== storeFormat;
   }
 
   greeted(node: number, facts: Facts): void {

@@ -58,6 +58,8 @@ export interface SupervisorSettings {
   readonly network?: NodeNetwork | undefined;
   /** Answers questions of clients that are not part of the protocol. Undefined for no answer. */
   readonly onQuestion?: Answering;
+  /** Receives all revoked keys, whenever there are more. */
+  readonly onRevoked?: (keys: readonly string[]) => void;
   /** Called when a removed node has ended for good. */
   readonly onRemoved?: (node: number) => void;
   /** Called when a role has lost its promises. */
@@ -332,6 +334,7 @@ export class Supervisor {
   #receive(child: Child, message: WorkerMessage): void {
     if (message.kind === "network") return this.#settings.onNotice(message.message, message.event);
     if (message.kind === "buffers") return keepBuffers(child, message);
+    if (message.kind === "revoked") return this.#settings.onRevoked?.(message.keys);
     if (message.kind !== "asked") return this.#handleNotice(child, message);
     const { onQuestion } = this.#settings;
     if (onQuestion !== undefined) runFork(answerBy(onQuestion, message, () => child.running?.thread));

@@ -10,7 +10,7 @@ import { CallCounts } from "./server/call-counts.ts";
 import { Gateway, type Page } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "./server/http.ts";
-import { Listener } from "./server/listener.ts";
+import { Listener, type ListenerOptions } from "./server/listener.ts";
 import { after, type Method } from "./server/method.ts";
 import { Backing, type ClusterSource } from "./services/backing.ts";
 import { authMethods } from "./services/auth.ts";
@@ -52,6 +52,8 @@ export interface ServedAddress {
   readonly port: number;
   /** Without it, the server does not use TLS. */
   readonly tls?: TlsOptions | undefined;
+  /** Decides whether a connection stays open: after its handshake, and again at each `review`. By default, all do. */
+  readonly judge?: ListenerOptions["judge"];
   /** Whether it has only the pages for probes and metrics. */
   readonly hasOnlyPages?: boolean | undefined;
 }
@@ -139,7 +141,7 @@ export class EtcdServer implements AsyncDisposable {
   }
 
   /** Serves at a further address. Resolves with its port, and rejects as `start` does. */
-  async listen({ host, port, tls, hasOnlyPages = false }: ServedAddress): Promise<number> {
+  async listen({ host, port, tls, judge, hasOnlyPages = false }: ServedAddress): Promise<number> {
     const methods = hasOnlyPages ? [] : this.#methods;
     const byPath = new Map(methods.map((method) => [method.path, method]));
     const gateway = new Gateway(methods, this.#pages);
@@ -147,6 +149,7 @@ export class EtcdServer implements AsyncDisposable {
       host,
       port,
       tls,
+      judge,
       onStream: (stream) => {
         if (stream.header("content-type")?.startsWith("application/grpc") === true) serveGrpc(byPath, stream);
         else serveHttp2(gateway, stream);
@@ -170,6 +173,11 @@ export class EtcdServer implements AsyncDisposable {
     const secured = this.#listeners.filter(({ hasTls }) => hasTls);
     if (secured.length === 0) throw new Error("the server was started without TLS");
     for (const { listener } of secured) listener.renew(tls);
+  }
+
+  /** Closes the connections that `judge` no longer accepts. */
+  review(): void {
+    for (const { listener } of this.#listeners) listener.review();
   }
 
   async close(): Promise<void> {

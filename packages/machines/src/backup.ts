@@ -7,6 +7,7 @@ import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.
 import { writeValue } from "./defined/value-bytes.ts";
 import { peerNames } from "./peer-names.ts";
 import { revisionTimes } from "./revision-times.ts";
+import { revokedKeys } from "./revoked-keys.ts";
 
 /**
  * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
@@ -38,6 +39,8 @@ export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string
   // The names of peers belong to the old cluster, and so does the history.
   states.delete(peerNames.name);
   states.delete(revisionTimes.name);
+  // These protocols are restored only with a new authority, which has not signed the revoked keys.
+  states.delete(revokedKeys.name);
   for (const [machine, { state }] of states) {
     const empty = builtInMachines.find((each) => each.name === machine)?.initial();
     if (checksumOf(state) === checksumOf(empty)) continue;

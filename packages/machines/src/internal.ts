@@ -12,6 +12,7 @@ export { readValue as readPlainData, writeValue as writePlainData } from "./defi
 export { Versions } from "./defined/versions.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./revision-times.ts";
+export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./revoked-keys.ts";
 export { encodeCheck, encodeHalted, isOfClient, utf8Text, type Check } from "@synod/replica/internal";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";

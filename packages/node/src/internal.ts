@@ -1,8 +1,9 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { checkCertificateFiles } from "./certificates/certificate-files.ts";
+export { RenewableKeys, watchFiles } from "./certificates/renewable-keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";
-export { observationOf } from "./node.ts";
+export { observationOf, revokedOf } from "./node.ts";
 export { metrics } from "./observe/metrics.ts";
 export { fieldOf, only, type Metric, type Sample } from "./observe/metrics/metric.ts";
 export { histogramOf } from "./observe/metrics/storage.ts";

@@ -6,16 +6,13 @@ import { StorageError } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { unwatchFile, watchFile } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { checkCertificateFiles, checkNodeFiles } from "./certificates/certificate-files.ts";
+import { watchFiles } from "./certificates/renewable-keys.ts";
 import type { CertificateFiles, NodeConfig } from "./config/node-config.ts";
 
 /** A node and its certificate files. */
 export type KeyHolder = Pick<NodeConfig, "cluster" | "node" | "tls" | "isPeer">;
-
-/** How often the files are checked, in milliseconds. */
-const lookMs = 10_000;
 
 /** Undefined for a network without TLS. */
 export function readKeys({ tls, ...holder }: KeyHolder): Effect.Effect<TlsKeys | undefined, StorageError> {
@@ -40,16 +37,10 @@ export function watchKeys(
       onNotice(`${keysError(tls, cause).message}; the node continues with its present certificate`);
     }
   };
-  const paths = [tls.certificate, tls.key, tls.authority];
   return Effect.acquireRelease(
-    Effect.sync(() => {
-      for (const path of paths) watchFile(path, { interval: lookMs, persistent: false }, changed);
-    }),
-    () =>
-      Effect.sync(() => {
-        for (const path of paths) unwatchFile(path, changed);
-      }),
-  );
+    Effect.sync(() => watchFiles(Object.values(tls), changed)),
+    (stop) => Effect.sync(stop),
+  ).pipe(Effect.asVoid);
 }
 
 /** @throws Error when the files do not belong to the node, or are not valid now */

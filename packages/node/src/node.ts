@@ -29,6 +29,7 @@ import type { Backup } from "./backup/backup-file.ts";
 import { Backups } from "./backup/backups.ts";
 import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
+import { RevokedOfNode } from "./certificates/revoked.ts";
 import type { NodeConfig } from "./config/node-config.ts";
 import { readKeys, watchKeys } from "./keys.ts";
 import { observe } from "./observe/observe.ts";
@@ -65,6 +66,11 @@ const abilities = [revisionsAbility, storeFormat];
 
 const supervisors = new WeakMap<Node, Supervisor>();
 const observers = new WeakMap<Node, Observer>();
+const revocations = new WeakMap<Node, RevokedOfNode>();
+
+export function revokedOf(node: Node): RevokedOfNode {
+  return revocations.get(node) ?? new RevokedOfNode();
+}
 
 /** The reports from which the metrics of a node are read. */
 export function observationOf(node: Node): Promise<Observation> {
@@ -154,6 +160,7 @@ export class Node implements AsyncDisposable {
       runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
     };
     yield* watchKeys(config, renew, (notice) => onNotice(notice, "certificate"));
+    const revoked = new RevokedOfNode();
     const supervisor: Supervisor = yield* Supervisor.start({
       plan: own,
       placement: "node",
@@ -165,6 +172,7 @@ export class Node implements AsyncDisposable {
       segmentBytes,
       quota: quotaOf(checked, 1),
       onNotice,
+      onRevoked: revoked.set,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
       ...(options.peer && { onLost: options.peer.onLost }),
@@ -188,6 +196,7 @@ export class Node implements AsyncDisposable {
     started.#peer = options.peer;
     supervisors.set(started, supervisor);
     observers.set(started, observer);
+    revocations.set(started, revoked);
     whenStarted.resolve(started);
     return started;
   });

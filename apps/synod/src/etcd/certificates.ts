@@ -1,42 +1,13 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
 import { readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
+import { RenewableKeys, watchFiles } from "@synod/node/internal";
+import { certificatesIn } from "@synod/transports/network/internal";
 import { identityOf, type TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { unwatchFile, watchFile } from "node:fs";
 import { createSecureContext } from "node:tls";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "@synod/cli/failure";
-
-/** How often the files are checked for changes, in milliseconds. The node checks its own files equally often. */
-const lookMs = 10_000;
-
-/** Keys that can be replaced. A client of the cluster reads them for each connection, so it uses the newest ones. */
-export class RenewableKeys implements TlsKeys {
-  onRenewed: (() => void) | undefined;
-  #keys: TlsKeys;
-
-  constructor(keys: TlsKeys) {
-    this.#keys = keys;
-  }
-
-  get authority(): string {
-    return this.#keys.authority;
-  }
-
-  get certificate(): string | undefined {
-    return this.#keys.certificate;
-  }
-
-  get key(): string | undefined {
-    return this.#keys.key;
-  }
-
-  renew(keys: TlsKeys): void {
-    this.#keys = keys;
-    this.onRenewed?.();
-  }
-}
 
 type Permission = "read" | "write" | "administer";
 
@@ -60,8 +31,7 @@ export function permissionsOf(own: TlsKeys | undefined): (certificate: X509Certi
 
 /** The text may contain the certificates of several authorities. */
 function isSignedBy(authorities: string | undefined, certificate: X509Certificate): boolean {
-  const texts = authorities?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  return texts.some((text) => certificate.verify(new X509Certificate(text).publicKey));
+  return certificatesIn(authorities ?? "").some(({ publicKey }) => certificate.verify(publicKey));
 }
 
 type Followed = Effect.fn.Return<RenewableKeys | undefined, ProgramError, Scope.Scope>;
@@ -96,13 +66,10 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
       tell(`${faultOf(cause)}; the node continues with the present one`);
     }
   };
-  for (const path of [files.certificate, files.key, files.authority]) {
-    if (path === undefined) continue;
-    yield* Effect.acquireRelease(
-      Effect.sync(() => watchFile(path, { interval: lookMs, persistent: false }, changed)),
-      () => Effect.sync(() => unwatchFile(path, changed)),
-    );
-  }
+  yield* Effect.acquireRelease(
+    Effect.sync(() => watchFiles(Object.values(files), changed)),
+    (stop) => Effect.sync(stop),
+  );
   return keys;
 });
 

@@ -1,6 +1,6 @@
 /** Serves etcd's protocol for a node. The server is a client of the cluster and uses the certificate of its node. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions } from "@synod/etcd";
+import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
 import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
 import { observationOf, prometheusText, type PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
@@ -10,6 +10,7 @@ import type { TlsOptions } from "node:tls";
 import { ProgramError } from "@synod/cli/failure";
 import { AnnouncedMembers } from "./announced-members.ts";
 import { followEtcdKeys, followNodeKeys, permissionsOf } from "./certificates.ts";
+import { ClientJudge } from "./client-judge.ts";
 import { metricsFor } from "./metrics.ts";
 import { Probes } from "./probes.ts";
 import { refusalOf } from "./refusal.ts";
@@ -52,12 +53,13 @@ export const serveNode = Effect.fnUntraced(function* (
   const cluster = yield* Effect.acquireRelease(reach(config, own), (reached) => Effect.promise(() => reached.close()));
   const source = sourceOf(cluster, config, peer, maxLearners);
   const probes = new Probes(cluster);
-  const listening = <Result>(
-    address: EtcdAddress,
-    open: (at: Place & { tls?: TlsOptions | undefined }) => Promise<Result>,
-  ) =>
+  const clients = yield* Effect.acquireRelease(
+    Effect.sync(() => new ClientJudge(node, own, shown)),
+    (judge) => Effect.sync(() => judge.close()),
+  );
+  const listening = <Result>(address: EtcdAddress, open: (at: ServedAddress) => Promise<Result>) =>
     Effect.tryPromise({
-      try: () => open({ ...address, tls: address.isPlain === true ? undefined : secured() }),
+      try: () => open({ ...address, judge: clients.judge, tls: address.isPlain === true ? undefined : secured() }),
       catch: (failure) => new ProgramError({ message: refusalOf(address, failure, address.flag) }),
     });
   const [first, ...further] = addresses;
@@ -77,13 +79,12 @@ export const serveNode = Effect.fnUntraced(function* (
     ),
     (started) => Effect.promise(() => started.close()),
   );
+  clients.oversee(server);
   for (const address of further) yield* listening(address, (at) => server.listen(at));
-  if (shown !== undefined) {
-    shown.onRenewed = () => {
-      server.renew({ ...secured() });
-      tell("clients of etcd are served with the renewed certificate");
-    };
-  }
+  shown?.watch(() => {
+    server.renew({ ...secured() });
+    tell("clients of etcd are served with the renewed certificate");
+  });
   const served = {
     ...config,
     etcd: { ...first, port: server.port },

@@ -3,7 +3,15 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import { hasCommandOf, hasLeaderCommand, isOfClient, isRead, peerNames, revisionTimes } from "@synod/machines/internal";
+import {
+  hasCommandOf,
+  hasLeaderCommand,
+  isOfClient,
+  isRead,
+  peerNames,
+  revisionTimes,
+  revokedKeys,
+} from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import {
   isCommand,
@@ -23,18 +31,20 @@ import { randomUUID } from "node:crypto";
 import { clearInterval, setInterval } from "node:timers";
 import { AddressBook } from "./address-book.ts";
 import { Agreement } from "./agreement.ts";
-import type { NetworkNotice, NoticeEvent, Question } from "../control.ts";
+import { answerAboutCertificates } from "./certificate-questions.ts";
+import type { NetworkNotice, NoticeEvent, Question, RevokedKeys } from "../control.ts";
 import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
 import { NodeGate } from "./gate.ts";
 import { handOver } from "./handover.ts";
 import { Progress } from "./progress.ts";
 import { KnownPlaces } from "./known-places.ts";
+import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
 
 /** Only clients that may administer can send commands to these machines. */
-const reservedMachines = [peerNames.name, revisionTimes.name];
+const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name];
 
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
@@ -49,7 +59,7 @@ export interface NodeLinkOptions extends NodeNetwork {
   /** The status of a role of this node; empty if it does not run. */
   readonly statusOf?: (role: NodeRole) => RoleStatus;
   /** Receives events for an operator, and questions of clients that are not part of the protocol. */
-  readonly notify: (notice: NetworkNotice | Question) => void;
+  readonly notify: (notice: NetworkNotice | Question | RevokedKeys) => void;
 }
 
 /** The permission that a client needs for each kind of message. Clients must not send other kinds. */
@@ -103,6 +113,7 @@ export class NodeLink {
   readonly #lastEvents = new Map<string, string>();
   readonly #agreement: Agreement | undefined;
   readonly #starts: NodeStarts;
+  readonly #revocations: Revocations;
   #timer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
   #rounds = 0;
@@ -132,6 +143,7 @@ export class NodeLink {
       gate: this.#gate,
       events: {
         opened: (endpoint) => {
+          this.#revocations.send(endpoint);
           if (roleOf(endpoint) === "client") return;
           // This is sent before any frame, and the other end stores it before it relies on later messages.
           this.transport.say(endpoint, JSON.stringify({ start: this.#starts.latest }));
@@ -157,6 +169,7 @@ export class NodeLink {
         },
       },
     });
+    this.#revocations = new Revocations({ ...options, transport: this.transport });
   }
 
   /** Sends the answer to a question of a client. */
@@ -166,6 +179,8 @@ export class NodeLink {
 
   /** Rejects when the port is in use. */
   async open(): Promise<void> {
+    this.#revocations.load();
+    this.#revocations.reconcile(this.#options.facts?.store);
     await this.transport.listen(this.#options.listen);
     this.#isOpen = true;
     this.#timer = setInterval(() => {
@@ -175,7 +190,10 @@ export class NodeLink {
     }, roundMs).unref();
     const { node, notify } = this.#options;
     const progress = new Progress(node, (message, event) => notify({ kind: "network", event, message }));
-    this.#progressTimer = setInterval(() => this.#lookAtRoles(progress), 1000).unref();
+    this.#progressTimer = setInterval(() => {
+      this.#lookAtRoles(progress);
+      this.#revocations.reconcile(this.#options.facts?.store);
+    }, 1000).unref();
     this.#book.addHints(this.#places.read());
     this.#reachAll();
   }
@@ -281,9 +299,10 @@ export class NodeLink {
     this.transport.renew(tls);
   }
 
-  /** Another node reports addresses, its latest start, or a digest of its applied commands. */
+  /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, start, applied } = readSaid(text);
+    const { nodes, revoked, start, applied } = readSaid(text);
+    this.#revocations.add(revoked);
     this.#book.addHints(nodes);
     this.#gate.reportedStart(node, start);
     const slots = this.#agreement?.compareReport(node, applied);
@@ -312,7 +331,11 @@ export class NodeLink {
   /** A text from a client is a question that is not part of the protocol. */
   #receiveQuestion(endpoint: Endpoint, text: string): void {
     const client = this.#gate.clientAt(endpoint);
-    if (client !== undefined) this.#options.notify({ kind: "asked", client: endpoint, ...client, text });
+    if (client === undefined) return;
+    const holder = { ...this.#options, transport: this.transport, gate: this.#gate, revocations: this.#revocations };
+    const answer = answerAboutCertificates(readSaid(text), endpoint, holder);
+    if (answer === undefined) this.#options.notify({ kind: "asked", client: endpoint, ...client, text });
+    else this.answer(endpoint, answer);
   }
 
   #reachAll(): void {

@@ -3,6 +3,7 @@
  * the process share. Any node can report the addresses of the others.
  */
 import { addressOf, leaderAccess, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
+import { readRevokedKeys } from "@synod/machines/internal";
 import { Host } from "@synod/driver";
 import {
   clientsOfProcess,
@@ -312,10 +313,11 @@ export class ClientNetwork {
     return this.#transport.isConnected(endpointOfNode(node));
   }
 
-  /** A node reports the addresses of the nodes, or answers a question. */
+  /** A node reports the addresses of the nodes or revoked keys, or answers a question. */
   #hear(node: number, text: string): void {
-    const { nodes, ...answer } = readObject(text);
+    const { nodes, revoked, ...answer } = readObject(text);
     if (nodes !== undefined) this.#learn(nodes);
+    else if (revoked !== undefined) this.#transport.revoke(readRevokedKeys(revoked).map(({ key }) => key));
     else this.questions.hear(node, answer);
   }
 

@@ -10,11 +10,16 @@ import { createServer as createTlsServer, Server as TlsServer, type TlsOptions }
 import { Http2Connection } from "../http2/connection.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 
+/** Whether a connection stays open, or closes at once. */
+export type Verdict = "keep" | "close";
+
 export interface ListenerOptions {
   readonly host: string;
   readonly port: number;
   /** Without it, the port does not use TLS. */
   readonly tls?: TlsOptions | undefined;
+  /** Judges a connection after its handshake, and again at each `review`. */
+  readonly judge?: ((socket: Socket) => Verdict) | undefined;
   /** How many connections may come from one IP address. Further ones are closed at once. */
   readonly maxConnections?: number;
   readonly onStream: (stream: Http2Stream) => void;
@@ -51,8 +56,10 @@ export class Listener {
   /** The number of connections from each address. */
   readonly #counts = new Map<string | undefined, number>();
   readonly #pinging: ReturnType<typeof setInterval>;
+  readonly #judge: (socket: Socket) => Verdict;
 
   private constructor(options: ListenerOptions) {
+    this.#judge = options.judge ?? (() => "keep");
     const http = createHttpServer((request, response) => {
       const { socket } = request;
       const responses = this.#responses.get(socket) ?? new Set();
@@ -67,6 +74,7 @@ export class Listener {
     http.keepAliveTimeout = 0;
     http.on("clientError", (_, socket) => socket.destroy());
     const onSocket = (socket: Socket): void => {
+      if (this.#judge(socket) !== "keep") return void socket.destroy();
       this.#sockets.add(socket);
       socket.on("close", () => {
         this.#sockets.delete(socket);
@@ -124,6 +132,11 @@ export class Listener {
   renew(tls: TlsOptions): void {
     if (!(this.#server instanceof TlsServer)) throw new Error("the server was started without TLS");
     this.#server.setSecureContext(tls);
+  }
+
+  /** Closes the connections that the judge no longer accepts. */
+  review(): void {
+    for (const socket of this.#sockets) if (this.#judge(socket) === "close") socket.destroy();
   }
 
   /** Closes the port and all connections. Calls that have already arrived are answered if they are quick. */

@@ -12,6 +12,7 @@ import type { StateMachine, Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { markAfterMs, revisionTimes, type TimeMark } from "../revision-times.ts";
+import { maxRevokedKeys, revokedKeys, type RevokedKey } from "../revoked-keys.ts";
 import { callKind, encodeActivate, encodeMachineCommand, type RunningVersion } from "./calls.ts";
 import type { MachineDefinition } from "./definition.ts";
 import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
@@ -22,6 +23,7 @@ import { fingerprintOf, has, Versions } from "./versions.ts";
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
 const formatVersion = 1;
+const keysPerCommand = 500;
 
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
@@ -44,6 +46,8 @@ export class StoreWithMachines implements StateMachine {
   /** For each version that this node has tried to begin after the running one, why that failed. */
   readonly #trials = new Map<MachineDefinition, string | undefined>();
   migrations = 0;
+  /** The revoked keys that the node knows and the state lacks. They are not part of the state, and only decide what is proposed. */
+  unrecordedKeys: readonly RevokedKey[] = [];
 
   constructor(store: KeyValueMachine, definitions: readonly MachineDefinition[] = [], host = noHost) {
     this.store = store;
@@ -71,6 +75,11 @@ export class StoreWithMachines implements StateMachine {
     return state?.marks;
   }
 
+  /** Undefined until all members run a release that has them. */
+  get revoked(): ReadonlyMap<string, RevokedKey> | undefined {
+    return (this.#states.get(revokedKeys.name)?.state as ReturnType<typeof revokedKeys.initial> | undefined)?.byKey;
+  }
+
   get fingerprint(): number {
     const running = Array.from(this.#states, ([name, { version }]) => this.#versions.find(name, version));
     return fingerprintOf(
@@ -85,6 +94,7 @@ export class StoreWithMachines implements StateMachine {
 
   /** Whether a node with these facts runs a release that lacks a machine that has begun. */
   needsLaterRelease(facts: NodeFacts): boolean {
+    if (this.revoked !== undefined && !has(facts, revokedKeys.name, 1)) return true;
     if (this.marks !== undefined) return !has(facts, revisionTimes.name, 1);
     return this.hasMachines && facts["machines"] === undefined;
   }
@@ -167,7 +177,18 @@ export class StoreWithMachines implements StateMachine {
       if (timer === undefined || timer.at > now) continue;
       yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, this.#host) };
     }
+    yield* this.#dueKeys();
     return yield* this.#dueMark();
+  }
+
+  *#dueKeys(): Generator<DueCommand, undefined> {
+    const { revoked } = this;
+    if (revoked === undefined || revoked.size >= maxRevokedKeys) return undefined;
+    const input = this.unrecordedKeys.filter(({ key }) => !revoked.has(key)).slice(0, keysPerCommand);
+    const write = (command: ByteWriter): void =>
+      encodeMachineCommand(command, { machine: revokedKeys.name, name: "add", input });
+    if (input.length > 0) yield { name: `revoked keys after ${revoked.size}`, afterMs: 0, write };
+    return undefined;
   }
 
   /** The clock is read after the revision, so all writes up to this revision were made before that time. */

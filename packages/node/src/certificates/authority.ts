@@ -85,7 +85,17 @@ function certifyNewKey(
 
 /** The same certificate with a new period of validity. The key stays the same, so only this file must be replaced. */
 export function renewCertificate(authority: CertifiedKey, certificate: string, now = new Date()): string {
-  const { raw, publicKey } = new X509Certificate(certificate);
+  return certifyAgain(authority, certificate, new X509Certificate(certificate).publicKey, now);
+}
+
+/** A certificate for the same holder, with a new key. */
+export function replaceKey(authority: CertifiedKey, certificate: string): CertifiedKey {
+  const keys = newKeys();
+  return { certificate: certifyAgain(authority, certificate, keys.publicKey, new Date()), key: pemOf(keys) };
+}
+
+function certifyAgain(authority: CertifiedKey, certificate: string, publicKey: KeyObject, now: Date): string {
+  const { raw } = new X509Certificate(certificate);
   const { subject: old, extensions = [] } = AsnConvert.parse(raw, asn1.Certificate).tbsCertificate;
   const identity = identityOf(new X509Certificate(certificate));
   const subject = identity === undefined ? old : subjectOf(identity);

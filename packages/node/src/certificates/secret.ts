@@ -12,7 +12,7 @@ export const minSecretLength = 16;
  * @param secrets one on each line. The first one signs, and all are trusted, so that peers can change to a new one.
  * @throws RangeError if a secret is too short
  */
-export function keysFromSecret(secrets: string, hosts: readonly string[] = []): Required<TlsKeys> & CertifiedKey {
+export function keysFromSecret(secrets: string, hosts: readonly string[] = []): TlsKeys & CertifiedKey {
   const lines = secrets
     .split(/[\r\n]/)
     .map((line) => line.trim())

@@ -2,4 +2,5 @@
 export * from "./certificates.ts";
 export * from "./init-cluster.ts";
 export type { InitOptions } from "./options.ts";
+export { keepRevoked, readRevoked } from "./revoked-file.ts";
 export type { Hosts } from "./places.ts";

@@ -3,8 +3,10 @@
  * other end.
  */
 import { limits, roleOf } from "@synod/protocol";
+import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Endpoint } from "../transport.ts";
+import { chainOf } from "./sockets.ts";
 import { chunksOf, creditChunk, joinedBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
 
 export interface ConnectionOptions {
@@ -96,6 +98,11 @@ export class Connection {
   /** The part of the waiting bytes that is still in this process. */
   get unsentBytes(): number {
     return this.#socket.destroyed ? 0 : this.#socket.writableLength;
+  }
+
+  /** The certificate of the other end, followed by those of its issuers. */
+  get chain(): readonly X509Certificate[] {
+    return chainOf(this.#socket);
   }
 
   get traffic(): PathTraffic {

@@ -16,7 +16,7 @@ import { hear, say } from "./greeting.ts";
 import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
 import {
   callerOf,
-  certificateOf,
+  chainOf,
   listeningOptions,
   newListener,
   showPlace,
@@ -24,6 +24,7 @@ import {
   type Place,
   type TlsKeys,
 } from "./sockets.ts";
+import { Trust } from "./trust.ts";
 
 /** The other end of a connection, as the network sees it. */
 export interface Peer {
@@ -110,6 +111,7 @@ export class NetworkTransport implements Transport {
   readonly #diallers = new Map<string, Dialler>();
   /** Sockets whose other end has not introduced itself yet. */
   readonly #strangers = new Set<Socket>();
+  readonly #trust: Trust;
   #tls: TlsKeys | undefined;
   #listener: Server | undefined;
   #take: TakeFrame | undefined;
@@ -118,15 +120,18 @@ export class NetworkTransport implements Transport {
   /** Bytes sent to clients since unread ones were last counted. */
   #uncountedBytes = 0;
   #ticking: NodeJS.Timeout | undefined;
+  readonly #stopWatching: (() => void) | undefined;
   #closed = false;
 
   constructor(options: NetworkOptions) {
     this.#options = options;
     this.#tls = options.tls;
+    this.#trust = new Trust(options.tls);
     this.#pathBytes = options.pathBytes ?? limits.pathBytes;
     this.#ticking = setInterval(() => {
       for (const connection of [...this.#paths.values()]) connection.tick();
     }, tickMs).unref();
+    this.#stopWatching = options.tls?.watch?.((renewed) => this.renew(renewed));
   }
 
   /**
@@ -163,7 +168,7 @@ export class NetworkTransport implements Transport {
       place,
       tls: () => this.#tls,
       hello: () => ({ endpoint, instance, about: gate.introduce() }),
-      recognise: (welcome, socket) => gate.recognise(welcome, peerOf(socket)),
+      recognise: (welcome, socket) => gate.recognise(welcome, this.#trustedPeerOf(socket, "it")),
       opened: (welcome, socket) => {
         // One endpoint answers at two addresses. The newest connection stays, because otherwise the two would replace
         // each other again and again.
@@ -191,10 +196,27 @@ export class NetworkTransport implements Transport {
   /** Uses these keys for new connections. Existing connections continue. */
   renew(tls: TlsKeys): void {
     this.#tls = tls;
+    this.#trust.renew(tls);
     if (this.#listener !== undefined && "setSecureContext" in this.#listener) {
       const { authority: ca, certificate: cert, key } = tls;
       (this.#listener as import("node:tls").Server).setSecureContext({ ca, cert, key, minVersion: "TLSv1.3" });
     }
+  }
+
+  /** Refuses certificates with these keys from now on, and closes their connections. Each is the SHA-256 of a public key. */
+  revoke(keys: Iterable<string>): void {
+    this.#trust.revoke(keys);
+    this.#closeUntrusted();
+  }
+
+  /** The present keys of this end. */
+  get tls(): TlsKeys | undefined {
+    return this.#tls;
+  }
+
+  /** The certificate of a connected endpoint; undefined if it has none. */
+  certificateOf(endpoint: Endpoint): X509Certificate | undefined {
+    return this.#paths.get(endpoint)?.chain[0];
   }
 
   send(to: Endpoint, frame: Uint8Array<ArrayBuffer>): boolean {
@@ -244,6 +266,7 @@ export class NetworkTransport implements Transport {
     this.#closed = true;
     clearInterval(this.#ticking);
     this.#ticking = undefined;
+    this.#stopWatching?.();
     this.#listener?.close();
     for (const dialler of this.#diallers.values()) dialler.close();
     this.#diallers.clear();
@@ -274,6 +297,27 @@ export class NetworkTransport implements Transport {
     }
   }
 
+  #closeUntrusted(): void {
+    const { isOwnRevoked } = this.#trust;
+    for (const connection of this.#paths.values()) {
+      const objection = this.#trust.objectionTo(connection.chain);
+      if (isOwnRevoked) connection.close("the certificate of this end was revoked");
+      else if (objection !== undefined) connection.close(`it has ${objection.shown}`);
+    }
+  }
+
+  /** @throws Refused */
+  #trustedPeerOf(socket: Socket, who: "it" | "the caller"): Peer {
+    const chain = chainOf(socket);
+    const objection = this.#trust.objectionTo(chain);
+    if (objection !== undefined) throw new Refused(`${who} shows ${objection.shown}`, { reason: "identity" });
+    if (this.#trust.isOwnRevoked) {
+      const end = who === "it" ? "the caller" : "the called node";
+      throw new Refused(`the certificate of ${end} was revoked: give it a new key`, { reason: "identity" });
+    }
+    return { certificate: chain[0], unbelieved: unbelievedOf(socket), address: callerOf(socket) };
+  }
+
   #hangUp(name: string): void {
     this.#diallers.get(name)?.close();
     this.#diallers.delete(name);
@@ -299,7 +343,11 @@ export class NetworkTransport implements Transport {
       // The limit does not apply to nodes, because without them nothing is chosen.
       const isGuest = roleOf(hello.endpoint) === "client" && !this.#paths.has(hello.endpoint);
       if (isGuest && this.#paths.size >= connections) throw busy;
-      const admission = gate.admit(hello, peerOf(socket), this.#paths.get(hello.endpoint)?.instance);
+      const admission = gate.admit(
+        hello,
+        this.#trustedPeerOf(socket, "the caller"),
+        this.#paths.get(hello.endpoint)?.instance,
+      );
       say(socket, { synod: version, endpoint, about: admission.about });
       this.#open(socket, hello.endpoint, hello.instance, admission);
     } catch (failure) {
@@ -364,8 +412,4 @@ function turnAway(socket: Socket): void {
   const patience = setTimeout(() => socket.destroy(), helloMs).unref();
   socket.once("close", () => clearTimeout(patience));
   socket.resume().end();
-}
-
-function peerOf(socket: Socket): Peer {
-  return { certificate: certificateOf(socket), unbelieved: unbelievedOf(socket), address: callerOf(socket) };
 }

@@ -2,7 +2,7 @@
  * Opens and accepts sockets, with or without TLS. The rest of the network handles both in the same way, except for the
  * other end's certificate.
  */
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import {
@@ -10,6 +10,7 @@ import {
   createSecureContext,
   createServer as createTlsServer,
   TLSSocket,
+  type DetailedPeerCertificate,
   type SecureContext,
   type Server as TlsServer,
 } from "node:tls";
@@ -21,6 +22,8 @@ export interface TlsKeys {
   readonly authority: string;
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
+  /** Keys that change, for example with their files, call back with the new ones. The result ends that. */
+  watch?(renewed: (keys: TlsKeys) => void): () => void;
 }
 
 export interface Place {
@@ -144,9 +147,25 @@ export function callerOf({ remoteAddress, remotePort = 0 }: Socket): string {
   return showPlace({ host: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, ""), port: remotePort });
 }
 
-/** The certificate of the other end, if it has one that the authority signed. */
-export function certificateOf(socket: Socket): X509Certificate | undefined {
-  return socket instanceof TLSSocket && socket.authorized ? socket.getPeerX509Certificate() : undefined;
+const chains = new WeakMap<Socket, readonly X509Certificate[]>();
+
+/**
+ * The certificate of the other end, followed by those of its issuers; empty unless the authority signed it. Call this before
+ * `getPeerX509Certificate`, which removes the issuers from the socket.
+ */
+export function chainOf(socket: Socket): readonly X509Certificate[] {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return [];
+  const chain = chains.get(socket) ?? readChain(socket);
+  chains.set(socket, chain);
+  return chain;
+}
+
+function readChain(socket: TLSSocket): readonly X509Certificate[] {
+  // The last certificate is its own issuer. A socket that has closed has none.
+  const seen = new Set<DetailedPeerCertificate>();
+  let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
+  for (; next?.raw !== undefined && !seen.has(next); next = next.issuerCertificate) seen.add(next);
+  return Array.from(seen, ({ raw }) => new X509Certificate(raw));
 }
 
 /** Describes a certificate of the other end that was not accepted; undefined when there was none. */

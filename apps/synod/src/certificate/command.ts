@@ -1,4 +1,4 @@
-/** `synod certificate`: creates certificates for more clients and nodes, and renews existing ones. */
+/** `synod certificate`: creates certificates for more clients and nodes, and renews and revokes existing ones. */
 import { maxNode } from "@synod/protocol";
 import { permissions, showPlace } from "@synod/transports/network";
 import * as Console from "effect/Console";
@@ -8,9 +8,11 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
 import { wholeWord } from "@synod/cli/command-line";
-import { failWith } from "@synod/cli/failure";
+import { failWith, ProgramError } from "@synod/cli/failure";
 import { pathArgument } from "@synod/cli/path-flag";
-import { folderOfCluster, shown } from "./cluster-folder.ts";
+import { folderOfCluster, shown } from "../node/cluster-folder.ts";
+import { listCommand } from "./list.ts";
+import { revokeCommand } from "./revoke.ts";
 
 /** The code for certificates is loaded only by these commands. */
 const load = Effect.promise(() => import("@synod/node/init"));
@@ -62,19 +64,37 @@ const renew = Command.make(
       Argument.withDescription("Folders whose certificate.pem is renewed. Default: all in --dir"),
       Argument.variadic(),
     ),
+    newKey: Flag.Boolean("new-key").pipe(
+      Flag.withDescription("Also replace key.pem, for example because it has leaked"),
+      Flag.withDefault(false),
+    ),
     dir: folderOfCluster,
   },
-  Effect.fnUntraced(function* ({ folders, dir }) {
+  Effect.fnUntraced(function* ({ folders, newKey, dir }) {
+    if (newKey && folders.length === 0)
+      return yield* new ProgramError({ message: "--new-key: name the folders whose keys are to be replaced" });
     const { renewCertificates } = yield* load;
-    for (const { file, until } of yield* renewCertificates(dir, folders)) {
-      yield* Console.log(`${shown(file)}: valid until ${until}`);
+    const renewed = yield* renewCertificates(dir, folders, { newKey });
+    for (const { file, until, isRevoked } of renewed) {
+      yield* Console.log(
+        `${shown(file)}: ${isRevoked ? "not renewed, because its key is revoked" : `valid until ${until}`}`,
+      );
     }
-    yield* Console.log("next: copy each file to its machine, and replace the old one; the keys have not changed");
+    yield* Console.log(
+      newKey
+        ? "next: copy each certificate.pem and key.pem to its machine, and replace the old ones"
+        : "next: copy each file to its machine, and replace the old one; the keys have not changed",
+    );
+    const formers = renewed.flatMap(({ former }) => (former === undefined ? [] : [shown(former)]));
+    if (formers.length > 0)
+      yield* Console.log(
+        `an old key works until you revoke it\n  npx synod certificate revoke ${formers.join(" ")} --dir ${dir}`,
+      );
   }, failWith),
-).pipe(Command.withDescription("Renew certificates for two more years, with the same keys"));
+).pipe(Command.withDescription("Renew certificates for two more years, by default with the same keys"));
 
 export const certificateCommand = Command.make("certificate").pipe(
-  Command.withDescription("Make and renew certificates for clients and nodes of a cluster from synod init"),
-  Command.withShortDescription("creates and renews certificates for clients and nodes"),
-  Command.withSubcommands([client, node, renew]),
+  Command.withDescription("Make, renew and revoke certificates of clients and nodes"),
+  Command.withShortDescription("creates, renews and revokes certificates"),
+  Command.withSubcommands([client, node, renew, revokeCommand, listCommand]),
 );

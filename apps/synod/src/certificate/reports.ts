@@ -1,0 +1,105 @@
+/** Asks the nodes of a running cluster which certificates they show, trust and refuse. */
+import type { NodeCertificates } from "@synod/actors";
+import type { RemoteCluster } from "@synod/client";
+import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { errorMessage, isThere } from "@synod/storage";
+import { certificatesIn } from "@synod/transports/network/internal";
+import { identityOf } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import * as Option from "effect/Option";
+import type { X509Certificate } from "node:crypto";
+import { join } from "node:path";
+import { ProgramError } from "@synod/cli/failure";
+import { attempt, reach, type Place } from "../remote/reach.ts";
+
+export interface NodeReport {
+  readonly node: number;
+  readonly certificate: X509Certificate;
+  readonly authorities: readonly X509Certificate[];
+  readonly revoked: readonly RevokedKey[];
+  /** The key with which this command is connected. */
+  readonly callerKey: string;
+}
+
+export interface Reports {
+  readonly cluster: RemoteCluster;
+  readonly members: readonly number[];
+  /** Of the nodes that answered, also those that are not members. There is at least one. */
+  readonly reports: readonly NodeReport[];
+  /** Why each of the other members has not answered. */
+  readonly silent: ReadonlyMap<number, string>;
+  /** The keys that any node has revoked. */
+  readonly revoked: readonly RevokedKey[];
+}
+
+/** @param dir the folder of `synod init`, whose first client is used unless another one is given */
+export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) {
+  const first = join(dir, "client", "synod.yaml");
+  const isGiven =
+    Object.values(place).some(Option.isSome) || Boolean(process.env["SYNOD_CONFIG"] || process.env["SYNOD_ENDPOINTS"]);
+  const cluster = yield* reach(isGiven || !isThere(first) ? place : { ...place, config: Option.some(first) });
+  const members = yield* attempt(() => membersOf(cluster));
+  const nodes = [...new Set([...members, ...cluster.nodes.keys()])].sort((one, other) => one - other);
+  const answers = yield* Effect.promise(() => Promise.all(nodes.map((node) => reportOf(cluster, node))));
+  const reports = answers.filter((answer) => typeof answer !== "string");
+  const silent = new Map<number, string>();
+  for (const [index, answer] of answers.entries()) {
+    const node = nodes[index] ?? 0;
+    if (typeof answer === "string" && members.includes(node)) silent.set(node, answer);
+  }
+  if (reports.length === 0) return yield* new ProgramError({ message: [...silent.values()].join("; ") });
+  return {
+    cluster,
+    members,
+    reports,
+    silent,
+    revoked: unionOf(reports.map(({ revoked }) => revoked)),
+  } satisfies Reports;
+});
+
+/** The first entry of each key counts. */
+export function unionOf(lists: readonly (readonly RevokedKey[])[]): readonly RevokedKey[] {
+  const byKey = new Map<string, RevokedKey>();
+  for (const each of lists.flat()) if (!byKey.has(each.key)) byKey.set(each.key, each);
+  return [...byKey.values()];
+}
+
+/** The holder of a certificate, such as "node 2" or "client billing". */
+export function holderOf(certificate: X509Certificate): string {
+  const identity = identityOf(certificate);
+  if (identity !== undefined) return "node" in identity ? `node ${identity.node}` : `client ${identity.client}`;
+  const [, name = "a holder without a name"] = /^CN=(.+)$/m.exec(certificate.subject) ?? [];
+  return name.replaceAll(/[^ -~]/g, "?").slice(0, 100);
+}
+
+/** The newest members that a node knows. In protocols that cannot change them, all nodes are members. */
+async function membersOf(cluster: RemoteCluster): Promise<readonly number[]> {
+  const statuses = (await cluster.status()).roles.flatMap(({ report }) =>
+    report?.status["members"] ? [report.status] : [],
+  );
+  const ageOf = ({ membership, view }: (typeof statuses)[number]): number => Number(membership ?? view ?? 0);
+  const [newest] = statuses.sort((one, other) => ageOf(other) - ageOf(one));
+  return newest === undefined ? [...cluster.nodes.keys()] : String(newest["members"]).split(",").map(Number);
+}
+
+/** Resolves with the reason if there is no report. */
+async function reportOf(cluster: RemoteCluster, node: number): Promise<NodeReport | string> {
+  try {
+    const answer: Partial<Record<keyof NodeCertificates, unknown>> = Object(await cluster.ask(node, "certificates"));
+    const [certificate] = certificatesIn(String(answer.certificate));
+    if (certificate === undefined) return `node ${node} runs with tls: plain, so it has no certificates`;
+    const authorities = certificatesIn(String(answer.authority));
+    return {
+      node,
+      certificate,
+      authorities,
+      revoked: readRevokedKeys(answer.revoked),
+      callerKey: String(answer.callerKey),
+    };
+  } catch (failure) {
+    const why = errorMessage(failure);
+    return why.includes("does not know the question") ? `node ${node} ${isOfEarlierRelease}` : why;
+  }
+}
+
+export const isOfEarlierRelease = "runs an earlier release, which keeps accepting revoked keys: upgrade it";

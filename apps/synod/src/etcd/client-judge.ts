@@ -1,0 +1,46 @@
+/** Decides which connections of etcd's clients stay open, as keys are revoked and certificates change. */
+import type { EtcdServer, ServedAddress } from "@synod/etcd";
+import type { Node } from "@synod/node";
+import { revokedOf } from "@synod/node/internal";
+import { chainOf, Trust } from "@synod/transports/network/internal";
+import type { TlsKeys } from "@synod/transports/network";
+
+export class ClientJudge {
+  readonly #ofNode: Trust;
+  readonly #ofClients: Trust;
+  readonly #stops: readonly ((() => void) | undefined)[];
+  #server: EtcdServer | undefined;
+
+  /** @param own the keys of the node @param shown those for clients of etcd */
+  constructor(node: Node, own: TlsKeys | undefined, shown: TlsKeys | undefined) {
+    this.#ofNode = new Trust(own);
+    this.#ofClients = new Trust(shown);
+    const renewing = (trust: Trust) => (keys: TlsKeys) => {
+      trust.renew(keys);
+      this.#server?.review();
+    };
+    const revoke = (keys: readonly string[]): void => {
+      for (const trust of [this.#ofNode, this.#ofClients]) trust.revoke(keys);
+      this.#server?.review();
+    };
+    this.#stops = [
+      own?.watch?.(renewing(this.#ofNode)),
+      shown?.watch?.(renewing(this.#ofClients)),
+      revokedOf(node).follow(revoke),
+    ];
+  }
+
+  /** A revoked node cannot answer any call, so its clients must go to another one. */
+  readonly judge: NonNullable<ServedAddress["judge"]> = (socket) =>
+    this.#ofNode.isOwnRevoked || this.#ofClients.objectionTo(chainOf(socket)) !== undefined ? "close" : "keep";
+
+  /** From now on, each change is also applied to the open connections of this server. */
+  oversee(server: EtcdServer): void {
+    this.#server = server;
+    server.review();
+  }
+
+  close(): void {
+    for (const stop of this.#stops) stop?.();
+  }
+}

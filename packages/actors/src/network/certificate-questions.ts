@@ -1,0 +1,46 @@
+/** Answers the questions of `synod certificate`. The thread of the roles does so itself, because it has the connections. */
+import type { RevokedKey } from "@synod/machines/internal";
+import type { Endpoint } from "@synod/transports";
+import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
+import type { NetworkTransport } from "@synod/transports/network";
+import type { NodeGate } from "./gate.ts";
+import type { Revocations } from "./revocations.ts";
+
+/** The answer to the question "certificates". */
+export interface NodeCertificates {
+  /** The certificate that the node shows, and those of the authorities that it trusts, in PEM; empty without TLS. */
+  readonly certificate: string;
+  readonly authority: string;
+  readonly revoked: readonly RevokedKey[];
+  /** The SHA-256 of the key with which the caller is connected; undefined if it has a token. */
+  readonly callerKey: string | undefined;
+}
+
+export interface CertificateHolder {
+  readonly node: number;
+  readonly transport: NetworkTransport;
+  readonly gate: NodeGate;
+  readonly revocations: Revocations;
+}
+
+/** Undefined for any other question. */
+export function answerAboutCertificates(
+  { id, ask, revoked }: Readonly<Record<string, unknown>>,
+  caller: Endpoint,
+  { node, transport, gate, revocations }: CertificateHolder,
+): string | undefined {
+  if (ask !== "certificates" && ask !== "revoke") return undefined;
+  const refuse = (why: string): string => JSON.stringify({ id, refused: `node ${node} ${why}` });
+  if (gate.clientAt(caller)?.may !== "administer")
+    return refuse("shows and revokes certificates only for clients with the `administer` permission");
+  if (ask === "revoke") {
+    const why = revocations.revoke(revoked);
+    return why === undefined ? JSON.stringify({ id, answer: true }) : refuse(why);
+  }
+  const { certificate = "", authority = "" } = transport.tls ?? {};
+  // The file of a certificate may also contain its key.
+  const shown = { certificate: certificatesIn(certificate).join(""), authority: certificatesIn(authority).join("") };
+  const ofCaller = transport.certificateOf(caller);
+  const answer: NodeCertificates = { ...shown, revoked: revocations.all, callerKey: ofCaller && keyIdOf(ofCaller) };
+  return JSON.stringify({ id, answer });
+}

@@ -1,0 +1,115 @@
+/**
+ * The revoked keys that a node refuses. The list only grows, so nodes need not agree on an order: each keeps all keys that it hears
+ * of in its data folder, and tells the others. That works without a majority, on a witness, and with every protocol.
+ */
+import { maxRevokedKeys, readRevokedKeys, type RevokedKey, type StoreWithMachines } from "@synod/machines/internal";
+import { roleOf } from "@synod/protocol";
+import { errorMessage, readIfThere, writeWholeFile } from "@synod/storage";
+import type { Endpoint } from "@synod/transports";
+import type { NetworkTransport } from "@synod/transports/network";
+import { join } from "node:path";
+import type { NetworkNotice, RevokedKeys } from "../control.ts";
+
+export interface RevocationsOptions {
+  /** The data folder of the node. */
+  readonly folder: string;
+  readonly transport: NetworkTransport;
+  readonly notify: (notice: NetworkNotice | RevokedKeys) => void;
+}
+
+/** A node that catches up logs only this many of the keys that it has missed. */
+const loggedKeys = 10;
+
+export class Revocations {
+  readonly #options: RevocationsOptions;
+  readonly #path: string;
+  readonly #byKey = new Map<string, RevokedKey>();
+  /** Why the file lacks some of the keys. */
+  #unsaved: string | undefined;
+  /** The sizes of this list and of the replica's copy when they were last compared. */
+  #compared = "";
+
+  constructor(options: RevocationsOptions) {
+    this.#options = options;
+    this.#path = join(options.folder, "revoked.json");
+  }
+
+  get all(): readonly RevokedKey[] {
+    return [...this.#byKey.values()];
+  }
+
+  /** Must be called before the node accepts connections. */
+  load(): void {
+    try {
+      for (const each of readRevokedKeys(JSON.parse(readIfThere(this.#path) ?? "[]"))) this.#byKey.set(each.key, each);
+    } catch (failure) {
+      this.#tell(`${this.#path} cannot be read: ${errorMessage(failure)}; the revoked keys come from the other nodes`);
+    }
+    if (this.#byKey.size > 0) this.#enforce();
+  }
+
+  /** Adds the keys of another node, of the replica, or of an administrator. */
+  add(said: unknown): void {
+    const fresh = this.#freshIn(said).slice(0, maxRevokedKeys - this.#byKey.size);
+    if (fresh.length === 0) return;
+    for (const each of fresh) this.#byKey.set(each.key, each);
+    for (const { name, key } of fresh.slice(0, loggedKeys))
+      this.#tell(`the key ${key.slice(0, 16)} of ${name} is revoked`);
+    this.#save();
+    // A revoked node is told before its connection closes, so that it stops serving clients.
+    for (const endpoint of this.#options.transport.connected.keys()) this.send(endpoint, fresh);
+    this.#enforce();
+  }
+
+  /** Adds the keys that an administrator has sent. Returns why they are not all revoked for good. */
+  revoke(said: unknown): string | undefined {
+    const fresh = this.#freshIn(said);
+    if (this.#byKey.size + fresh.length > maxRevokedKeys)
+      return `keeps at most ${maxRevokedKeys} revoked keys; change the authority instead`;
+    this.add(fresh);
+    return this.#unsaved;
+  }
+
+  /** Tells a node all keys, and a client those that a server could have. */
+  send(endpoint: Endpoint, keys = this.all): void {
+    const revoked = roleOf(endpoint) === "client" ? keys.filter(({ name }) => !name.startsWith("client ")) : keys;
+    if (revoked.length > 0) this.#options.transport.say(endpoint, JSON.stringify({ revoked }));
+  }
+
+  /** Gives this list and the copy in the replicated state what the other one has. Also tries again to write the file. */
+  reconcile(store: StoreWithMachines | undefined): void {
+    if (this.#unsaved !== undefined) this.#save();
+    const recorded = store?.revoked;
+    if (store === undefined || recorded === undefined) return;
+    const sizes = `${this.#byKey.size} ${recorded.size} ${store.unrecordedKeys.length}`;
+    if (sizes === this.#compared) return;
+    this.#compared = sizes;
+    this.add([...recorded.values()]);
+    store.unrecordedKeys = this.all.filter(({ key }) => !recorded.has(key));
+  }
+
+  #freshIn(said: unknown): readonly RevokedKey[] {
+    return readRevokedKeys(said).filter(({ key }) => !this.#byKey.has(key));
+  }
+
+  #enforce(): void {
+    const keys = [...this.#byKey.keys()];
+    this.#options.transport.revoke(keys);
+    this.#options.notify({ kind: "revoked", keys });
+  }
+
+  #save(): void {
+    try {
+      writeWholeFile(this.#path, `${JSON.stringify(this.all)}\n`);
+      this.#unsaved = undefined;
+    } catch (failure) {
+      const why = `refuses the revoked keys, but cannot store them yet: ${errorMessage(failure)}`;
+      if (this.#unsaved === undefined) this.#tell(`this node ${why}`);
+      this.#unsaved = why;
+    }
+  }
+
+  #tell(message: string): void {
+    this.#options.notify({ kind: "network", event: "certificate", message });
+  }
+}

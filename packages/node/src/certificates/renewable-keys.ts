@@ -1,0 +1,39 @@
+/** Keys that can be replaced while connections use them, and the watch over their files. */
+import type { TlsKeys } from "@synod/transports/network";
+import { unwatchFile, watchFile } from "node:fs";
+
+/** How often files are checked for changes, in milliseconds. */
+const lookMs = 1000;
+
+export class RenewableKeys implements TlsKeys {
+  authority = "";
+  certificate: string | undefined;
+  key: string | undefined;
+  readonly #watchers = new Set<(keys: TlsKeys) => void>();
+
+  constructor(keys: TlsKeys) {
+    this.renew(keys);
+  }
+
+  /** Returns whether the keys have changed. */
+  renew({ authority, certificate, key }: TlsKeys): boolean {
+    if (authority === this.authority && certificate === this.certificate && key === this.key) return false;
+    Object.assign(this, { authority, certificate, key });
+    for (const watcher of this.#watchers) watcher(this);
+    return true;
+  }
+
+  watch(renewed: (keys: TlsKeys) => void): () => void {
+    this.#watchers.add(renewed);
+    return () => void this.#watchers.delete(renewed);
+  }
+}
+
+/** Calls back when one of the files has changed. The result ends that. */
+export function watchFiles(paths: readonly (string | undefined)[], changed: () => void): () => void {
+  const given = paths.filter((path) => path !== undefined);
+  for (const path of given) watchFile(path, { interval: lookMs, persistent: false }, changed);
+  return () => {
+    for (const path of given) unwatchFile(path, changed);
+  };
+}

@@ -1,0 +1,3 @@
+/** Names that only Synod's own packages use. They may change in any release. */
+export { chainOf } from "./sockets.ts";
+export { certificatesIn, keyIdOf, Trust } from "./trust.ts";
