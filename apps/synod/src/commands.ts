@@ -20,6 +20,7 @@ const groups = [
     ],
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },
+  { names: ["doctor"], open: async () => [(await import("./doctor/command.ts")).doctorCommand] },
   { names: ["history"], open: async () => [(await import("./history/history-command.ts")).historyCommand] },
   {
     names: ["restore-prefix"],

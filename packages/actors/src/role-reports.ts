@@ -21,7 +21,13 @@ export function reportInTime(
 export function rolesOfThread(report: ThreadReport): readonly RoleReport[] {
   const { roles, syncs, snapshotSyncs: _, network, ...ofThread } = report;
   const ofNetwork: RoleStatus =
-    network === undefined ? {} : { clients: network.clients, connectedNodes: network.connectedNodes.join(",") };
+    network === undefined
+      ? {}
+      : {
+          clients: network.clients,
+          connectedNodes: network.connectedNodes.join(","),
+          differentNodes: network.differentNodes.join(","),
+        };
   return roles.map((role) => ({
     ...role,
     status: { ...role.status, ...ofThread, ...ofNetwork, ...syncStatus(syncs, role.role) },
@@ -33,5 +39,9 @@ function syncStatus(syncs: ThreadReport["syncs"], role: NodeRole): RoleStatus {
   const report = syncs[role];
   if (report === undefined) return {};
   const count = report.counts.reduce((sum, each) => sum + each, 0);
-  return { meanSyncMs: count === 0 ? 0 : (1000 * report.seconds) / count, runningSyncMs: 1000 * report.runningSeconds };
+  return {
+    meanSyncMs: count === 0 ? 0 : (1000 * report.seconds) / count,
+    recentSyncMs: 1000 * report.recentSeconds,
+    runningSyncMs: 1000 * report.runningSeconds,
+  };
 }

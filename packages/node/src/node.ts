@@ -34,6 +34,7 @@ import type { NodeConfig } from "./config/node-config.ts";
 import { readKeys, watchKeys } from "./keys.ts";
 import { observe } from "./observe/observe.ts";
 import { Observer, type Observation } from "./observe/observer.ts";
+import { ownRelease } from "./observe/release.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -60,6 +61,14 @@ export interface NodeStatus {
   readonly abilities: readonly string[];
   /** The address for clients of etcd, such as "http://10.0.0.1:2379". */
   readonly etcd?: string | undefined;
+  /** The version of Synod, or "bundled". Earlier releases lack this field and the following ones. */
+  readonly release?: string;
+  readonly isPeer?: boolean | undefined;
+  /** How many members must work, if the setting `quorums` replaces the majority. */
+  readonly quorum?: number | undefined;
+  /** When its certificate and the authority that signed it expire, in milliseconds since 1970; only with TLS. */
+  readonly certificateEndsMs?: number | undefined;
+  readonly authorityEndsMs?: number | undefined;
 }
 
 const abilities = [revisionsAbility, storeFormat];
@@ -88,6 +97,7 @@ export class Node implements AsyncDisposable {
   readonly #backups: Backups;
   readonly #observedAt: () => Place | undefined;
   #peer: NodeOptions["peer"];
+  #quorum: number | undefined;
   #close: () => Promise<void> = async () => undefined;
 
   private constructor(
@@ -194,6 +204,7 @@ export class Node implements AsyncDisposable {
     );
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
+    started.#quorum = config.quorums && plan.leastAcceptors;
     supervisors.set(started, supervisor);
     observers.set(started, observer);
     revocations.set(started, revoked);
@@ -218,9 +229,10 @@ export class Node implements AsyncDisposable {
   }
 
   async status(): Promise<NodeStatus> {
-    const { cluster, node } = this.config;
+    const { cluster, node, isPeer } = this.config;
     const roles = rolesOf(this.#supervisor.actors, await runPromise(this.#supervisor.report));
-    return { cluster, node, roles, abilities, etcd: etcdUrlOf(this.config) };
+    const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observers.get(this)?.validity };
+    return { cluster, node, roles, abilities, etcd: etcdUrlOf(this.config), ...about };
   }
 
   /** Answers a question of a client to this node. Question and answer are JSON. */

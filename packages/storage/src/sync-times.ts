@@ -13,13 +13,18 @@ export interface SyncReport {
   readonly counts: readonly number[];
   /** The duration of all syncs together, in seconds. */
   readonly seconds: number;
+  /** The average duration of about the last 20 syncs, in seconds. */
+  readonly recentSeconds: number;
   /** How long the oldest running sync has taken so far, in seconds; 0 when none is running. */
   readonly runningSeconds: number;
 }
 
+const recentSyncs = 20;
+
 export class SyncTimes {
   readonly #counts: number[] = Array.from({ length: syncBounds.length + 1 }, () => 0);
   #seconds = 0;
+  #recentSeconds = 0;
   /** The running syncs in the order of their start, each with its start time from `performance.now()`. */
   readonly #running = new Set<{ readonly since: number }>();
 
@@ -34,6 +39,7 @@ export class SyncTimes {
       const counted = index === -1 ? syncBounds.length : index;
       this.#counts[counted] = (this.#counts[counted] ?? 0) + 1;
       this.#seconds += seconds;
+      this.#recentSeconds += (seconds - this.#recentSeconds) / recentSyncs;
     };
   }
 
@@ -42,6 +48,7 @@ export class SyncTimes {
     return {
       counts: [...this.#counts],
       seconds: this.#seconds,
+      recentSeconds: this.#recentSeconds,
       runningSeconds: oldest === undefined ? 0 : secondsSince(oldest),
     };
   }

@@ -23,6 +23,19 @@ test("a sync is counted by its duration, and reported while it runs", () => {
   }
 });
 
+test("the recent duration follows a disk that becomes slow after a long time", () => {
+  let nowMs = 0;
+  const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  const times = new SyncTimes();
+  for (let count = 0; count < 1100; count++) {
+    const over = times.begin();
+    nowMs += count < 1000 ? 1 : 200;
+    over();
+  }
+  now.mockRestore();
+  expect(times.report().recentSeconds).toBeCloseTo(0.2);
+});
+
 test.each([
   ["blocking", 1],
   ["later", 0],

@@ -1,5 +1,6 @@
 /** Connects to a cluster whose nodes run elsewhere, as given by flags, the environment or a file. */
-import { CommandRefused, connect, Unreachable, UnreadableReply, type RemoteCluster } from "@synod/client";
+import { CommandRefused, connect, Unreachable, UnreadableReply } from "@synod/client";
+import type { ConnectOptions, RemoteCluster } from "@synod/client";
 import { clientVariables, loadClientConfig, type ClientFlag } from "@synod/node/client";
 import { ShellError, showJson } from "@synod/client/prompt";
 import * as Effect from "effect/Effect";
@@ -13,14 +14,18 @@ export const place = { config: configFile, ...flagsOf(clientVariables) };
 export type Place = { readonly config: Option.Option<string> } & Readonly<Record<ClientFlag, Option.Option<string>>>;
 
 /** Connects to the cluster. The connection ends when the scope closes. */
-export const reach = Effect.fnUntraced(function* ({
-  config,
-  ...flags
-}: Place): Effect.fn.Return<RemoteCluster, ProgramError, Scope.Scope> {
-  const settings = yield* loadClientConfig({ file: Option.getOrUndefined(config), flags: typedFlags(flags) }).pipe(
+export function reach(flags: Place): Effect.Effect<RemoteCluster, ProgramError, Scope.Scope> {
+  return Effect.flatMap(settingsOf(flags), connectWith);
+}
+
+export function settingsOf({ config, ...flags }: Place): Effect.Effect<ConnectOptions, ProgramError> {
+  return loadClientConfig({ file: Option.getOrUndefined(config), flags: typedFlags(flags) }).pipe(
     Effect.mapError(({ message }) => new ProgramError({ message })),
   );
-  return yield* Effect.acquireRelease(
+}
+
+export function connectWith(settings: ConnectOptions): Effect.Effect<RemoteCluster, ProgramError, Scope.Scope> {
+  return Effect.acquireRelease(
     Effect.tryPromise({
       try: () => connect(settings),
       catch: (failure) => failure,
@@ -31,7 +36,7 @@ export const reach = Effect.fnUntraced(function* ({
     ),
     (cluster) => Effect.promise(() => cluster.close()),
   );
-});
+}
 
 /** Reports why a command was refused: as text on stderr, or as a JSON object on stdout. */
 export const refuse = Effect.fnUntraced(function* (reply: { readonly refusal: string }, asJson: boolean) {

@@ -32,7 +32,8 @@ const usualDeadlineMs = 500;
 export class Observer {
   readonly #about: About;
   readonly #deadlineMs: number;
-  #certificateEnds: number | undefined;
+  /** When the node's certificate and the authority that signed it expire, in milliseconds since 1970. */
+  validity: { readonly certificateEndsMs?: number; readonly authorityEndsMs?: number | undefined } = {};
   #observed: Observed | undefined;
   #threads: readonly ThreadReport[] = [];
   #heardAt = performance.now();
@@ -45,9 +46,13 @@ export class Observer {
 
   /** Takes the keys that the node uses from now on. */
   shows(keys: TlsKeys | undefined): void {
-    const certificate = keys?.certificate;
-    this.#certificateEnds =
-      certificate === undefined ? undefined : Date.parse(new X509Certificate(certificate).validTo);
+    if (keys?.certificate === undefined) return;
+    const own = new X509Certificate(keys.certificate);
+    const known = `${keys.certificate}${keys.authority}`.match(/-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-+/g) ?? [];
+    const issuers = known.map((pem) => new X509Certificate(pem)).filter((each) => own.checkIssued(each));
+    const ends = issuers.filter(({ publicKey }) => own.verify(publicKey)).map(({ validTo }) => Date.parse(validTo));
+    const authorityEndsMs = ends.length === 0 ? undefined : Math.max(...ends);
+    this.validity = { certificateEndsMs: Date.parse(own.validTo), authorityEndsMs };
   }
 
   /** Called when the node has started. */
@@ -63,7 +68,7 @@ export class Observer {
     }
     return {
       about: this.#about,
-      certificateEnds: this.#certificateEnds,
+      certificateEnds: this.validity.certificateEndsMs,
       actors: this.#observed?.actors,
       threads: this.#threads,
       ageSeconds: (performance.now() - this.#heardAt) / 1000,

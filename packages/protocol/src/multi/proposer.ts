@@ -199,6 +199,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       ...(isNew && membership.members.includes(this.#node) && { memberFrom: latest.from }),
       highestNode: membership.highest,
       ...(membership.auxiliaries.length > 0 && { witnesses: membership.auxiliaries.join(",") }),
+      ...(membership.absent.length > 0 && { absent: membership.absent.join(",") }),
     };
   }
 

@@ -1,0 +1,72 @@
+/** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
+import { showBytes } from "@synod/client/prompt";
+import { named, type AnsweringNode, type Findings, type Problem } from "./findings.ts";
+import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
+import { quorumProblems, releaseProblems } from "./member-rules.ts";
+import { diskProblems, roleProblems } from "./node-rules.ts";
+
+export interface Diagnosis {
+  readonly members: readonly number[];
+  /** The critical ones come first. */
+  readonly problems: readonly Problem[];
+  /** What could not be checked, and why. */
+  readonly unchecked: readonly string[];
+}
+
+const dayMs = 86_400_000;
+/** The same as in the alarm SynodCertificateEnds. */
+const certificateDays = 30;
+const quotaShare = 0.8;
+
+export function diagnose(findings: Findings): Diagnosis {
+  const members = membersAmong(findings.nodes);
+  const { answering } = members;
+  const problems = [
+    ...[quorumProblems, downProblems, apartProblems, behindProblems].flatMap((rule) => [...rule(members)]),
+    ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node)]),
+    ...quotaProblems(findings),
+    ...certificateProblems(findings, answering),
+    ...releaseProblems(members),
+  ].sort((one, other) => Number(other.severity === "critical") - Number(one.severity === "critical"));
+  return { members: members.all, problems, unchecked: [...unchecked(findings, answering)] };
+}
+
+function* quotaProblems({ store }: Findings): Generator<Problem> {
+  if (typeof store !== "object" || store.quotaBytes === 0) return;
+  const { sizeBytes, quotaBytes, isFull } = store;
+  if (!isFull && sizeBytes < quotaShare * quotaBytes) return;
+  const size = `the store has ${showBytes(sizeBytes)} of its quota of ${showBytes(quotaBytes)}`;
+  yield {
+    kind: "quota",
+    severity: isFull ? "critical" : "warning",
+    nodes: [],
+    problem: isFull ? `${size}, and refuses writes that do not fit` : size,
+    remedy: "Delete keys, or raise quotaBytes on each node and restart them one by one.",
+  };
+}
+
+function* certificateProblems(findings: Findings, answering: readonly AnsweringNode[]): Generator<Problem> {
+  const check = (what: string, endsMs: number | undefined, nodes: readonly number[], remedy: string): Problem[] => {
+    const days = ((endsMs ?? Infinity) - findings.nowMs) / dayMs;
+    if (days >= certificateDays) return [];
+    const problem = `${what} ${days < 0 ? "ended" : "ends"} at ${new Date(endsMs ?? 0).toISOString()}`;
+    return [{ kind: "certificate", severity: days < 7 ? "critical" : "warning", nodes, problem, remedy }];
+  };
+  const renew = "Renew it with synod certificate renew, or with your own authority, and copy it over the old one.";
+  for (const { node, status } of answering) {
+    yield* check(`the certificate of node ${node}`, status.certificateEndsMs, [node], renew);
+  }
+  yield* check("the certificate of this client", findings.clientCertificateEndsMs, [], renew);
+  for (const [endsMs, group] of Map.groupBy(answering, ({ status }) => status.authorityEndsMs)) {
+    const nodes = group.map(({ node }) => node);
+    const change = "Change to a new authority, as docs/certificates.md describes.";
+    yield* check(`the authority of ${named(nodes)}`, endsMs, nodes, change);
+  }
+}
+
+function* unchecked({ store }: Findings, answering: readonly AnsweringNode[]): Generator<string> {
+  if (typeof store === "string") yield `the quota, because the store does not answer: ${store}`;
+  const earlier = answering.filter(({ status }) => status.release === undefined).map(({ node }) => node);
+  if (earlier.length > 0)
+    yield `the certificates of ${named(earlier)}, because an earlier release does not report them`;
+}

@@ -1,0 +1,164 @@
+/** The problems of a cluster as a whole: its members, their connections, and how many of them may still fail. */
+import { witnessesOf } from "@synod/client/internal";
+import { membersOf } from "@synod/client/prompt";
+import { limits } from "@synod/protocol";
+import { highestOf, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
+import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
+
+export interface Members {
+  readonly all: readonly number[];
+  readonly answering: readonly AnsweringNode[];
+  readonly silent: readonly SeenNode[];
+  readonly witnesses: readonly number[];
+  /** With `derecho`, there is a view in place of a leader, and a member that has failed may return. */
+  readonly hasViews: boolean;
+}
+
+const answers = (node: SeenNode): node is AnsweringNode => node.status !== undefined;
+
+/** `cheap` and `derecho` continue without a node that fails. It still counts here, because it is expected back. */
+export function membersAmong(nodes: readonly SeenNode[]): Members {
+  const known = nodes.filter(answers);
+  const roles = known.flatMap(({ status }) => status.roles);
+  const hasViews = known.some((node) => valuesOf(node, "lives").length > 0);
+  const [latest] = known.toSorted((one, other) => highestOf(other, "membership") - highestOf(one, "membership"));
+  const present = (hasViews ? undefined : membersOf(roles)) ?? nodes.map(({ node }) => node);
+  const all = [...present, ...(latest === undefined ? [] : nodesIn(latest, "absent"))].sort(
+    (one, other) => one - other,
+  );
+  const seen = all.map(
+    (node) => nodes.find((each) => each.node === node) ?? { node, address: "an unknown address", status: undefined },
+  );
+  const silent = seen.filter((node) => !answers(node));
+  return { all, answering: seen.filter(answers), silent, witnesses: witnessesOf(roles), hasViews };
+}
+
+export function* quorumProblems(members: Members): Generator<Problem> {
+  const { all, answering, witnesses, hasViews } = members;
+  const voting = answering.filter(votes).map(({ node }) => node);
+  const needed = Math.max(0, ...answering.map(({ status }) => status.quorum ?? 0)) || Math.floor(all.length / 2) + 1;
+  const missing = all.filter((node) => !voting.includes(node));
+  const count = `${voting.length} of ${all.length} members ${voting.length === 1 ? "works" : "work"}`;
+  const isServing = answering.some(hasViews ? (node) => roleOf(node, "learner")["state"] === "member" : knowsLeader);
+  if (!isServing && voting.length < needed) {
+    yield {
+      kind: "no-quorum",
+      severity: "critical",
+      nodes: missing,
+      problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
+      remedy: `Start ${named(missing)}. Only if they are lost for good, use synod recover; docs/drills.md has the steps.`,
+    };
+  } else if (!isServing) {
+    yield {
+      kind: "no-leader",
+      severity: "critical",
+      nodes: [],
+      problem: `${count}, but they have no ${hasViews ? "working view" : "leader"}, so the cluster cannot write`,
+      remedy:
+        "Check again in a few seconds. If it stays so, check that the nodes reach each other, and read their logs.",
+    };
+  } else if (voting.length <= needed || voting.filter((node) => !witnesses.includes(node)).length < 2) {
+    yield {
+      kind: "no-tolerance",
+      severity: "warning",
+      nodes: missing,
+      problem: `${count}, so the cluster may stop when one more fails`,
+      remedy:
+        missing.length > 0
+          ? `Bring back or replace ${named(missing)}. Restart no other node until then.`
+          : "Add nodes with synod members add, or with a longer list of peers: three tolerate one failure, and five two.",
+    };
+  }
+}
+
+/** A node whose replica has stopped still votes. A node of `derecho` has no other role. */
+function votes({ status: { roles } }: AnsweringNode): boolean {
+  return (roles.find(({ role }) => role === "acceptor") ?? roles[0])?.running === true;
+}
+
+function knowsLeader(node: AnsweringNode): boolean {
+  const { leader, state } = roleOf(node, "proposer");
+  return state === "leading" || Number(leader) > 0;
+}
+
+export function* downProblems({ answering, silent, hasViews }: Members): Generator<Problem> {
+  for (const { node, address } of silent) {
+    const connected = answering.filter((each) => nodesIn(each, "connectedNodes").includes(node));
+    const replace = hasViews
+      ? "start it with --joining true"
+      : answering.some(({ status }) => status.isPeer === true)
+        ? "start its peer with an empty folder"
+        : `replace it: synod members replace ${node} NEW`;
+    yield {
+      kind: "down",
+      severity: "critical",
+      nodes: [node],
+      ...(connected.length === 0
+        ? {
+            problem: `node ${node} at ${address} does not answer`,
+            remedy: `Read its log, and start it again. If its disk is lost${answering.length > silent.length ? "," : ", wait for a majority, and then"} ${replace}.`,
+          }
+        : {
+            problem: `node ${node} at ${address} does not answer here, but is connected to ${named(connected.map((each) => each.node))}`,
+            remedy:
+              "Check that this machine reaches that address. If it does, the node hangs: check its disk and its log.",
+          }),
+    };
+  }
+}
+
+export function* apartProblems({ answering }: Members): Generator<Problem> {
+  // A node whose roles have all stopped does not report its connections.
+  const reporting = answering.filter((node) => valuesOf(node, "connectedNodes").length > 0);
+  for (const one of reporting) {
+    const connected = nodesIn(one, "connectedNodes");
+    const apart = reporting.map(({ node }) => node).filter((node) => node < one.node && !connected.includes(node));
+    if (apart.length === 0) continue;
+    yield {
+      kind: "apart",
+      severity: "warning",
+      nodes: [one.node, ...apart],
+      problem: `node ${one.node} is not connected to ${named(apart)}`,
+      remedy: `The log of node ${one.node} has the reason. Check the firewalls, addresses and certificates.`,
+    };
+  }
+}
+
+export function* behindProblems({ answering }: Members): Generator<Problem> {
+  const chosen = Math.max(...answering.flatMap((node) => [highestOf(node, "commitPoint"), highestOf(node, "known")]));
+  for (const node of answering) {
+    const { delivered, state } = roleOf(node, "learner");
+    const lag = chosen - Number(delivered ?? chosen);
+    if (lag <= limits.learnerSlots && state !== "joining") continue;
+    yield {
+      kind: "behind",
+      severity: "warning",
+      nodes: [node.node],
+      problem: `node ${node.node} is ${state === "joining" ? "outside the view" : `${lag} slots behind`}`,
+      remedy: "After an absence, wait until it has caught up. If it never does, check its disk, processor and network.",
+    };
+  }
+}
+
+/** A release is known by its version and by its features, because builds between two versions have the same number. */
+export function* releaseProblems({ answering }: Members): Generator<Problem> {
+  // A bundle does not know its version, so only its features are compared.
+  const usual = answering.find(({ status }) => status.release && status.release !== "bundled")?.status.release;
+  const releaseOf = ({ status: { release, abilities } }: AnsweringNode): string =>
+    JSON.stringify([release === "bundled" ? (usual ?? release) : release, abilities]);
+  const groups = [...Map.groupBy(answering, releaseOf).values()];
+  if (groups.length < 2) return;
+  const shown = groups.map((group) => {
+    const { release, abilities = [] } = group[0]?.status ?? {};
+    const which = release === undefined ? "an earlier release" : `release ${release}`;
+    const isAmbiguous = groups.some((other) => other !== group && other[0]?.status.release === release);
+    return `${which}${isAmbiguous ? ` with the features [${abilities.join(", ")}]` : ""} on ${named(group.map(({ node }) => node))}`;
+  });
+  yield {
+    kind: "releases",
+    severity: "warning",
+    nodes: answering.map(({ node }) => node),
+    problem: `the members run different releases: ${shown.join("; ")}`,
+    remedy: "Finish the upgrade, one node at a time. New features begin only when all members have them.",
+  };
+}

@@ -1,0 +1,87 @@
+/** The problems of a single node: its roles, its state and its disk. */
+import { highestOf, named, nodesIn, valuesOf, type AnsweringNode, type Problem } from "./findings.ts";
+
+/** A disk is slow if its syncs take this long on average. Elections begin after 200 ms. */
+const slowSyncMs = 50;
+/** Fewer syncs are no measure of a disk, because the first ones create files. */
+const minSyncs = 10;
+/** One sync that takes this long is a stall. */
+const stalledSyncMs = 5000;
+
+export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
+  const { node, status } = seen;
+  const failed = status.roles.filter(({ running, failure }) => !running || failure !== undefined);
+  for (const [why, roles] of Map.groupBy(failed, ({ failure }) => failure ?? "it is being started again")) {
+    const differs = /another state than|has applied other commands/.test(why);
+    yield {
+      kind: differs ? "different" : "stopped",
+      severity: "critical",
+      nodes: [node],
+      problem: `node ${node} has a failed ${roles.map(({ role }) => role).join(", ")}: ${why}`,
+      remedy: differs
+        ? 'Read its log, and follow "Replicas that differ" in docs/machines.md.'
+        : "Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, replace the node.",
+    };
+  }
+  const different = nodesIn(seen, "differentNodes");
+  if (different.length === 0) return;
+  yield {
+    kind: "different",
+    severity: "critical",
+    nodes: [node, ...different],
+    problem: `node ${node} has applied other commands than ${named(different)}`,
+    remedy: "Start all members. Those that agree with a majority continue; replace the others.",
+  };
+}
+
+export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
+  const { node } = seen;
+  const runningMs = highestOf(seen, "runningSyncMs");
+  const syncMs = usualSyncMs(seen);
+  if (runningMs >= stalledSyncMs) {
+    yield {
+      kind: "slow-disk",
+      severity: "critical",
+      nodes: [node],
+      problem: `the disk of node ${node} has not answered for ${Math.round(runningMs / 1000)} seconds`,
+      remedy: "Check the disk for errors and other load (dmesg, iostat). If it stays so, stop the node.",
+    };
+  } else if (syncMs >= slowSyncMs) {
+    yield {
+      kind: "slow-disk",
+      severity: "warning",
+      nodes: [node],
+      problem: `the disk of node ${node} needs ${Math.round(syncMs)} ms for a sync, and writes wait for that`,
+      remedy:
+        "Put the data folder on a faster disk, or on a disk of its own. A disk that was fast may be about to fail.",
+    };
+  }
+  if (highestOf(seen, "storageDamages") > 0) {
+    yield {
+      kind: "damaged",
+      severity: "warning",
+      nodes: [node],
+      problem: `node ${node} has found a damaged log or snapshot, and gets the data from the other nodes`,
+      remedy:
+        "Check the disk for errors (dmesg, smartctl), and replace the node if it happens again. A restart ends this.",
+    };
+  }
+  if (highestOf(seen, "snapshotsWithoutRoom") > 0) {
+    yield {
+      kind: "full-disk",
+      severity: "critical",
+      nodes: [node],
+      problem: `the disk of node ${node} had no room for a snapshot since the node started`,
+      remedy: "Make room or enlarge the volume, because the log grows until a snapshot fits. Then restart the node.",
+    };
+  }
+}
+
+/** Of the role that syncs most, because one slow sync of a role that rarely writes says little. */
+function usualSyncMs(seen: AnsweringNode): number {
+  const syncs = Math.max(...valuesOf(seen, "syncs").map(Number));
+  if (syncs < minSyncs) return 0;
+  const status = seen.status.roles.find(({ report }) => report?.status["syncs"] === syncs)?.report?.status;
+  // An earlier release reports only the mean since its start.
+  return Number(status?.["recentSyncMs"] ?? status?.["meanSyncMs"] ?? 0);
+}

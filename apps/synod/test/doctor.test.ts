@@ -1,0 +1,143 @@
+import type { NodeStatus } from "@synod/node";
+import type { RoleStatus } from "@synod/protocol";
+import { expect, test } from "vitest";
+import { diagnose } from "../src/doctor/diagnose.ts";
+import type { Findings, SeenNode } from "../src/doctor/findings.ts";
+
+const nowMs = Date.parse("2031-05-06T00:00:00Z");
+const inDays = (days: number): number => nowMs + days * 86_400_000;
+
+interface Differences extends Partial<NodeStatus> {
+  /** Fields of all roles. */
+  readonly all?: RoleStatus;
+  readonly failed?: Readonly<Record<string, string>>;
+}
+
+function up(node: number, { all, failed = {}, ...status }: Differences = {}): SeenNode {
+  const own = {
+    proposer: { leader: 1, commitPoint: 5000, membership: 0, members: "1,2,3", syncs: 1 },
+    acceptor: { syncs: 900 },
+    learner: { delivered: 5000, known: 5000, syncs: 0 },
+  };
+  const roles = (["proposer", "acceptor", "learner"] as const).map((role) => {
+    const fields = { ...own[role], connectedNodes: "1,2,3,4,5", meanSyncMs: 2, ...all };
+    const failure = failed[role];
+    const report = failure === undefined ? { node, role, thread: 1, status: fields } : undefined;
+    return { node, role, running: failure === undefined, failure, report };
+  });
+  const usual = { cluster: "c", node, roles, abilities: ["a"], release: "1.0.0", certificateEndsMs: inDays(31) };
+  return { node, address: `host${node}:4400`, status: { ...usual, ...status } };
+}
+
+const down = (node: number): SeenNode => ({ node, address: `host${node}:4400`, status: undefined });
+const each = (nodes: readonly number[], differences: Differences): SeenNode[] =>
+  nodes.map((node) => up(node, differences));
+/** A cluster of three in which only node 3 differs. */
+const third = (differences: Differences): SeenNode[] => [up(1), up(2), up(3, differences)];
+
+const store = { isCurrent: true, revision: 9, compacted: 1, sizeBytes: 790, historyBytes: 200, quotaBytes: 1000 };
+
+function findings(nodes: readonly SeenNode[], more: Partial<Findings> = {}): Findings {
+  const usual = { ...store, isFull: false, imported: undefined };
+  return { nowMs, nodes, store: usual, clientCertificateEndsMs: undefined, ...more };
+}
+
+function found(nodes: readonly SeenNode[], more?: Partial<Findings>): readonly string[] {
+  const { problems } = diagnose(findings(nodes, more));
+  return problems.map(({ severity, kind, nodes: of }) => `${severity} ${kind} ${of.join(",")}`.trim());
+}
+
+const five = { members: "1,2,3,4,5" };
+const view = { lives: "0,0", state: "member", members: "1,2", leader: 0 };
+
+test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
+  ["a healthy cluster", third({}), []],
+  ["one of three down", [up(1), up(2), down(3)], ["critical down 3", "warning no-tolerance 3"]],
+  ["one of five down", [...each([1, 2, 3, 4], { all: five }), down(5)], ["critical down 5"]],
+  [
+    "one of five down, with a quorum of four",
+    [...each([1, 2, 3, 4], { all: five, quorum: 4 }), down(5)],
+    ["critical down 5", "warning no-tolerance 5"],
+  ],
+  [
+    "a lost majority",
+    [up(1, { all: { leader: 0 } }), down(2), down(3)],
+    ["critical no-quorum 2,3", "critical down 2", "critical down 3"],
+  ],
+  [
+    "a majority that only this client cannot reach",
+    [down(1), up(2), down(3)],
+    ["critical down 1", "critical down 3", "warning no-tolerance 1,3"],
+  ],
+  ["no leader", each([1, 2, 3], { all: { leader: 0 } }), ["critical no-leader"]],
+  ["a single node", [up(1, { all: { members: "1" } })], ["warning no-tolerance"]],
+  ["a former member", [...each([1, 2, 4], { all: { members: "1,2,4", membership: 1 } }), down(3)], []],
+  [
+    "a main of cheap that the others have left out",
+    [...each([1, 3], { all: { members: "1,3", witnesses: "3", absent: "2" } }), down(2)],
+    ["critical down 2", "warning no-tolerance 2"],
+  ],
+  [
+    "a member of derecho outside the view",
+    [...each([1, 2], { all: view }), down(3)],
+    ["critical down 3", "warning no-tolerance 3"],
+  ],
+  ["a failed acceptor", third({ failed: { acceptor: "ENOSPC" } }), ["critical stopped 3", "warning no-tolerance 3"]],
+  ["a broken link", third({ all: { connectedNodes: "1" } }), ["warning apart 3,2"]],
+  ["a node slightly behind", third({ all: { delivered: 3976 } }), []],
+  ["a node that does not know how far behind it is", third({ all: { delivered: 9, known: 9 } }), ["warning behind 3"]],
+  ["other commands", third({ all: { differentNodes: "1,2" } }), ["critical different 3,1,2"]],
+  [
+    "another state",
+    third({ failed: { learner: "node 3 has another state than the majority" } }),
+    ["critical different 3"],
+  ],
+  ["a disk that has become slow", third({ all: { recentSyncMs: 80 } }), ["warning slow-disk 3"]],
+  ["a disk that was slow", third({ all: { recentSyncMs: 3, meanSyncMs: 80 } }), []],
+  ["a slow disk of a release without recent times", third({ all: { meanSyncMs: 80 } }), ["warning slow-disk 3"]],
+  ["a slow first sync", third({ all: { syncs: 1, meanSyncMs: 80 } }), []],
+  ["a stalled disk", third({ all: { runningSyncMs: 6000 } }), ["critical slow-disk 3"]],
+  ["a damaged disk", third({ all: { storageDamages: 1 } }), ["warning damaged 3"]],
+  ["a full disk", third({ all: { snapshotsWithoutRoom: 1 } }), ["critical full-disk 3"]],
+  ["a certificate near its end", third({ certificateEndsMs: inDays(29) }), ["warning certificate 3"]],
+  ["an authority at its end", each([1, 2, 3], { authorityEndsMs: inDays(1) }), ["critical certificate 1,2,3"]],
+  ["another version", third({ release: "1.1.0" }), ["warning releases 1,2,3"]],
+  ["other features", third({ abilities: ["a", "b"] }), ["warning releases 1,2,3"]],
+  ["a bundle with the same features", third({ release: "bundled" }), []],
+])("%s", (_, nodes, expected) => {
+  expect(found(nodes)).toEqual(expected);
+});
+
+test("the quota is a problem from 80 %, and critical once a write was refused", () => {
+  const filled = (sizeBytes: number, isFull: boolean, quotaBytes = 1000) =>
+    found(third({}), { store: { ...store, sizeBytes, isFull, quotaBytes, imported: undefined } });
+  expect([filled(800, false), filled(100, true), filled(800, false, 0)]).toEqual([
+    ["warning quota"],
+    ["critical quota"],
+    [],
+  ]);
+});
+
+test("the client's own certificate is checked", () => {
+  expect(found(third({}), { clientCertificateEndsMs: inDays(10) })).toEqual(["warning certificate"]);
+});
+
+test("the remedy for a lost disk depends on the kind of cluster", () => {
+  const remedy = (differences: Differences) =>
+    diagnose(
+      findings([...each([1, 2], { ...differences, all: { connectedNodes: "1,2", ...differences.all } }), down(3)]),
+    ).problems[0]?.remedy;
+  expect(remedy({})).toContain("synod members replace 3 NEW");
+  expect(remedy({ isPeer: true })).toContain("empty folder");
+  expect(remedy({ all: view })).toContain("--joining true");
+});
+
+test("what an earlier release or a silent store does not report is named, not assumed to be well", () => {
+  const { roles = [] } = up(3).status ?? {};
+  const earlier = { ...down(3), status: { cluster: "c", node: 3, roles, abilities: [] } };
+  const { problems, unchecked } = diagnose(findings([up(1), up(2), earlier], { store: "no answer" }));
+  expect(problems).toMatchObject([
+    { problem: expect.stringMatching(/1.0.0 on nodes 1, 2; an earlier release on node 3/) },
+  ]);
+  expect(unchecked).toEqual([expect.stringContaining("the quota"), expect.stringContaining("of node 3")]);
+});

@@ -1,0 +1,17 @@
+/** The version of Synod that this process runs. */
+import { readFileSync } from "node:fs";
+import { findPackageJSON } from "node:module";
+
+let release: string | undefined;
+
+/** "bundled" if the nearest package.json is not Synod's, as in a bundle of a user's service. */
+export function ownRelease(): string {
+  if (release !== undefined) return release;
+  try {
+    const { name, version } = JSON.parse(readFileSync(findPackageJSON("..", import.meta.url) ?? "", "utf8"));
+    return (release = name === "synod" || name === "@synod/node" ? String(version) : "bundled");
+  } catch {
+    // A bundle may have no package.json at all.
+    return (release = "bundled");
+  }
+}
