@@ -1,8 +1,10 @@
 /** Runs roles as actors in worker threads. */
 export * from "./control.ts";
+export { importDefinitions } from "./definitions.ts";
 export * from "./errors.ts";
 export * from "./machine-module.ts";
 export type { NodeCertificates } from "./network/certificate-questions.ts";
+export { generationFile, readGeneration, replacedNotice, writeGeneration } from "./network/generation.ts";
 export { newDisk } from "./network/known-disks.ts";
 export * from "./network/settings.ts";
 export type * from "./network/traffic.ts";

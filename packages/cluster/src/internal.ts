@@ -2,4 +2,6 @@
 export { newClusterName, storeModuleOf } from "./legacy/cluster-name.ts";
 export { quotaOf } from "./quota.ts";
 export { modulesOf } from "./defined-machines.ts";
-export { recordVersion } from "./machine-version.ts";
+export { recordVersion, requireVersion } from "./machine-version.ts";
+export { attempt, readMarker } from "./folder.ts";
+export type { Marker } from "./marker.ts";

@@ -11,14 +11,21 @@ import { attempt } from "./folder.ts";
 const fileOf = (folder: string): string => join(folder, "machine-version");
 const textOf = (version: string | undefined): string => (version === undefined ? "no version" : `version ${version}`);
 
-/** A folder without the record accepts any version. */
 export const recordVersion = Effect.fnUntraced(function* (
   folder: string,
   version: string | undefined,
 ): Effect.fn.Return<void, StorageError | ConfigurationError> {
+  if (yield* requireVersion(folder, version)) return;
+  yield* attempt(folder, () => writeWholeFile(fileOf(folder), `${textOf(version)}\n`));
+});
+
+/** Returns whether the folder has the record. A folder without it accepts any version. */
+export const requireVersion = Effect.fnUntraced(function* (
+  folder: string,
+  version: string | undefined,
+): Effect.fn.Return<boolean, StorageError | ConfigurationError> {
   const found = (yield* attempt(folder, () => readIfThere(fileOf(folder))))?.trim() ?? "";
-  if (found === textOf(version).trim()) return;
-  if (found === "") return yield* attempt(folder, () => writeWholeFile(fileOf(folder), `${textOf(version)}\n`));
+  if (found === "" || found === textOf(version).trim()) return found !== "";
   const remedy = `start with ${found} again; then call close() on a cluster in one process, or restore a backup into new nodes`;
   const message = `machine: the log in ${folder} has commands for a machine with ${found}, which would run again with ${textOf(version)}; ${remedy}`;
   return yield* new ConfigurationError({ message });

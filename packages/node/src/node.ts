@@ -4,7 +4,7 @@
  */
 import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
-import type { NoticeEvent, Question } from "@synod/actors";
+import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
 import {
   checkOptions,
   keyValueModule,
@@ -14,8 +14,8 @@ import {
   planOf,
   rolesOf,
 } from "@synod/cluster/parts";
-import type { ClusterOptions, ConfigurationError, RoleState } from "@synod/cluster";
-import { modulesOf, quotaOf, recordVersion, storeModuleOf } from "@synod/cluster/internal";
+import { ConfigurationError, type ClusterOptions, type RoleState } from "@synod/cluster";
+import { attempt, modulesOf, quotaOf, recordVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
@@ -35,6 +35,8 @@ import { readKeys, watchKeys } from "./keys.ts";
 import { observe } from "./observe/observe.ts";
 import { Observer, type Observation } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
+import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
+import { stopFormerNode } from "./recovery/former-nodes.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -132,6 +134,12 @@ export class Node implements AsyncDisposable {
     const { plan, snapshotBytes, segmentBytes, machine = storeModuleOf(plan, cluster) } = checked;
     const { name: machineName, version, behaviour } = yield* loadMachineIdentity(machine);
     const own = planOf(plan, [node]);
+    const {
+      generation,
+      former = [],
+      isReplaced,
+    } = (yield* attempt(data, () => (finishInterruptedSwap(data), readGeneration(data)))) ?? {};
+    if (isReplaced === true) return yield* new ConfigurationError({ message: `${data}: ${replacedNotice}` });
     const kept = yield* openFolder(data, plan, machineName, {
       cluster,
       node,
@@ -139,13 +147,14 @@ export class Node implements AsyncDisposable {
       mayJoinAnew: config.joining,
     });
     if (config.machine !== undefined) yield* recordVersion(data, version);
-    const keys = yield* readKeys(config);
+    let keys = yield* readKeys(config);
     const network: NodeNetwork = {
       cluster,
       machine: behaviour,
       folder: kept.folder.path,
       disk: kept.disk,
       rejoins: plan.rejoins,
+      isJoining: config.joining,
       isFixed: plan.joiners === undefined,
       access: plan.access,
       listen: config.listen,
@@ -166,6 +175,7 @@ export class Node implements AsyncDisposable {
     const whenStarted = Promise.withResolvers<Node>();
     const running = yield* Deferred.make<Supervisor>();
     const renew = (renewed: TlsKeys): void => {
+      keys = renewed;
       observer.shows(renewed);
       runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
     };
@@ -190,6 +200,9 @@ export class Node implements AsyncDisposable {
     });
     yield* Deferred.succeed(running, supervisor);
     observer.watch(supervisor);
+    const caller = () => ({ cluster, tls: keys, generation: Number(generation) });
+    for (const address of former.filter((each) => each !== network.advertise))
+      yield* Effect.forkScoped(stopFormerNode(address, caller, (notice) => onNotice(notice, "different")));
     const backups = yield* Effect.acquireRelease(
       Effect.sync(
         () =>
@@ -305,7 +318,7 @@ export function etcdUrlOf({ etcd, etcdTls, tls, advertise }: NodeConfig): string
   return `${(etcdTls ?? tls) === "plain" ? "http" : "https"}://${showPlace({ host, port: etcd.port })}`;
 }
 
-function optionsOf(config: NodeConfig): ClusterOptions {
+export function optionsOf(config: NodeConfig): ClusterOptions {
   const { protocol, quorums, reads, machine, snapshotBytes, segmentBytes, quotaBytes, nodes } = config;
   return {
     protocol,

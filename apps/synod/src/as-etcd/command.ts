@@ -12,6 +12,7 @@ import { print } from "@synod/cli/output";
 import { version } from "../version.ts";
 import { importAdvice } from "./etcd-folder.ts";
 import { supported } from "./flags.ts";
+import { followForceFlag } from "./force-new-cluster.ts";
 import { forward } from "./forward.ts";
 import { readGiven } from "./given.ts";
 import { memberConfigOf } from "./member-config.ts";
@@ -34,15 +35,19 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   const given = readGiven(words, process.env);
   if (given.values.has("help")) return yield* print(help);
   if (given.values.has("version")) return yield* print(`etcd Version: ${etcdVersion}\nSynod Version: ${version}`);
-  const { peer, options, etcd, furtherListen, format } = yield* lookingAtFolder(() => memberConfigOf(given));
+  const { peer, options, etcd, furtherListen, format, forcesNewCluster } = yield* lookingAtFolder(() =>
+    memberConfigOf(given),
+  );
   const refusal = given.faults.length > 0 ? given.faults.join("\n") : yield* lookingAtFolder(() => importAdvice(peer));
   if (refusal !== undefined) {
     // Other errors are joined to one line, but this one may have commands to copy.
     process.stderr.write(`(error) ${visibleLines(refusal)}\n`);
     return yield* new Refused();
   }
-  for (const message of given.notices)
-    process.stderr.write(`${formatNotice({ node: 0, event: "started", message }, format)}\n`);
+  const tell = (message: string): void =>
+    void process.stderr.write(`${formatNotice({ node: 0, event: "started", message }, format)}\n`);
+  for (const notice of given.notices) tell(notice);
+  yield* followForceFlag(peer, forcesNewCluster, tell);
   for (const place of furtherListen) yield* forward(place, peer.listen);
   yield* runPeer(peer, format, options, etcd);
 });

@@ -11,7 +11,7 @@ export const supported = [
   ...["peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth"],
   ...["cipher-suites", "tls-min-version", "tls-max-version"],
   ...["quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "max-request-bytes", "max-txn-ops"],
-  ...["watch-progress-notify-interval", "max-learners"],
+  ...["watch-progress-notify-interval", "max-learners", "force-new-cluster"],
 ] as const;
 export type SupportedFlag = (typeof supported)[number];
 
@@ -84,11 +84,6 @@ export const refusals: readonly Refusal[] = [
     why: "Synod hashes passwords with the cost 10",
   },
   { flags: ["memory-mlock"], isHarmless: isOff, why: "Synod cannot keep its memory from being swapped; turn swap off" },
-  {
-    flags: ["force-new-cluster"],
-    isHarmless: isOff,
-    why: "one member cannot leave its cluster; start a new cluster with empty folders, and import a snapshot",
-  },
   {
     flags: words("discovery discovery-endpoints discovery-srv"),
     why: "Synod has no discovery; list the members in --initial-cluster",

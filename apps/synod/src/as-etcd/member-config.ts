@@ -30,6 +30,7 @@ export interface MemberConfig {
   /** The addresses for other members, except the first, at which the peer itself listens. */
   readonly furtherListen: readonly Place[];
   readonly format: LogFormat;
+  readonly forcesNewCluster: boolean;
 }
 
 type Urls = readonly [Url, ...Url[]];
@@ -123,6 +124,7 @@ export function memberConfigOf(given: Given): MemberConfig {
       progressMs: read.bounded("watch-progress-notify-interval", duration, 100, 2 ** 31 - 1),
       maxLearners: read.get("max-learners", wholeNumber(0)),
     },
+    forcesNewCluster: read.get("force-new-cluster", yesOrNo) === true,
     furtherListen: listen.slice(1).map(placeOf),
     format: read.get("log-format", oneOf("json", "console")) === "json" ? "json" : "text",
   };

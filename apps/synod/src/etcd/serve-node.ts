@@ -2,7 +2,7 @@
 import { connect, type RemoteCluster } from "@synod/client";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
 import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
-import { observationOf, prometheusText, type PeerOfNode } from "@synod/node/internal";
+import { clusterOf, observationOf, prometheusText, type PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -100,7 +100,7 @@ export const serveNode = Effect.fnUntraced(function* (
 }, Effect.scoped);
 
 function sourceOf(cluster: RemoteCluster, config: NodeConfig, peer?: PeerOfNode, maxLearners?: number): ClusterSource {
-  const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, config.cluster, peer));
+  const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, clusterOf(peer.founders), peer));
   const status = () => nodes.status();
   const seen = { name: config.cluster, node: config.node, status, administration: cluster };
   if (peer?.announced === undefined)

@@ -18,6 +18,7 @@ import type { StorageError } from "@synod/storage";
 import type { MemberFacts } from "../member-facts.ts";
 import type { NodeStarts } from "../node-starts.ts";
 import type { AddressBook } from "./address-book.ts";
+import { Generation } from "./generation.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { KnownStarts } from "./known-starts.ts";
 import type { NodeNetwork } from "./settings.ts";
@@ -36,6 +37,8 @@ export interface NodeGateOptions extends NodeNetwork {
    * Called when the data folder turns out to be an old copy, before the other end gets an answer. The roles must stop.
    */
   readonly outdated: (failure: StorageError) => void;
+  /** Called when the cluster was recovered without this node. All roles must stop. */
+  readonly replaced?: (failure: StorageError) => void;
 }
 
 /** A connected client. */
@@ -48,6 +51,7 @@ export class NodeGate implements Gate {
   readonly #options: NodeGateOptions;
   readonly #disks: KnownDisks;
   readonly #starts: KnownStarts;
+  readonly #generation: Generation;
   /** The disk with which each node was last admitted. */
   readonly #diskOf = new Map<number, string>();
   readonly #clients = new Map<Endpoint, KnownClient>();
@@ -56,6 +60,8 @@ export class NodeGate implements Gate {
     this.#options = options;
     this.#disks = new KnownDisks(options);
     this.#starts = new KnownStarts(options.folder);
+    const isNew = options.isJoining === true && this.#disks.isEmpty;
+    this.#generation = new Generation(options.folder, isNew, (failure) => options.replaced?.(failure));
   }
 
   introduce(): Hello["about"] {
@@ -64,7 +70,15 @@ export class NodeGate implements Gate {
 
   get #about(): Hello["about"] {
     const { cluster, protocol, machine, disk, advertise, book } = this.#options;
-    return { cluster, protocol, machine, disk, address: advertise, nodes: book.nodes };
+    return {
+      cluster,
+      generation: this.#generation.own,
+      protocol,
+      machine,
+      disk,
+      address: advertise,
+      nodes: book.nodes,
+    };
   }
 
   admit(hello: Hello, peer: Peer, present: string | undefined): Admission {
@@ -74,6 +88,7 @@ export class NodeGate implements Gate {
       if (present !== undefined && present !== instance)
         throw new EndpointTaken("other clients already use these numbers");
       const client = this.#clientOf(about, peer);
+      this.#generation.hear(client.may === "administer" ? about["generation"] : undefined);
       this.#clients.set(endpoint, client);
       const { access, isPeer } = this.#options;
       return { about: { ...this.#about, access, isPeer, may: client.may }, ...clientBounds };
@@ -131,6 +146,7 @@ export class NodeGate implements Gate {
       this.#checkCluster(identity.cluster);
     }
     this.#checkCluster(about["cluster"]);
+    this.#generation.meet(node, about["generation"]);
     if (node === own)
       throw new Refused(`this is node ${node} itself: two nodes run with the same number, or the address is wrong`);
     for (const [what, mine, theirs] of [

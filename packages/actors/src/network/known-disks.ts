@@ -32,6 +32,11 @@ export class KnownDisks {
     this.#disks = readDisks(this.#path);
   }
 
+  /** Whether this node has never been connected to another one. */
+  get isEmpty(): boolean {
+    return this.#disks.size === 0;
+  }
+
   /**
    * Checks the disk of another node. A new disk is remembered durably before this node exchanges messages with the
    * other one. @throws Refused when another disk is known

@@ -54,7 +54,7 @@ export interface NodeLinkOptions extends NodeNetwork {
   readonly applied?: AppliedValues;
   /** Called when the data folder turns out to be an old copy. All roles must stop. */
   readonly outdated: (failure: StorageError) => void;
-  /** Called when this node has applied other commands than a majority. All roles must stop. */
+  /** Called when this node has applied other commands than a majority, or a recovery has replaced it. All roles must stop. */
   readonly differs: (failure: StorageError) => void;
   /** The status of a role of this node; empty if it does not run. */
   readonly statusOf?: (role: NodeRole) => RoleStatus;
@@ -135,7 +135,7 @@ export class NodeLink {
       this.#reachAll();
     });
     this.#starts = new NodeStarts(options.folder, options.node);
-    this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.#starts });
+    this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.#starts, replaced: options.differs });
     this.transport = new NetworkTransport({
       endpoint: endpointOfNode(options.node),
       instance: randomUUID(),

@@ -20,6 +20,8 @@ export interface NodeNetwork {
   readonly disk: string;
   /** Whether a node that lost its disk may take part again, as a new member. */
   readonly rejoins: boolean;
+  /** Whether the node joins a running cluster. */
+  readonly isJoining?: boolean | undefined;
   /** Whether the protocol has no way to replace a node. */
   readonly isFixed?: boolean | undefined;
   /** Whether the node belongs to a peer. Every certificate of the authority that names no identity then is that of a peer. */

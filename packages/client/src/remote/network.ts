@@ -84,6 +84,8 @@ export class ClientNetwork {
   readonly #failures = new Map<string, string>();
   readonly #firstNumber = drawClientNumbers(Math.random);
   #known: Known | undefined;
+  /** The latest generation of the cluster that a node has named. Each recovery begins a later one. */
+  #generation = 0;
   #host: Host<{ readonly kind: string }> | undefined;
   #layout: readonly Layout[] = [];
   /** The clients that have not closed, by their numbers, and the number that was given last. */
@@ -293,10 +295,20 @@ export class ClientNetwork {
             `it belongs to the cluster ${known.cluster}, and other endpoints to ${this.#known.cluster}`,
           );
         }
+        this.#checkGeneration(welcome.about["generation"] ?? 0);
         this.#known ??= known;
         this.#learn(welcome.about["nodes"], nodeOf(welcome.endpoint));
       },
     };
+  }
+
+  /** Nodes that were lost before a recovery may reappear. The client uses only those of the latest generation. */
+  #checkGeneration(generation: unknown): void {
+    if (typeof generation !== "number" || generation === this.#generation) return;
+    const why = "it belongs to the cluster as it was before its recovery";
+    if (generation < this.#generation) throw new Refused(why);
+    this.#generation = generation;
+    for (const endpoint of this.#transport.connected.keys()) this.#transport.disconnect(endpoint, why);
   }
 
   /** Tries the known address of a disconnected node again, because the last used address may be outdated. */

@@ -65,7 +65,7 @@ export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Genera
  * from it earlier. These numbers are derived from slots, and must never be used again. So a restored cluster continues
  * at a slot equal to the number of microseconds since 1970, which grows faster than any cluster fills slots.
  */
-function restoredSlotOf(slot: number, nowMs: number): number {
+export function restoredSlotOf(slot: number, nowMs: number): number {
   const now = nowMs * 1000;
   // If the clock was set back, the number must still grow. At 10,000 slots a second, a cluster needs three years to
   // fill this many.

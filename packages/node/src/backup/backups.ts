@@ -99,7 +99,7 @@ function* stateOf(file: SnapshotFile, hasMemberships: boolean): Generator<Uint8A
   return undefined;
 }
 
-function* partsOf(file: SnapshotFile): Generator<Uint8Array, undefined> {
+export function* partsOf(file: SnapshotFile): Generator<Uint8Array, undefined> {
   for (let at = 0; at < file.info.sizeBytes; at += partBytes) yield file.read(at, partBytes);
   return undefined;
 }

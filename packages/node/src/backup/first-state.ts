@@ -16,11 +16,12 @@ import { storeModuleOf } from "@synod/cluster/internal";
 import { withMemberships } from "@synod/driver";
 import { SnapshotMismatch, withoutMachines, withoutSessions } from "@synod/machines/internal";
 import { unchanged, type NodeRole } from "@synod/protocol";
-import { FileLog, FileSnapshots, nodeFiles, StorageError } from "@synod/storage";
+import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import type { Backup } from "./backup-file.ts";
+import { partsOf } from "./backups.ts";
 import { keepsMemberships } from "./memberships.ts";
 
 export interface FirstState {
@@ -31,12 +32,19 @@ export interface FirstState {
   readonly plan: Plan;
   /** The name of the state machine. */
   readonly machine: string;
+  /** The history of memberships, unless the first nodes are the members. */
+  readonly memberships?: Uint8Array;
+  /** The folder with the snapshot of another node of the new cluster. Copying it is faster than converting the backup again. */
+  readonly sameAs?: string | undefined;
+  /** Receives the size of what is written so far. */
+  readonly onProgress?: (sizeBytes: number) => void;
 }
 
+/** Returns the folder of the snapshot; undefined for a witness. */
 export const writeFirstState = Effect.fnUntraced(function* (
   first: FirstState,
-): Effect.fn.Return<void, ConfigurationError | StorageError> {
-  const { backup, folder, node, plan, machine } = first;
+): Effect.fn.Return<string | undefined, ConfigurationError | StorageError> {
+  const { backup, folder, node, plan, machine, memberships = unchanged, sameAs } = first;
   const { machine: found } = backup.about;
   if (plan.service !== "store") {
     return yield* refuse(`${plan.protocol} does not replicate a state machine, so it cannot start from a backup`);
@@ -49,16 +57,18 @@ export const writeFirstState = Effect.fnUntraced(function* (
   const slot = backup.restoredSlot;
   if (!Number.isSafeInteger(2 * slot)) return yield* refuse("it was restored so often that no slot numbers are left");
   const protocol = yield* Effect.promise(() => loadProtocol(plan.protocol));
-  const dropped = { kind: "Trim", slot, memberships: unchanged };
+  const dropped = { kind: "Trim", slot, memberships };
   const entries = protocol.beginning(plan.configuration, slot) ?? [dropped];
-  const roles = plan.nodes.find((each) => each.node === node)?.roles ?? [];
+  const roles = plan.nodes.find((each) => each.node === node)?.roles ?? plan.joiners?.roles ?? [];
   const placeOf = (role: NodeRole) => roleFolder(folder, node, role);
   return yield* Effect.try({
     try: () => {
-      if (roles.includes("learner"))
-        writeSnapshot(join(placeOf("learner").folder, "snapshots"), slot, stateOf(first, slot));
+      const snapshots = roles.includes("learner") ? join(placeOf("learner").folder, "snapshots") : undefined;
+      if (snapshots !== undefined)
+        writeSnapshot(snapshots, slot, sameAs === undefined ? stateOf(first, slot) : copyOf(sameAs, slot), first);
       const keeper = placeOf(roles.includes("acceptor") ? "acceptor" : "learner");
       writeEntries(join(keeper.folder, "log"), keeper.owner, plan, entries);
+      return snapshots;
     },
     catch: (cause) => cause,
   }).pipe(
@@ -75,20 +85,37 @@ function refuse(why: string): Effect.Effect<never, ConfigurationError> {
 }
 
 /** The state in the form in which a learner of the new cluster would write it. */
-function stateOf({ backup, folder, plan, machine }: FirstState, slot: number): Iterable<Uint8Array> {
+function stateOf(
+  { backup, folder, plan, machine, memberships = unchanged }: FirstState,
+  slot: number,
+): Iterable<Uint8Array> {
   const isCurrent = storeModuleOf(plan, folder.cluster) !== keyValueModule;
   const runsMachines = plan.joiners !== undefined;
   const kept = runsMachines ? backup.state() : withoutMachines(backup.state(), machine);
   const state = withoutSessions(kept, machine, slot, isCurrent);
-  return keepsMemberships(plan) ? withMemberships(unchanged, state) : state;
+  return keepsMemberships(plan) ? withMemberships(memberships, state) : state;
+}
+
+function* copyOf(folder: string, slot: number): Generator<Uint8Array, undefined> {
+  const file = new SnapshotFile(folder, slot, nodeFiles());
+  try {
+    return yield* partsOf(file);
+  } finally {
+    file.close();
+  }
 }
 
 /** @throws StorageError, or an error of the state */
-function writeSnapshot(folder: string, slot: number, state: Iterable<Uint8Array>): void {
+function writeSnapshot(folder: string, slot: number, state: Iterable<Uint8Array>, { onProgress }: FirstState): void {
   const snapshots = new FileSnapshots(folder, nodeFiles());
   try {
     const writer = snapshots.begin(slot);
-    for (const part of state) writer.append(part);
+    let sizeBytes = 0;
+    for (const part of state) {
+      writer.append(part);
+      sizeBytes += part.length;
+      onProgress?.(sizeBytes);
+    }
     writer.commit(throwFailure);
   } finally {
     snapshots.close();

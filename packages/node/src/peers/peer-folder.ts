@@ -6,12 +6,14 @@
  *     former/        that of the node before, until the present one is a member
  *     tls/           the certificates that it has made from the secret
  */
+import { readGeneration } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
-import type { PeerRecord } from "@synod/protocol/internal";
+import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
 import { randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { readJson, recordOf } from "./peer-state.ts";
 
 /** The peer's name and address at its last start, for a start at which it does not find itself. */
@@ -29,6 +31,7 @@ export class PeerFolder {
   /** @throws StorageError; ConfigurationError if the folder has other data */
   constructor(path: string) {
     this.#path = path;
+    finishSwap(path);
     if (isThere(join(path, "cluster.json"))) {
       throw new ConfigurationError({
         message: `${path} belongs to a cluster from synod init or synod up; start it without peers, or use another folder`,
@@ -48,8 +51,28 @@ export class PeerFolder {
   /** @throws StorageError */
   keep(change: Partial<KeptRecord>): void {
     const record = { ...this.record, ...change };
-    writeWholeFile(join(this.#path, "peer.json"), `${JSON.stringify(record)}\n`);
+    writeRecord(this.#path, record);
     this.record = record;
+  }
+
+  /** Whether its node has heard that the cluster was recovered without it. */
+  get isReplaced(): boolean {
+    try {
+      return readGeneration(this.folderOf(this.record.node ?? 0))?.isReplaced === true;
+    } catch (failure) {
+      // The start of the node finds the same damage, and reports it.
+      if (isDamage(failure)) return false;
+      throw failure;
+    }
+  }
+
+  /** Leaves the cluster, and keeps its data for good. Returns where that is. */
+  setAside(): string | undefined {
+    const { name, address } = this.record;
+    const record = { token: randomUUID(), hasOldData: true, name, address };
+    writeRecord(beginSwap(this.#path), record);
+    this.record = record;
+    return commitSwap(this.#path);
   }
 
   folderOf(node: number): string {
@@ -80,6 +103,20 @@ export class PeerFolder {
   get #nodeFolders(): readonly string[] {
     return readdirSync(this.#path).filter((name) => /^node-\d+$/.test(name));
   }
+}
+
+/**
+ * Writes the record of a peer that is the only founder of a recovered cluster. The founder gets its name at the first start,
+ * because the peer may have to find itself in its list first.
+ */
+export function writeRecoveredPeer(data: string, into: string, recovered: Founder["recovered"]): void {
+  const { name, address } = Object(readJson(readIfThere(join(data, "peer.json"))));
+  const token = randomUUID();
+  writeRecord(into, { token, founders: [{ name: "", token, recovered }], node: 1, name, address });
+}
+
+function writeRecord(folder: string, record: KeptRecord): void {
+  writeWholeFile(join(folder, "peer.json"), `${JSON.stringify(record)}\n`);
 }
 
 /** Whether a node could not start because a file of its folder is damaged. Errors of its thread arrive only as text. */

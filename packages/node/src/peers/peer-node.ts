@@ -4,7 +4,7 @@ import type { Founder, NodeView } from "@synod/protocol/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import type { CertificateFiles, NodeConfig, PeerConfig } from "../config/node-config.ts";
 import type { Node } from "../node.ts";
-import { clusterOf } from "./peer-state.ts";
+import { lineageOf } from "./peer-state.ts";
 
 export interface NodePlace {
   readonly founders: readonly Founder[];
@@ -20,7 +20,7 @@ export function nodeConfigOf(config: PeerConfig, { founders, ...place }: NodePla
   return {
     ...config,
     ...place,
-    cluster: clusterOf(founders),
+    cluster: lineageOf(founders).cluster,
     nodes,
     joining: place.node > founders.length,
     isPeer: true,

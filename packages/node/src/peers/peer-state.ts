@@ -24,7 +24,11 @@ const isText = (value: unknown): value is string => typeof value === "string";
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 const isListOf = <Item>(value: unknown, is: (item: unknown) => item is Item): value is Item[] =>
   Array.isArray(value) && value.every(is);
-const isFounder = (value: unknown): value is Founder => isText(Object(value).name) && isText(Object(value).token);
+function isFounder(value: unknown): value is Founder {
+  const { name, token, recovered } = Object(value);
+  const { cluster, generation } = Object(recovered);
+  return isText(name) && isText(token) && (recovered === undefined || (isText(cluster) && isCount(generation)));
+}
 
 export function recordOf(said: unknown): PeerRecord | undefined {
   const { token, founders, node, hasOldData } = Object(said);
@@ -51,7 +55,12 @@ export function answerOf(said: unknown): PeerAnswer | undefined {
   };
 }
 
-/** The name of the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as that of every new cluster. */
+/** The name under which nodes and clients know the cluster, and its generation. A recovery keeps the name. */
+export function lineageOf(founders: readonly Founder[]): NonNullable<Founder["recovered"]> {
+  return founders[0]?.recovered ?? { cluster: clusterOf(founders), generation: 0 };
+}
+
+/** Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster. */
 export function clusterOf(founders: readonly Founder[]): string {
   const hex = createHash("sha256")
     .update(JSON.stringify(founders.map(({ name, token }) => [name, token])))

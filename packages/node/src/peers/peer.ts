@@ -19,7 +19,7 @@ import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { isDamage, PeerFolder } from "./peer-folder.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf, viewOf, withCluster } from "./peer-node.ts";
-import { clusterOf, type PeerAnswer } from "./peer-state.ts";
+import { clusterOf, lineageOf, type PeerAnswer } from "./peer-state.ts";
 import { askAll, listenForPeers, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
@@ -153,6 +153,7 @@ export class Peer implements AsyncDisposable {
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
+    await this.#followRecovery(answers, this.#own.name);
     const { founders, node } = this.#folder.record;
     if (founders !== undefined && node !== undefined && this.#node === undefined && !this.#isLost)
       await this.#startNode(founders, node);
@@ -175,6 +176,23 @@ export class Peer implements AsyncDisposable {
     this.#missesMember = announced !== undefined && (silent.length > 0 || announced.length !== listed.length);
     const step = this.#role.step({ ...round, names, announced });
     return this.#carryOut(step, step.kind === "claim" ? placesOf(step.founders) : places);
+  }
+
+  /** The founder of a recovered cluster takes its name. Any other peer leaves the old cluster, and then joins the new one. */
+  async #followRecovery(answers: readonly PeerAnswer[], name: string): Promise<void> {
+    const { founders } = this.#folder.record;
+    if (founders === undefined) return;
+    if (founders[0]?.name === "") this.#folder.keep({ name, founders: [{ ...founders[0], name }] });
+    const own = lineageOf(founders);
+    const others = answers.flatMap((each) => (each.founders ? [lineageOf(each.founders)] : []));
+    const hasLater = others.some(({ cluster, generation }) => cluster === own.cluster && generation > own.generation);
+    if (!hasLater && !this.#folder.isReplaced) return;
+    await this.#listen();
+    this.#announcements?.lose();
+    this.#tell(
+      `the cluster was recovered without this peer, which now joins it anew; its old data stays in ${this.#folder.setAside()}, and may have writes that the new cluster lacks`,
+      "members",
+    );
   }
 
   /** A cluster of announced members may have grown from one member, whose list still names only itself. */
@@ -269,6 +287,8 @@ export class Peer implements AsyncDisposable {
       onNotice: (notice: string, event: NoticeEvent): void => {
         // The member may return with an empty folder, and then needs a call at once.
         if (event === "disconnected" && this.#announcements !== undefined) this.#woken.abort();
+        // A recovery may have replaced the node.
+        if (event === "storageFailed") this.#woken.abort();
         this.#tell(notice, event);
       },
       onRemoved: () => lose("it was removed"),

@@ -20,7 +20,10 @@ export interface PeerIdentity {
 }
 
 /** One of the peers with which a cluster begins. Its node has the number of its place among them, from 1. */
-export type Founder = PeerIdentity;
+export interface Founder extends PeerIdentity {
+  /** Set for the only founder of a recovered cluster: the name that the cluster keeps, and its generation. */
+  readonly recovered?: { readonly cluster: string; readonly generation: number } | undefined;
+}
 
 /** What a peer keeps in its data folder. */
 export interface PeerRecord {

@@ -168,7 +168,7 @@ function noMajority({ answers }: Round, cluster: Seen | undefined): string {
       : `only ${cluster.members.length} of its ${cluster.view.members.length} members run`;
   return (
     `a cluster exists, of which ${survivors.join(" and ") || "this peer"} has data, but ${running}, so it cannot accept this peer; ` +
-    "start the other members with their data folders; if most of these are lost, stop all peers and restore a backup"
+    "start the other members with their data folders; if most of these are lost for good, stop a peer that has data, and run `synod recover` there"
   );
 }
 

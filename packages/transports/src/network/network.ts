@@ -193,6 +193,11 @@ export class NetworkTransport implements Transport {
     if (this.#diallers.get(name)?.answered === undefined) this.#hangUp(name);
   }
 
+  /** Ends the present connection to an endpoint. If this end has dialled it, it dials again. */
+  disconnect(endpoint: Endpoint, why: string): void {
+    this.#paths.get(endpoint)?.close(why);
+  }
+
   /** Uses these keys for new connections. Existing connections continue. */
   renew(tls: TlsKeys): void {
     this.#tls = tls;

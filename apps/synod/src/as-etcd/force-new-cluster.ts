@@ -1,0 +1,34 @@
+/**
+ * `--force-new-cluster`: recovers the cluster from this member's data. The flag is often left in a manifest, where it would
+ * throw out the other members at each restart. So it works once, and again only after a start without it.
+ */
+import type { PeerConfig } from "@synod/node";
+import { planRecovery, writeNewCluster } from "@synod/node/internal";
+import { errorMessage, isThere, nodeFiles, writeWholeFile } from "@synod/storage";
+import * as Effect from "effect/Effect";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { ProgramError } from "@synod/cli/failure";
+import { showFindings, showKept } from "../recover/report.ts";
+
+export const followForceFlag = Effect.fnUntraced(
+  function* (peer: PeerConfig, isForced: boolean, tell: (notice: string) => void) {
+    const used = join(peer.data, "force-new-cluster");
+    const onDisk = <Result>(work: () => Result) => Effect.try({ try: work, catch: errorMessage });
+    if (!isForced) return yield* onDisk(() => rmSync(used, { force: true }));
+    if (yield* onDisk(() => isThere(used)))
+      return tell(
+        "--force-new-cluster is ignored, because the last start had it too; to use it again, start once without it",
+      );
+    const names = yield* onDisk(() => nodeFiles().list(peer.data));
+    if (names.some((name) => /^(node-\d+|former|recovery\.ready)$/.test(name))) {
+      const { findings, backup, target, former } = yield* planRecovery({ peer });
+      for (const line of showFindings(findings)) tell(line);
+      const made = yield* writeNewCluster(backup, target, { former, mayReplaceRunning: true });
+      for (const line of showKept(made)) tell(line);
+      tell("this member is now the only one; add the others with `etcdctl member add`");
+    } else tell("--force-new-cluster is ignored, because this member has no data");
+    yield* onDisk(() => (nodeFiles().createFolder(peer.data), writeWholeFile(used, "")));
+  },
+  Effect.mapError((failure) => new ProgramError({ message: `--force-new-cluster: ${errorMessage(failure)}` })),
+);

@@ -1,0 +1,10 @@
+/** A machine of a user. The nodes import this module. */
+import { defineMachine } from "@synod/machines";
+
+export const account = defineMachine(import.meta, {
+  name: "account",
+  version: 1,
+  initial: () => ({ cents: 0 }),
+  commands: { pay: (state, cents: number) => (state.cents += cents) },
+  queries: {},
+});

@@ -1,0 +1,140 @@
+/**
+ * Turns a backup into the data folders of a new cluster that takes the place of the old one. Its name, configuration and
+ * certificates stay, so clients need no change. It is a later generation, which the old nodes cannot join.
+ */
+import { writeGeneration, type Plan } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import { attempt } from "@synod/cluster/internal";
+import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/parts";
+import { encodeMembership, majority, membershipOf, unchanged } from "@synod/protocol";
+import { firstMemberships, type Configuration } from "@synod/protocol/multi";
+import { lockFolder } from "@synod/storage";
+import { showPlace } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import { join } from "node:path";
+import type { Backup } from "../backup/backup-file.ts";
+import { writeFirstState } from "../backup/first-state.ts";
+import { keepsMemberships } from "../backup/memberships.ts";
+import { optionsOf, type NodeError } from "../node.ts";
+import { writeRecoveredPeer } from "../peers/peer-folder.ts";
+import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
+import { nodeAt } from "./former-nodes.ts";
+import { nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
+import { foldersOf, keysOf, settingsOf, type Target } from "./target.ts";
+
+export interface NewClusterOptions {
+  /** Further addresses of old nodes. The new cluster stops nodes that reappear there. */
+  readonly former?: readonly string[];
+  /** By default, nothing is written while a node of the old cluster runs. */
+  readonly mayReplaceRunning?: boolean | undefined;
+  readonly onProgress?: ((text: string) => void) | undefined;
+}
+
+export interface NewGeneration {
+  readonly cluster: string;
+  readonly generation: number;
+  /** For each new data folder, where its earlier contents are now; undefined if it had none. */
+  readonly folders: readonly { readonly node: number; readonly data: string; readonly kept: string | undefined }[];
+}
+
+/** Each node calls these addresses every second. */
+const maxFormer = 32;
+
+/** Deletes nothing, and can be repeated after an interruption. A data folder may be missing, but must not be in use. */
+export const writeNewCluster = Effect.fnUntraced(function* (
+  backup: Backup,
+  target: Target,
+  { former: told = [], mayReplaceRunning = false, onProgress }: NewClusterOptions = {},
+) {
+  const isPeer = "peer" in target;
+  const nodes = isPeer ? [{ node: 1, data: target.peer.data }] : target.nodes;
+  const { machine } = settingsOf(target);
+  const { plan } = yield* checkOptions(isPeer ? { nodes: 1, ...(machine && { machine }) } : optionsOf(target.nodes[0]));
+  const machineName = yield* loadMachineName(machine ?? keyValueModule);
+  const memberships = yield* membershipsOf(
+    plan,
+    nodes.map(({ node }) => node),
+  );
+  const old = (yield* Effect.forEach(foldersOf(target), lockAndRead)).flat();
+  const cluster = isPeer ? (old[0]?.marker.cluster ?? backup.about.cluster) : target.nodes[0].cluster;
+  const known = [...addressesOf(target), ...told, ...old.flatMap(({ addresses }) => addresses)];
+  const former = [...new Set(known)].filter((each) => !each.includes(".invalid:")).slice(0, maxFormer);
+  if (!mayReplaceRunning) yield* requireStopped(target, cluster, former);
+  // The slot comes from the clock, which may be behind that of an earlier recovery.
+  const latest = Math.max(0, ...old.map((each) => each.generation));
+  const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
+
+  let snapshots: string | undefined;
+  for (const { node, data } of nodes) {
+    const unfinished = yield* attempt(data, () => beginSwap(data));
+    const path = isPeer ? join(unfinished, "node-1") : unfinished;
+    const { folder } = yield* Effect.scoped(openFolder(path, plan, machineName, { cluster, node, isNew: true }));
+    const written = yield* writeFirstState({
+      ...{ backup: { ...backup, restoredSlot: generation }, folder, node, plan, machine: machineName, memberships },
+      sameAs: snapshots,
+      onProgress: (sizeBytes) => onProgress?.(`writing ${data}: ${Math.round(sizeBytes / 2 ** 20)} MiB`),
+    });
+    snapshots ??= written;
+    yield* attempt(data, () => {
+      writeGeneration(path, { generation, former });
+      if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation });
+    });
+    // An interruption is noticed here.
+    yield* Effect.yieldNow;
+  }
+  const swap = ({ node, data }: (typeof nodes)[number]) =>
+    attempt(data, () => ({ node, data, kept: commitSwap(data) }));
+  return { cluster, generation, folders: yield* Effect.uninterruptible(Effect.forEach(nodes, swap)) };
+}, Effect.scoped) satisfies (...all: never) => Effect.Effect<NewGeneration, NodeError>;
+
+/** A damaged folder is set aside like any other, so it is left out here. */
+const lockAndRead = Effect.fnUntraced(function* (data: string) {
+  yield* Effect.acquireRelease(
+    attempt(data, () => lockFolder(data)),
+    (lock) => Effect.sync(() => lock.release()),
+  );
+  const paths = yield* attempt(data, () => (finishSwap(data), nodeFoldersIn(data)));
+  const found = yield* Effect.forEach(paths, (path) => Effect.orElseSucceed(readNodeFolder(path), () => undefined));
+  return found.filter((each): each is NodeFolder => each !== undefined);
+});
+
+function addressesOf(target: Target): readonly string[] {
+  if ("peer" in target) return (target.peer.peers ?? []).map(showPlace);
+  return target.nodes
+    .flatMap(({ nodes, joined = {}, advertise }) => [advertise, ...Object.values(nodes), ...Object.values(joined)])
+    .map(showPlace);
+}
+
+/** Otherwise, a trial with a copy of a folder would stop the real cluster. */
+const requireStopped = Effect.fnUntraced(function* (target: Target, cluster: string, addresses: readonly string[]) {
+  const tls = yield* attempt(settingsOf(target).data, () => keysOf(target));
+  const found = yield* Effect.promise(() => Promise.all(addresses.map((each) => nodeAt(each, { cluster, tls }))));
+  const running = found.flatMap((each, index) => (each ? [`node ${each.node} at ${addresses[index]}`] : []));
+  if (running.length === 0) return;
+  const message = `the old cluster still runs ${running.join(" and ")}; stop all its nodes first, because they may have newer writes`;
+  return yield* new ConfigurationError({ message });
+});
+
+/** The history of memberships that makes exactly these nodes the members. */
+function membershipsOf(plan: Plan, members: readonly number[]): Effect.Effect<Uint8Array, ConfigurationError> {
+  const firstNodes = plan.nodes.map(({ node }) => node);
+  if (members.length === firstNodes.length && firstNodes.every((node) => members.includes(node)))
+    return Effect.succeed(unchanged);
+  const refuse = (why: string) =>
+    Effect.fail(
+      new ConfigurationError({ message: `a cluster of ${plan.protocol} needs ${why}; got ${members.join(", ")}` }),
+    );
+  if (!keepsMemberships(plan)) return refuse(`all its nodes ${firstNodes.join(", ")}`);
+  const first = firstMemberships(plan.configuration as Configuration);
+  const { quorums, auxiliaries, highest } = first.latest.membership;
+  const isSameSize = members.length === firstNodes.length;
+  if (auxiliaries.length > 0 && !(isSameSize && auxiliaries.every((node) => members.includes(node))))
+    return refuse(`${firstNodes.length} nodes, among them the witness ${auxiliaries.join(" and ")}`);
+  const ordered = [...members.filter((node) => !auxiliaries.includes(node)), ...auxiliaries];
+  const next = membershipOf(ordered, isSameSize ? quorums : majority(members.length), {
+    number: 1,
+    auxiliaries,
+    highest,
+  });
+  return Effect.succeed(first.chosen(1, encodeMembership(next)).bytes);
+}

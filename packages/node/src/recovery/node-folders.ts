@@ -1,0 +1,39 @@
+/** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
+import { readGeneration } from "@synod/actors";
+import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
+import { isThere, nodeFiles, readIfThere } from "@synod/storage";
+import { readPlace } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import { join } from "node:path";
+import { readJson } from "../peers/peer-state.ts";
+
+export interface NodeFolder {
+  readonly path: string;
+  readonly marker: Marker;
+  readonly node: number;
+  readonly generation: number;
+  /** The addresses of the nodes that it has known, also in earlier generations. */
+  readonly addresses: readonly string[];
+}
+
+/** The data folder itself, or those of a peer's present and previous node. */
+export function nodeFoldersIn(data: string): readonly string[] {
+  if (isThere(join(data, "cluster.json"))) return [data];
+  const inner = nodeFiles()
+    .list(data)
+    .filter((name) => /^(node-\d+|former)$/.test(name));
+  return inner.map((name) => join(data, name)).filter((path) => isThere(join(path, "cluster.json")));
+}
+
+/** Undefined unless it is the complete folder of a single node. */
+export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
+  const marker = yield* readMarker(path);
+  const node = marker?.node;
+  if (marker === undefined || node === undefined || marker.unfinished === true) return undefined;
+  return yield* attempt(path, (): NodeFolder => {
+    const { generation = 0, former = [] } = readGeneration(path) ?? {};
+    const places = Object.values<unknown>(Object(readJson(readIfThere(join(path, "places.json")))));
+    const addresses = [...places, ...former].filter((each) => readPlace(each) !== undefined).map(String);
+    return { path, marker, node, generation: generation === "open" ? 0 : generation, addresses };
+  });
+});

@@ -1,0 +1,154 @@
+/** Finds out what a new cluster can take from the folders of survivors, and what may be lost. */
+import { keyValueModule } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
+import { checkOptions, loadMachineIdentity } from "@synod/cluster/parts";
+import { encodeHistory, readHistory, StoreError, StoreWithMachines, type Replica } from "@synod/machines/internal";
+import { isFormer, isPhase1Quorum, membersAmong } from "@synod/protocol";
+import { errorMessage } from "@synod/storage";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import { resolve } from "node:path";
+import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
+import type { NodeError } from "../node.ts";
+import { loadMachine, replay, revisionOf, type Replayed } from "./replay.ts";
+import { findSurvivors, readSurvivor } from "./survivors.ts";
+import { foldersOf, settingsOf, type Target } from "./target.ts";
+
+export interface RecoveryOptions {
+  /** The data folders of the survivors; by default those of the target. */
+  readonly from?: readonly string[];
+  /** Whether to leave out the nodes of the target that had been removed from the cluster. */
+  readonly dropsRemoved?: boolean;
+  readonly onProgress?: (text: string) => void;
+}
+
+export interface Findings extends Pick<Replayed, "confirmed" | "gaps" | "skippedRequests"> {
+  readonly cluster: string;
+  readonly survivors: readonly { readonly node: number; readonly folder: string; readonly lastSlot: number }[];
+  /** The members whose data is not among the survivors. */
+  readonly lostNodes: readonly number[];
+  /** Whether every acknowledged write had reached one of the survivors. */
+  readonly isComplete: boolean;
+  /** The end of the recovered state, with the time of its last write that has one, in milliseconds since 1970. */
+  readonly last: { readonly slot: number; readonly revision: number | undefined; readonly atMs: number | undefined };
+  /** The changes of keys after `confirmed`; undefined if the store has no history of them. */
+  readonly unconfirmed: readonly Change[] | undefined;
+  readonly warnings: readonly string[];
+}
+
+interface Change {
+  readonly revision: number;
+  readonly kind: "put" | "delete";
+  readonly key: string;
+}
+
+/** The arguments of `writeNewCluster`, and what to tell the operator first. */
+export interface Recovery {
+  readonly findings: Findings;
+  readonly backup: Backup;
+  readonly target: Target;
+  readonly former: readonly string[];
+}
+
+export const planRecovery = Effect.fnUntraced(function* (
+  target: Target,
+  { from = [], dropsRemoved = false, onProgress = () => undefined }: RecoveryOptions = {},
+): Effect.fn.Return<Recovery, NodeError, Scope.Scope> {
+  const warnings: string[] = [];
+  const warn = (warning: string): void => void warnings.push(warning);
+  const named = from.map((folder) => resolve(folder));
+  const folders = yield* findSurvivors(named.length > 0 ? named : foldersOf(target), named.length > 0, warn);
+  const [{ path, marker }] = folders;
+  const { cluster, protocol, nodes } = marker;
+  const { machine: own, machines } = settingsOf(target);
+  const { name, version } = yield* loadMachineIdentity(own ?? keyValueModule);
+  if (!["multi", "cheap"].includes(protocol))
+    return yield* refuse(
+      `${path}: only multi and cheap can be recovered from a survivor, not ${protocol}; restore a backup`,
+    );
+  if ("nodes" in target && target.nodes[0].cluster !== cluster)
+    return yield* refuse(
+      `${path} belongs to the cluster ${cluster}, and the configuration to ${target.nodes[0].cluster}`,
+    );
+  if (name !== marker.machine)
+    return yield* refuse(`${path} has the state of ${marker.machine}, not of ${name}; name it with --machine-module`);
+  if (own !== undefined) for (const each of folders) yield* requireVersion(each.path, version);
+
+  const plan = yield* planOf(protocol, nodes, marker.quorums);
+  const survivors = yield* Effect.forEach(folders, (folder) =>
+    attempt(folder.path, () => (onProgress(`reading the log in ${folder.path}`), readSurvivor(folder, plan, warn))),
+  );
+  const { replica, memberships, ...losses } = yield* Effect.tryPromise({
+    async try(signal) {
+      const machine = await loadMachine(own ?? storeModuleOf(plan, cluster), machines);
+      return replay(survivors, { plan, machine, signal, warn, onProgress });
+    },
+    catch: (cause) => new ConfigurationError({ message: `${path}: ${errorMessage(cause)}`, cause }),
+  });
+  const { membership } = memberships.latest;
+  const whole = survivors.filter(({ isDamaged }) => !isDamaged).map(({ node }) => node);
+  const periods = memberships.periodsFrom(losses.confirmed.slot + 1).map((period) => period.membership);
+  const slot = replica.appliedSlot;
+  const marks = replica.machine instanceof StoreWithMachines ? replica.machine.marks : undefined;
+  return {
+    findings: {
+      ...{ cluster, ...losses, warnings },
+      survivors: survivors.map((each) => ({ node: each.node, folder: each.path, lastSlot: each.log.log.highest })),
+      lostNodes: membership.members.filter((member) => !survivors.some(({ node }) => node === member)),
+      isComplete:
+        losses.gaps.length === 0 && periods.every((each) => isPhase1Quorum(each.quorums, membersAmong(each, whole))),
+      last: { slot, revision: revisionOf(replica), atMs: marks?.at(-1)?.atMs },
+      unconfirmed: changesAfter(replica, losses.confirmed.revision),
+    },
+    backup: {
+      about: { cluster, machine: name, slot, ...(version !== undefined && { version }) },
+      restoredSlot: restoredSlotOf(slot, Date.now()),
+      state: () => replica.snapshot(),
+    },
+    target: dropsRemoved ? without(target, (node) => isFormer(membership, node)) : target,
+    former: survivors.flatMap(({ addresses }) => addresses),
+  };
+}, Effect.scoped);
+
+/** Only quorums that are not the default are passed on, because those of `cheap` may have weights. */
+const planOf = Effect.fnUntraced(function* (
+  protocol: string,
+  nodes: number,
+  quorums: Readonly<Record<string, number>>,
+) {
+  const { plan } = yield* checkOptions({ protocol, nodes });
+  const isDefault = Object.entries(quorums).every(([name, size]) => plan.quorums[name] === size);
+  return isDefault ? plan : (yield* checkOptions({ protocol, nodes, quorums })).plan;
+});
+
+function without(target: Target, isRemoved: (node: number) => boolean): Target {
+  if ("peer" in target) return target;
+  const [first, ...others] = target.nodes.filter(({ node }) => !isRemoved(node));
+  return first === undefined ? target : { nodes: [first, ...others] };
+}
+
+function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {
+  if (revision === undefined) return undefined;
+  const changes: Change[] = [];
+  try {
+    for (let from = { slot: revision + 1, index: 0 }; ;) {
+      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      encodeHistory(query, { key: new Uint8Array(0), end: Uint8Array.of(0), from, isContinued: true });
+      machine.query(new ByteReader(query.view()), reply);
+      const page = readHistory(new ByteReader(reply.view()));
+      if (page.changes.length === 0) return changes;
+      for (const { revision: at, kind, record } of page.changes)
+        changes.push({ revision: at, kind, key: Buffer.from(record.key).toString() });
+      from = page.next;
+    }
+  } catch (failure) {
+    if (failure instanceof StoreError) return undefined;
+    throw failure;
+  }
+}
+
+function refuse(message: string): ConfigurationError {
+  return new ConfigurationError({ message });
+}

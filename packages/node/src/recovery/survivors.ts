@@ -1,0 +1,94 @@
+/** Reads the folders of the nodes that have survived, without changing their data. */
+import { roleFolder, type AnyMessage, type Plan } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import { attempt } from "@synod/cluster/internal";
+import { SurvivingLog } from "@synod/protocol/internal";
+import { asEntry, type Message } from "@synod/protocol/multi";
+import { errorMessage, lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { ByteReader, newCodec } from "@synod/wire";
+import * as Effect from "effect/Effect";
+import { join } from "node:path";
+import { finishInterruptedSwap } from "./folder-swap.ts";
+import { nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
+
+export interface Survivor extends NodeFolder {
+  readonly log: SurvivingLog;
+  readonly isDamaged: boolean;
+  /** The folder of its snapshots. */
+  readonly snapshots: string;
+}
+
+/**
+ * The folders of the latest generation, locked until the scope closes.
+ *
+ * @param mustHaveData whether each data folder must have a node
+ */
+export const findSurvivors = Effect.fnUntraced(function* (
+  folders: readonly string[],
+  mustHaveData: boolean,
+  warn: (warning: string) => void,
+) {
+  const found: NodeFolder[] = [];
+  for (const data of new Set(folders)) {
+    const paths = yield* attempt(data, () => (finishInterruptedSwap(data), nodeFoldersIn(data)));
+    if (paths.length === 0 && mustHaveData) return yield* refuse(`${data}: expected the data folder of a node or peer`);
+    if (paths.length > 0) yield* lock(data);
+    for (const path of paths) {
+      const folder = yield* Effect.catch(readNodeFolder(path), (failure) => Effect.succeed(errorMessage(failure)));
+      if (typeof folder === "object") found.push(folder);
+      else warn(`${path} is left out: ${folder ?? "it is not the complete folder of a single node"}`);
+    }
+  }
+  const [first, ...others] = found.toSorted((one, other) => other.generation - one.generation);
+  if (first === undefined)
+    return yield* refuse(
+      `no node has usable data in ${folders.join(" or ")}; name the folder of a survivor with --from, or restore a backup`,
+    );
+  const stranger = others.find(({ marker }) => marker.cluster !== first.marker.cluster);
+  if (stranger !== undefined) return yield* refuse(`${stranger.path} belongs to another cluster than ${first.path}`);
+  for (const { path } of others.filter(({ generation }) => generation < first.generation))
+    warn(`${path} is left out: it is from before the recovery that made ${first.path}`);
+  return [first, ...others.filter(({ generation }) => generation === first.generation)] as const;
+});
+
+/** A failing disk is often mounted read-only. No node runs on it then, so it needs no lock. */
+function lock(data: string) {
+  const take = () => {
+    try {
+      return lockFolder(data);
+    } catch (failure) {
+      if (failure instanceof StorageError && failure.reason !== "in-use") return undefined;
+      throw failure;
+    }
+  };
+  return Effect.acquireRelease(attempt(data, take), (held) => Effect.sync(() => held?.release()));
+}
+
+/** @throws StorageError */
+export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warning: string) => void): Survivor {
+  const cluster = { path: folder.path, cluster: folder.marker.cluster };
+  const acceptor = roleFolder(cluster, folder.node, "acceptor");
+  const codec = newCodec<AnyMessage>(layout);
+  const log = new SurvivingLog();
+  let isDamaged = false;
+  salvageLog(
+    join(acceptor.folder, "log"),
+    acceptor.owner,
+    (record) => log.restore(asEntry(codec.decode(new ByteReader(record)) as Message)),
+    ({ message }) => {
+      isDamaged = true;
+      log.lose();
+      warn(`a part of a log is lost: ${message}`);
+    },
+  );
+  return {
+    ...folder,
+    log,
+    isDamaged,
+    snapshots: join(roleFolder(cluster, folder.node, "learner").folder, "snapshots"),
+  };
+}
+
+function refuse(message: string): ConfigurationError {
+  return new ConfigurationError({ message });
+}

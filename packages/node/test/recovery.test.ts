@@ -1,0 +1,136 @@
+/** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
+import { addressOf, unchanged } from "@synod/protocol";
+import { layout, type Entry } from "@synod/protocol/multi";
+import { encodeDue } from "@synod/replica/internal";
+import { FileLog } from "@synod/storage";
+import { encodePut } from "@synod/store";
+import { ByteWriter, newCodec } from "@synod/wire";
+import * as Effect from "effect/Effect";
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
+import { planRecovery, writeNewCluster } from "../src/internal.ts";
+import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
+import { newFolder } from "./folders.ts";
+
+const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
+// Nothing can listen at port 0.
+const place = { host: "127.0.0.1", port: 0 };
+
+const put = (key: string) => encodeDue(addressOf("learner", 1), [(command) => encodePut(command, key, "")]);
+const accept = (slot: number, ballot: number, key: string, commitPoint = 0): Entry => ({
+  ...{ kind: "Accept", slot, ballot, commitPoint },
+  value: put(key),
+});
+
+/** A node whose acceptor has logged these segments. */
+async function nodeWith(node: number, ...segments: readonly (readonly Entry[])[]): Promise<NodeConfig> {
+  const config: NodeConfig = {
+    ...{ cluster, node, data: join(newFolder(), "data"), joining: false, protocol: "multi", tls: "plain" },
+    ...{ nodes: { 1: place, 2: place, 3: place }, listen: place, advertise: place, observe: place },
+    clients: { tokens: [] },
+  };
+  await Effect.runPromise(makeNodeFolder(config));
+  const log = new FileLog(logOf(config), `${cluster} node ${node} acceptor`);
+  log.recover(() => undefined);
+  for (const [index, entries] of segments.entries()) {
+    if (index > 0) log.rotate([]);
+    for (const entry of entries) {
+      const writer = new ByteWriter();
+      newCodec(layout).encode(writer, entry);
+      log.append(writer.view(), 0);
+    }
+  }
+  log.sync((failure) => expect(failure).toBeUndefined());
+  log.close();
+  return config;
+}
+
+const logOf = ({ data, node }: NodeConfig): string => join(data, `node-${node}`, "acceptor", "log");
+const plan = (...nodes: [NodeConfig, ...NodeConfig[]]) => Effect.runPromise(planRecovery({ nodes }));
+
+async function unconfirmedKeys(...nodes: [NodeConfig, ...NodeConfig[]]) {
+  return (await plan(...nodes)).findings.unconfirmed?.map(({ key }) => key);
+}
+
+test("one survivor gives all that it accepted, and names what it does not know to be chosen", async () => {
+  const { findings } = await plan(await nodeWith(3, [accept(1, 1, "a"), accept(2, 1, "b", 1), accept(3, 1, "c", 1)]));
+  expect(findings).toMatchObject({ isComplete: false, lostNodes: [1, 2], gaps: [], confirmed: { slot: 1 } });
+  expect(findings.unconfirmed?.map(({ kind, key }) => `${kind} ${key}`)).toEqual(["put b", "put c"]);
+});
+
+test("several survivors fill each other's gaps, and the highest ballot wins in any order", async () => {
+  const one = await nodeWith(1, [accept(1, 1, "a"), accept(2, 1, "outvoted"), accept(4, 1, "d")]);
+  const two = await nodeWith(2, [accept(2, 2, "b"), accept(3, 2, "c")]);
+  expect((await plan(one)).findings.gaps).toEqual([[3, 3]]);
+  expect(await unconfirmedKeys(one, two)).toEqual(["a", "b", "c", "d"]);
+  expect(await unconfirmedKeys(two, one)).toEqual(["a", "b", "c", "d"]);
+  expect((await plan(one, two)).findings).toMatchObject({ isComplete: true, lostNodes: [3], gaps: [] });
+});
+
+test("a value that was learned as chosen wins against a vote with a higher ballot than its own", async () => {
+  const chosen: Entry = { kind: "Chosen", from: 2, values: [{ value: put("chosen") }], trimmedThrough: 0 };
+  const learned = await nodeWith(1, [accept(3, 9, "c"), chosen]);
+  const voted = await nodeWith(2, [accept(1, 1, "a"), accept(2, 1, "outvoted")]);
+  expect(await unconfirmedKeys(voted, learned)).toEqual(["a", "chosen", "c"]);
+});
+
+test("a damaged segment is named, and the later ones are still taken", async () => {
+  const node = await nodeWith(1, [accept(1, 1, "a")], [accept(2, 1, "lost", 1)], [accept(3, 1, "c", 2)]);
+  const file = readdirSync(logOf(node))
+    .map((name) => join(logOf(node), name))
+    .find((path) => readFileSync(path).includes("lost"));
+  writeFileSync(file ?? "", readFileSync(file ?? "", "latin1").replace("lost", "LOST"), "latin1");
+  const { findings } = await plan(node, await nodeWith(2));
+  expect(findings).toMatchObject({
+    isComplete: false,
+    gaps: [[2, 2]],
+    warnings: [expect.stringContaining(file ?? "")],
+  });
+  expect(findings.unconfirmed?.map(({ key }) => key)).toEqual(["a", "c"]);
+});
+
+test("a survivor without the beginning of the state is refused", async () => {
+  const node = await nodeWith(1, [{ kind: "Trim", slot: 5, memberships: unchanged }, accept(6, 1, "f")]);
+  await expect(plan(node)).rejects.toThrow("neither a snapshot nor the beginning of the log");
+});
+
+test("a recovery that was interrupted between two nodes can be repeated, and each generation is later", async () => {
+  const nodes = [await nodeWith(1), await nodeWith(2, [accept(1, 1, "a")]), await nodeWith(3)] as const;
+  const recover = async () => {
+    const { backup, target, findings } = await plan(...nodes);
+    // A clock that was set back must not matter.
+    const made = await Effect.runPromise(writeNewCluster({ ...backup, restoredSlot: 1000 }, target));
+    return { ...made, findings };
+  };
+  const first = await recover();
+  const { data } = nodes[0];
+  renameSync(data, `${data}-new`);
+  cpSync(join(`${data}-new`, "before-recovery-1"), data, { recursive: true });
+  mkdirSync(join(data, "recovery.new", "node-1"), { recursive: true });
+  const second = await recover();
+  expect(second.findings.survivors.map(({ node }) => node)).toEqual([2, 3]);
+  expect(second.findings.last.revision).toBeGreaterThan(first.findings.last.revision ?? Infinity);
+  expect(second.generation).toBeGreaterThan(first.generation);
+  expect(second.folders[1]?.kept).toBe(join(nodes[1].data, "before-recovery-2"));
+});
+
+test.each([
+  ["before the first move", ["cluster.json", "node-1", "recovery.ready/old/"], ["cluster.json", "node-1"]],
+  ["among the old files", ["node-1", "recovery.ready/old/cluster.json"], ["cluster.json", "node-1"]],
+  ["among the new files", ["before-recovery-1/cluster.json", "before-recovery-1/node-1"], ["node-1"]],
+])("a swap of folders that a crash has stopped %s is finished at the next start", (_when, old, waiting) => {
+  const data = newFolder();
+  const write = (path: string, text: string): void => {
+    mkdirSync(join(data, `${path}x`, ".."), { recursive: true });
+    if (!path.endsWith("/")) writeFileSync(join(data, path), text);
+  };
+  const names = ["cluster.json", "node-1"];
+  for (const path of old) write(path, "old");
+  for (const name of names) write(waiting.includes(name) ? `recovery.ready/${name}` : name, "new");
+  finishInterruptedSwap(data);
+  const read = (folder: string) => names.map((name) => readFileSync(join(data, folder, name), "utf8"));
+  expect([...read(""), ...read("before-recovery-1")]).toEqual(["new", "new", "old", "old"]);
+  expect(readdirSync(data)).not.toContain("recovery.ready");
+});
