@@ -165,6 +165,15 @@ groups:
             Snapshots are missing, on this node or on others that are down. Restart or replace these members, and check that the
             disks have room for a snapshot.
 
+      - alert: SynodBackupBehind
+        expr: max by (job) (synod_backup_behind_seconds) > 5 or max by (job) (synod_backup_writing) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The continuous backup is more than 5 seconds behind, or no node writes it.
+          action: >-
+            The leader's log and synod doctor give the reason, usually a full or unreachable target. Check that all nodes have the setting.
+
       - alert: SynodOverloaded
         expr: sum by (job, instance) (rate(synod_client_refusals_total{reason="overloaded"}[5m])) > 0
         for: 5m

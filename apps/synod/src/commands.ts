@@ -27,6 +27,7 @@ const groups = [
     names: ["restore-prefix"],
     open: async () => [(await import("./history/restore-command.ts")).restorePrefixCommand],
   },
+  { names: ["backup"], open: async () => [(await import("./backup/command.ts")).backupCommand] },
   { names: ["import", "export"], open: async () => (await import("./etcd/copy-commands.ts")).copyCommands },
   {
     names: ["reset-accounts"],

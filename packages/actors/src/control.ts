@@ -2,6 +2,7 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
+import type { LogRecords } from "@synod/machines/internal";
 import type { QuotaWish } from "@synod/store/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage";
@@ -115,6 +116,19 @@ export interface ThreadReport {
   readonly network: NetworkReport | undefined;
 }
 
+/** What a continuous backup needs from the thread of its node. */
+export interface TailReport {
+  /** The node that leads, or 0. */
+  readonly leader: number;
+  /** The last applied slot, and the revision after it. */
+  readonly slot: number;
+  readonly revision: number;
+  /** The slot and the size of the node's newest snapshot. */
+  readonly snapshotSlot: number;
+  readonly snapshotBytes: number;
+  readonly records: LogRecords | undefined;
+}
+
 /** The calls of a supervisor to a worker thread. */
 export interface WorkerControl {
   /** Opens the storage of a node and restores its roles. They take part when this has returned. */
@@ -126,6 +140,8 @@ export interface WorkerControl {
   report(): readonly ThreadReport[];
   /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
   snapshot(): Promise<void>;
+  /** Includes the applied values after a slot, if they have at least `minBytes`. */
+  tail(after: number, minBytes: number): TailReport;
   /** Sends the answer to a question of a client, over the network. */
   answer(client: Endpoint, text: string): void;
   /** Uses these keys for new connections. */
@@ -185,6 +201,8 @@ export type NoticeEvent =
   | "snapshotRefused"
   | "certificate"
   | "observe"
+  | "backup"
+  | "backupFailed"
   | "stopped"
   | "removed"
   | "clock"

@@ -1,5 +1,6 @@
 /** Imports the modules with defined machines into a worker thread. */
 import { setDefinitionLoader, type MachineDefinition } from "@synod/machines/internal";
+import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
 import { importMachine } from "./machine-module.ts";
 
@@ -21,6 +22,8 @@ export async function importDefinitions(modules: readonly DefinitionsModule[]): 
     previous = imported;
     found.push(...(await imported));
   }
+  // A command that reads data with these machines may start a client afterwards.
+  if (isMainThread) setDefinitionLoader(undefined);
   return newestOf(found);
 }
 

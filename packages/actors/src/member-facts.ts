@@ -39,6 +39,11 @@ export class MemberFacts {
     return greeted === undefined ? [this.own] : this.#members.map((node) => greeted.get(node) ?? this.#assumed);
   }
 
+  /** The revision of this node's store; 0 if it has none. */
+  get revision(): number {
+    return this.#machine instanceof StoreWithMachines ? (this.#machine.store.revisions?.current ?? 0) : 0;
+  }
+
   /** The replica of this node runs this machine, and its cluster began with these members. */
   runs(machine: StateMachine, first: readonly number[] | undefined): void {
     this.#machine = machine;

@@ -14,6 +14,7 @@ import type {
   MachineModule,
   RoleRecovery,
   RoleReport,
+  TailReport,
   ThreadReport,
   WorkerMessage,
 } from "./control.ts";
@@ -142,6 +143,11 @@ export class Supervisor {
   readonly snapshot: Effect.Effect<void, ActorError> = Effect.suspend(() =>
     Effect.forEach(this.#threads(), ([, { snapshot }]) => snapshot, { discard: true }),
   );
+
+  /** See `WorkerControl.tail`, for a node on a network. Undefined while its thread does not run. */
+  tail(after: number, minBytes: number): Effect.Effect<TailReport | undefined, ActorError> {
+    return this.#threads()[0]?.[1].tail(after, minBytes) ?? Effect.undefined;
+  }
 
   /** Ends the threads of a node, or of one of its roles, immediately, as a crash would. */
   readonly kill = Effect.fnUntraced({ self: this }, function* (this: Supervisor, node: number, role?: NodeRole) {

@@ -9,7 +9,14 @@ import type * as Scope from "effect/Scope";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { TlsKeys } from "@synod/transports/network";
-import type { RoleRecovery, ThreadReport, WorkerControl, WorkerMessage, WorkerSettings } from "./control.ts";
+import type {
+  RoleRecovery,
+  TailReport,
+  ThreadReport,
+  WorkerControl,
+  WorkerMessage,
+  WorkerSettings,
+} from "./control.ts";
 import { ActorError } from "./errors.ts";
 import { messageOf, WorkerHandle } from "./worker-handle.ts";
 
@@ -22,6 +29,7 @@ export interface ActorThread {
   readonly report: Effect.Effect<readonly ThreadReport[], ActorError>;
   /** Makes each learner write a snapshot of everything applied so far. */
   readonly snapshot: Effect.Effect<void, ActorError>;
+  readonly tail: (after: number, minBytes: number) => Effect.Effect<TailReport, ActorError>;
   /** Sends the answer to a question of a client. */
   readonly answer: (client: Endpoint, text: string) => Effect.Effect<void, ActorError>;
   /** Makes another member the leader, if this node on a network leads. */
@@ -86,6 +94,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     disconnect: (endpoint) => ask((remote) => remote.disconnect(endpoint)),
     report: ask((remote) => remote.report()),
     snapshot: ask((remote) => remote.snapshot()),
+    tail: (after, minBytes) => ask((remote) => remote.tail(after, minBytes)),
     answer: (client, text) => ask((remote) => remote.answer(client, text)),
     renew: (tls) => ask((remote) => remote.renew(tls)),
     handOver: ask((remote) => remote.handOver()),

@@ -1,6 +1,7 @@
 /** The script of a worker thread. The supervisor tells it over comlink which roles to run. */
-import { addressOf, type Address, type AnyMessage } from "@synod/protocol";
+import { addressOf, type Address, type AnyMessage, type NodeRole, type RoleStatus } from "@synod/protocol";
 import { AppliedValues, Host } from "@synod/driver";
+import { LogTail } from "@synod/machines/internal";
 import type { StorageError } from "@synod/storage";
 import { MessagePortTransport } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
@@ -26,6 +27,7 @@ const settings: ThreadSettings = workerData;
 const ports = new MessagePortTransport({ bell: settings.bell });
 /** Records the applied commands, to compare them with those of other nodes. */
 const applied = settings.network && new AppliedValues();
+const tail = settings.network?.tailBytes === undefined ? undefined : new LogTail(settings.network.tailBytes);
 const facts = new MemberFacts(settings.quota, settings.network && settings.node, settings.network?.isPeer);
 const link = settings.network && (await openLink(settings.network));
 const transport = link?.transport ?? ports;
@@ -55,7 +57,12 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
 
 const parts: ThreadParts = {
   ...{ protocol, host, pulse, codec, facts },
-  applied: applied && ((slot, value) => applied.add(slot, value)),
+  applied:
+    applied &&
+    ((slot, value) => {
+      applied.add(slot, value);
+      tail?.add(slot, value, facts.revision, Date.now());
+    }),
   members: (members) => {
     facts.setMembers(members);
     link?.setMembers(members);
@@ -76,15 +83,20 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     protocol: settings.protocol,
     facts,
     notify: (message) => notify(settings.node, message),
-    statusOf: (role) =>
-      nodes
-        .get(settings.node)
-        ?.actors.find((actor) => actor.role === role)
-        ?.status() ?? {},
+    statusOf,
     ...(applied && { applied }),
     outdated: (failure) => stopRoles(failure, ({ role }) => !protocol.forgetful.includes(role)),
     differs: (failure) => stopRoles(failure, () => true),
   });
+}
+
+function statusOf(role: NodeRole): RoleStatus {
+  return (
+    nodes
+      .get(settings.node)
+      ?.actors.find((actor) => actor.role === role)
+      ?.status() ?? {}
+  );
 }
 
 /** Stops the roles for which `mustStop` returns true. */
@@ -139,6 +151,18 @@ const control: WorkerControl = {
     const learners = [...nodes.values()].flatMap(({ actors }) => actors.filter(({ role }) => role === "learner"));
     if (learners.length === 0 && link !== undefined) throw new Error("the learner of this node does not run");
     await Promise.all(learners.map(freshSnapshot));
+  },
+  tail(after, minBytes) {
+    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0 } = statusOf("learner");
+    const status = {
+      leader: Number(statusOf("proposer")["leader"] ?? 0),
+      slot: Number(delivered),
+      snapshotSlot: Number(snapshotSlot),
+      snapshotBytes: Number(snapshotBytes),
+    };
+    const records = tail?.read(after, minBytes);
+    const moved = records === undefined ? [] : [records.bytes.buffer as ArrayBuffer];
+    return Comlink.transfer({ ...status, revision: facts.revision, records }, moved);
   },
   answer(client, text) {
     link?.answer(client, text);

@@ -11,3 +11,4 @@ export { keysFromSecret } from "./certificates/secret.ts";
 export { joinCluster, type JoinOptions } from "./peers/join.ts";
 export { etcdUrlOf, makeNodeFolder, Node, type NodeError, type NodeOptions, type NodeStatus } from "./node.ts";
 export * from "./observe/log-line.ts";
+export type { BackupStatus } from "./backup/continuous/writer.ts";

@@ -27,6 +27,7 @@ import * as Scope from "effect/Scope";
 import { dirname, join } from "node:path";
 import type { Backup } from "./backup/backup-file.ts";
 import { Backups } from "./backup/backups.ts";
+import { continuousBackup, defaultBufferBytes, type BackupStatus } from "./backup/continuous/writer.ts";
 import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
 import { RevokedOfNode } from "./certificates/revoked.ts";
@@ -71,6 +72,8 @@ export interface NodeStatus {
   /** When its certificate and the authority that signed it expire, in milliseconds since 1970; only with TLS. */
   readonly certificateEndsMs?: number | undefined;
   readonly authorityEndsMs?: number | undefined;
+  /** Undefined if the node has no continuous backup. */
+  readonly backup?: BackupStatus | undefined;
 }
 
 const abilities = [revisionsAbility, storeFormat];
@@ -167,6 +170,7 @@ export class Node implements AsyncDisposable {
       ),
       tls: keys,
       tokens: config.clients.tokens,
+      tailBytes: config.backup && (config.backup.bufferBytes ?? defaultBufferBytes),
     };
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.
     const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
@@ -203,18 +207,19 @@ export class Node implements AsyncDisposable {
     const caller = () => ({ cluster, tls: keys, generation: Number(generation) });
     for (const address of former.filter((each) => each !== network.advertise))
       yield* Effect.forkScoped(stopFormerNode(address, caller, (notice) => onNotice(notice, "different")));
+    const snapshots = {
+      about: { cluster, machine: machineName, ...(version === undefined ? {} : { version }) },
+      folder: join(roleFolder(kept.folder, node, "learner").folder, "snapshots"),
+      hasMemberships: keepsMemberships(plan),
+      makeSnapshot: () => runPromise(supervisor.snapshot),
+    };
     const backups = yield* Effect.acquireRelease(
-      Effect.sync(
-        () =>
-          new Backups({
-            about: { cluster, machine: machineName, ...(version === undefined ? {} : { version }) },
-            folder: join(roleFolder(kept.folder, node, "learner").folder, "snapshots"),
-            hasMemberships: keepsMemberships(plan),
-            makeSnapshot: () => runPromise(supervisor.snapshot),
-          }),
-      ),
+      Effect.sync(() => new Backups(snapshots)),
       (opened) => Effect.sync(() => opened.close()),
     );
+    const tail = (after: number, minBytes: number) => runPromise(supervisor.tail(after, minBytes));
+    observer.backup =
+      config.backup && (yield* continuousBackup(config.backup, { node, data, snapshots, tail, onNotice }));
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
     started.#quorum = config.quorums && plan.leastAcceptors;
@@ -245,7 +250,15 @@ export class Node implements AsyncDisposable {
     const { cluster, node, isPeer } = this.config;
     const roles = rolesOf(this.#supervisor.actors, await runPromise(this.#supervisor.report));
     const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observers.get(this)?.validity };
-    return { cluster, node, roles, abilities, etcd: etcdUrlOf(this.config), ...about };
+    return {
+      cluster,
+      node,
+      roles,
+      abilities,
+      etcd: etcdUrlOf(this.config),
+      ...about,
+      backup: observers.get(this)?.backup?.status,
+    };
   }
 
   /** Answers a question of a client to this node. Question and answer are JSON. */

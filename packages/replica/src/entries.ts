@@ -358,6 +358,22 @@ export function entryEnd(entry: ByteReader, value: Value, at: number): number | 
   return start + sizeBytes;
 }
 
+/** The headers of the entries of a value. Invalid entries are left out, as replicas skip them. */
+export function* headersOf(value: Value): Generator<EntryHeader, undefined> {
+  const entry = new ByteReader(value);
+  for (let at = entryEnd(entry, value, 0); at !== undefined; at = entryEnd(entry, value, at)) {
+    const header = new EntryHeader();
+    try {
+      header.read(entry);
+    } catch (failure) {
+      if (failure instanceof DecodeError) continue;
+      throw failure;
+    }
+    yield header;
+  }
+  return undefined;
+}
+
 /** The queries of a read, as their clients wrote them. */
 export function queriesOf(read: Uint8Array): readonly Uint8Array[] {
   const reader = new ByteReader(read, 8);

@@ -11,3 +11,5 @@ export { readSnapshotStart, replicaParts, restOf, startParts } from "./replica-s
 export { Sessions } from "./sessions.ts";
 export * from "./utf8.ts";
 export { WaitingReads } from "./waiting-reads.ts";
+export { headersOf } from "./entries.ts";
+export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";

@@ -3,6 +3,7 @@ import { visibleLines } from "@synod/client/prompt";
 import { etcdVersion } from "@synod/etcd/internal";
 import { formatNotice } from "@synod/node";
 import { errorMessage } from "@synod/storage";
+import { loadBackupConfig } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
@@ -49,7 +50,9 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   for (const notice of given.notices) tell(notice);
   yield* followForceFlag(peer, forcesNewCluster, tell);
   for (const place of furtherListen) yield* forward(place, peer.listen);
-  yield* runPeer(peer, format, options, etcd);
+  // etcd has no flag for this.
+  const { backup } = process.env["SYNOD_BACKUP"]?.trim() ? yield* loadBackupConfig({}) : { backup: undefined };
+  yield* runPeer({ ...peer, backup }, format, options, etcd);
 });
 
 export const etcdCommand = Command.make(

@@ -24,7 +24,7 @@ const isDryRun = Flag.Boolean("dry-run").pipe(
 );
 
 /** Runs long work with a line for its progress. */
-function showing<Result, Failure extends { readonly message: string }>(
+export function showing<Result, Failure extends { readonly message: string }>(
   work: (onProgress: (text: string) => void) => Effect.Effect<Result, Failure>,
 ): Effect.Effect<Result, ProgramError> {
   return Effect.flatMap(openLine(""), work).pipe(

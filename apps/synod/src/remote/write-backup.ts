@@ -14,7 +14,7 @@ export interface Written {
 /** Writes one part at a time, and requests the next one only after that. Stops when the signal aborts. */
 export async function writeBackup(
   path: string,
-  parts: AsyncIterable<Uint8Array>,
+  parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   signal?: AbortSignal,
 ): Promise<Written> {
   const unfinished = `${path}.new`;
@@ -49,7 +49,7 @@ async function create(path: string, unfinished: string): Promise<FileHandle> {
 /** Writes all parts. Returns the size in bytes when they are on the disk. */
 async function fill(
   file: FileHandle,
-  parts: AsyncIterable<Uint8Array>,
+  parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   signal: AbortSignal | undefined,
 ): Promise<number> {
   let sizeBytes = 0;

@@ -36,4 +36,6 @@ export interface NodeNetwork {
   /** Undefined for a network without TLS, where nobody proves an identity. */
   readonly tls: TlsKeys | undefined;
   readonly tokens: readonly KnownToken[];
+  /** How many bytes of applied values the thread keeps for a continuous backup; undefined without one. */
+  readonly tailBytes?: number | undefined;
 }

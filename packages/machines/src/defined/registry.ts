@@ -11,7 +11,7 @@ export interface DefinitionLoader<Definition = object> {
 
 const loaderKey = Symbol.for("synod.definitionLoader");
 
-export function setDefinitionLoader<Definition>(loader: DefinitionLoader<Definition>): void {
+export function setDefinitionLoader<Definition>(loader: DefinitionLoader<Definition> | undefined): void {
   Reflect.set(globalThis, loaderKey, loader);
 }
 

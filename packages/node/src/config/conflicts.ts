@@ -3,8 +3,10 @@ import { checkOptions, type ClusterOptions } from "@synod/cluster";
 import { isThere } from "@synod/storage";
 import { showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
+import { sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { checkNodeFiles } from "../certificates/certificate-files.ts";
+import { backupConflicts } from "./backup-settings.ts";
 import type { Conflict } from "./faults.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { joiningOf, refusalOfProtocol, type Joining } from "./protocols.ts";
@@ -21,6 +23,7 @@ export const conflictsOf = Effect.fnUntraced(function* (draft: Draft) {
     ...(yield* planConflicts(draft)),
     ...machineConflicts(draft, joining),
     ...tlsConflicts(draft),
+    ...backupOfNodeConflicts(draft, joining),
   ];
 });
 
@@ -100,6 +103,14 @@ function* machineConflicts({ machines = [], machine, protocol }: Draft, { joins 
   for (const [index, url] of machines.entries()) {
     if (!isThere(new URL(url))) yield [["machines", index], `there is no file ${fileURLToPath(url)}`];
   }
+}
+
+function* backupOfNodeConflicts({ backup, data, protocol }: Draft, { joins }: Joining): Generator<Conflict> {
+  if (backup === undefined) return;
+  if (!joins) yield [["backup"], `expected the protocol multi or cheap; back up ${protocol} with synod snapshot`];
+  if (data !== undefined && `${backup.target}${sep}`.startsWith(`${data}${sep}`))
+    yield [["backup", "target"], "it is in the data folder, and would be lost with it; use another disk"];
+  yield* backupConflicts(backup);
 }
 
 function* tlsConflicts({ tls, cluster, node }: Draft): Generator<Conflict> {

@@ -8,7 +8,7 @@ import { nearest } from "@synod/client/internal";
 import type { Path, Setting, SettingMap, Settings } from "./settings.ts";
 
 /** A fault of one setting, as a sentence. */
-function faultOf(settings: Settings, path: Path, message: string): string {
+function faultOf(settings: Pick<Settings, "originOf">, path: Path, message: string): string {
   const { where, saidNames } = settings.originOf(path);
   const name = path.slice(saidNames).join(".");
   // Some messages already begin with the name of the setting.
@@ -39,7 +39,7 @@ export interface Checked<Values> {
 /** Checks each setting, and reports unknown ones. */
 export function check<const Fields extends Schema.Struct.Fields>(
   fields: Fields,
-  settings: Settings,
+  settings: Pick<Settings, "all" | "originOf">,
 ): Checked<Schema.Struct.Type<Fields>> {
   type Values = Schema.Struct.Type<Fields>;
   const decode = (some: Schema.Struct.Fields, all: SettingMap) =>

@@ -6,6 +6,7 @@ import type { ConfigurationError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { backupConfigOf } from "./backup-settings.ts";
 import { check, failWithAll, showConflicts } from "./faults.ts";
 import { conflictsOf, type Draft } from "./conflicts.ts";
 import type { NodeConfig } from "./node-config.ts";
@@ -55,6 +56,7 @@ export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft
     advertise,
     observe,
     data: data && absolute(["data"], data),
+    backup: sound.backup && backupConfigOf(sound.backup, settings),
     machines: machines?.map((file) => urlOf(["machines"], file)),
     machine: machine && { url: urlOf(["machine", "module"], machine.module), factory: machine.factory },
     tls:

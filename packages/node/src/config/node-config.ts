@@ -44,6 +44,8 @@ export interface NodeConfig {
   readonly segmentBytes?: number | undefined;
   /** The limit for the size of the store. The lowest of all members counts. */
   readonly quotaBytes?: number | undefined;
+  /** The continuous backup; undefined for none. */
+  readonly backup?: BackupConfig | undefined;
   /** The files of the node's certificate, or "plain" for a network without TLS. */
   readonly tls: CertificateFiles | "plain";
   readonly clients: { readonly tokens: readonly ClientToken[] };
@@ -65,6 +67,23 @@ export interface EtcdFiles {
    * The certificate of the authority that signed the clients' certificates. Without it, clients need no certificate.
    */
   readonly authority?: string | undefined;
+}
+
+/** Where the files of a continuous backup are, and how they are written. */
+export interface BackupConfig {
+  /** The absolute path of a folder, or `s3://BUCKET/PREFIX`. */
+  readonly target: string;
+  /** The URL and the region of the S3 server. */
+  readonly endpoint?: string | undefined;
+  readonly region?: string | undefined;
+  /** The absolute path of a file with secrets, one on each line. The first one encrypts, and all decrypt. */
+  readonly keyFile?: string | undefined;
+  /** How far back a restore can go. */
+  readonly keepHours?: number | undefined;
+  /** The longest time between two snapshots. */
+  readonly snapshotHours?: number | undefined;
+  /** The memory for the part of the log that the target does not have yet. */
+  readonly bufferBytes?: number | undefined;
 }
 
 /** A client that uses a secret instead of a certificate. */

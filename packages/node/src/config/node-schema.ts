@@ -6,6 +6,7 @@ import { isClientName, permissions } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Schema from "effect/Schema";
+import { backupSettings } from "./backup-settings.ts";
 import { oneOf, place, plainOr, text, wholeNumber, written, type Written } from "./written.ts";
 
 const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -100,6 +101,7 @@ export const nodeFields = {
   snapshotBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   segmentBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   quotaBytes: Schema.optional(wholeNumber(minQuotaBytes, maxQuotaBytes)),
+  backup: Schema.optional(backupSettings),
   tls: plainOr(certificateFiles, "certificate, key and authority"),
   clients: Schema.optional(
     Schema.Struct({

@@ -155,6 +155,43 @@ export const nodeVariables = [
   },
   { name: "quota-bytes", path: ["quotaBytes"], value: "NUMBER", about: "Limit for the size of the store in bytes" },
   { name: "segment-bytes", path: ["segmentBytes"], value: "NUMBER", about: "Size of a log file in bytes" },
+  {
+    name: "backup",
+    path: ["backup", "target"],
+    value: "TARGET",
+    about: "The folder or s3://BUCKET/PREFIX of the continuous backup",
+  },
+  { name: "backup-endpoint", path: ["backup", "endpoint"], value: "URL", about: "The S3 server of the backup" },
+  {
+    name: "backup-region",
+    path: ["backup", "region"],
+    value: "NAME",
+    about: "The region of the bucket. Default: us-east-1",
+  },
+  {
+    name: "backup-key-file",
+    path: ["backup", "keyFile"],
+    value: "FILE",
+    about: "The file with the secret that encrypts the backup",
+  },
+  {
+    name: "backup-keep-hours",
+    path: ["backup", "keepHours"],
+    value: "NUMBER",
+    about: "How far back a restore can go. Default: 168",
+  },
+  {
+    name: "backup-snapshot-hours",
+    path: ["backup", "snapshotHours"],
+    value: "NUMBER",
+    about: "The longest time between two snapshots in the backup. Default: 6",
+  },
+  {
+    name: "backup-buffer-bytes",
+    path: ["backup", "bufferBytes"],
+    value: "NUMBER",
+    about: "Memory for the log that is not in the backup yet. Default: 64 MiB",
+  },
   ...network,
 ] as const satisfies readonly Variable[];
 export type NodeFlag = (typeof nodeVariables)[number]["name"];

@@ -21,6 +21,8 @@ export const levels: Readonly<Record<NoticeEvent, Level>> = {
   snapshotRefused: "warn",
   certificate: "warn",
   observe: "warn",
+  backup: "info",
+  backupFailed: "warn",
   stopped: "warn",
   removed: "warn",
   clock: "warn",

@@ -2,6 +2,7 @@
  * All metrics of a node, for Prometheus and OpenTelemetry. Names and units follow Prometheus; docs/observability.md
  * explains each metric.
  */
+import { backupMetrics } from "./metrics/backup.ts";
 import { clientMetrics, networkMetrics } from "./metrics/network.ts";
 import { slotMetrics } from "./metrics/slots.ts";
 import { storageMetrics } from "./metrics/storage.ts";
@@ -13,5 +14,6 @@ export const metrics: readonly Metric[] = [
   ...clientMetrics,
   ...networkMetrics,
   ...storageMetrics,
+  ...backupMetrics,
   ...processMetrics,
 ];

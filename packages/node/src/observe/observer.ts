@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
+import type { BackupStatus } from "../backup/continuous/writer.ts";
 
 /** Identifies the node. */
 export type About = Readonly<Record<"node" | "cluster" | "protocol", string>>;
@@ -20,6 +21,7 @@ export interface Observation {
   readonly actors: readonly ActorState[] | undefined;
   /** The last report of each role. */
   readonly threads: readonly ThreadReport[];
+  readonly backup?: BackupStatus | undefined;
   /** The age of these reports, in seconds. */
   readonly ageSeconds: number;
 }
@@ -38,6 +40,8 @@ export class Observer {
   #threads: readonly ThreadReport[] = [];
   #heardAt = performance.now();
   #asking: Promise<void> | undefined;
+  /** The continuous backup, if the node has one. */
+  backup: { readonly status: BackupStatus } | undefined;
 
   constructor(about: About, deadlineMs = usualDeadlineMs) {
     this.#about = about;
@@ -71,6 +75,7 @@ export class Observer {
       certificateEnds: this.validity.certificateEndsMs,
       actors: this.#observed?.actors,
       threads: this.#threads,
+      backup: this.backup?.status,
       ageSeconds: (performance.now() - this.#heardAt) / 1000,
     };
   }

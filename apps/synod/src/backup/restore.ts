@@ -1,0 +1,138 @@
+/** `synod backup restore`: makes the data folders of a cluster, or an ordinary backup file, from a continuous backup. */
+import {
+  backupOf,
+  BackupError,
+  foldersOf,
+  openArchive,
+  readBackup,
+  replay,
+  spansOf,
+  writeNewCluster,
+} from "@synod/node/internal";
+import type { Span, Target } from "@synod/node/internal";
+import { errorMessage } from "@synod/storage";
+import * as Effect from "effect/Effect";
+import * as Option from "effect/Option";
+import * as Command from "effect/cli/Command";
+import * as Flag from "effect/cli/Flag";
+import { mkdir, rm } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { json, wholeNumber } from "@synod/cli/command-line";
+import { ProgramError } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { pathFlag } from "@synod/cli/path-flag";
+import { showing } from "../recover/command.ts";
+import { showKept, showNext, showPlan } from "../recover/report.ts";
+import { targetFlags, targetOf } from "../recover/target-flags.ts";
+import { writeBackup } from "../remote/write-backup.ts";
+import { timeFlag } from "../time-flag.ts";
+import { configOf, source, showPoint, working } from "./reading.ts";
+
+const flags = {
+  time: timeFlag("time").pipe(Flag.withDescription("Restore the state of this time. Default: the end"), Flag.optional),
+  revision: wholeNumber("revision", 1, Number.MAX_SAFE_INTEGER).pipe(
+    Flag.withDescription("Restore the state of this revision"),
+    Flag.optional,
+  ),
+  output: pathFlag("output", "file").pipe(
+    Flag.withMetavar("FILE"),
+    Flag.withDescription("Write a file for synod init --snapshot, in place of data folders"),
+    Flag.optional,
+  ),
+  isDryRun: Flag.Boolean("dry-run").pipe(
+    Flag.withDescription("Say what would be restored and what would be lost, and write nothing"),
+    Flag.withDefault(false),
+  ),
+  source,
+  json,
+  ...targetFlags,
+};
+
+export const restoreCommand = Command.make(
+  "restore",
+  flags,
+  Effect.fnUntraced(function* (given) {
+    const goal = { atMs: Option.getOrUndefined(given.time), revision: Option.getOrUndefined(given.revision) };
+    const output = Option.getOrUndefined(given.output);
+    if (goal.atMs !== undefined && goal.revision !== undefined)
+      return yield* new ProgramError({ message: "expected --time or --revision, got both" });
+    const tell = (lines: readonly string[]) => (given.json ? Effect.void : print(lines.join("\n")));
+    const target = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
+    const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, target));
+    const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
+
+    // The state goes through a file, so that its memory is free again when the data folders are written.
+    const found = yield* working(async (work) => {
+      const archive = await openArchive(backup, Option.getOrUndefined(given.source));
+      const catalog = await archive.catalog();
+      const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
+      const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
+      work.onProgress("writing the state");
+      if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
+      const { point, problems } = replayed;
+      return { source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems };
+    });
+    yield* tell([...showFound(found), ...(target === undefined ? [] : showPlan(target))]);
+    const made = target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target);
+    if (given.isDryRun) yield* tell(["nothing was written, because of --dry-run"]);
+    else if (target !== undefined && made !== undefined) yield* tell([...showKept(made), showNext(target)]);
+    else yield* tell([`wrote ${output}`, `next: npx synod init --snapshot ${output}`]);
+    return yield* given.json ? print(JSON.stringify({ ...found, ...made })) : Effect.void;
+  }),
+).pipe(
+  Command.withDescription(
+    "Make a cluster with the end of the backup, or with the state of a time or a revision. It takes the settings of synod node",
+  ),
+  Command.withShortDescription("restores the backup as of its end, a time or a revision"),
+  Command.withExamples([
+    {
+      command: "synod backup restore --backup /mnt/backup --dir D",
+      description: "New data folders for the nodes of synod init",
+    },
+    {
+      command: 'synod backup restore --backup /mnt/backup --data /var/lib/synod --time "1h ago"',
+      description: "For one peer; the others then join it",
+    },
+  ]),
+);
+
+async function makeFolder(path: string): Promise<string> {
+  await mkdir(path, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
+    throw new BackupError(`${path} cannot be made: ${errorMessage(cause)}`, { cause });
+  });
+  return path;
+}
+
+/** The nodes' own configuration may name the backup and the machines. */
+function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): string | undefined {
+  const node = target !== undefined && "nodes" in target ? target.nodes[0].node : 1;
+  return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
+}
+
+function writeFolders(file: string, target: Target) {
+  return showing((onProgress) =>
+    readBackup(file).pipe(
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { onProgress })),
+      Effect.scoped,
+      Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
+    ),
+  );
+}
+
+interface Found {
+  readonly source: string;
+  readonly point: Span["to"];
+  readonly end: Span["to"];
+  readonly problems: readonly string[];
+}
+
+function showFound({ source, point, end, problems }: Found): readonly string[] {
+  const isEnd = point.slot >= end.slot && point.revision >= end.revision;
+  return [
+    ...problems.map((problem) => `warning: ${problem}; other files were used in its place`),
+    `the restored state is that of ${showPoint(point)}, from ${source}`,
+    isEnd
+      ? "lost: all later writes, if there were any; this is the end of the backup"
+      : `left out: all later writes, up to ${showPoint(end)}; they stay in the backup`,
+  ];
+}

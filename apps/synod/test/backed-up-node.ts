@@ -1,0 +1,55 @@
+/** A cluster of one node in the process of the test, with a continuous backup. */
+import { connect } from "@synod/client";
+import { loadClientConfigPromise, loadNodeConfigPromise, Node, type NodeFlag } from "@synod/node";
+import { initCluster } from "@synod/node/init";
+import { openArchive, replay, spansOf, type Goal } from "@synod/node/internal";
+import { encodeGet, readValue } from "@synod/store";
+import { freePorts } from "@synod/transports/network";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import * as Effect from "effect/Effect";
+import { join } from "node:path";
+import { expect, onTestFinished, vi } from "vitest";
+import { patiently } from "./peers.ts";
+import { newFolder } from "./program.ts";
+
+export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
+  const dir = newFolder();
+  const hosts = new Map([[1, `127.0.0.1:${(await freePorts(1))[0]}`]]);
+  await Effect.runPromise(Effect.scoped(initCluster({ dir, hosts })));
+  const file = join(dir, "node1", "node.yaml");
+  const config = await loadNodeConfigPromise({ file, flags: { observe: "127.0.0.1:0", ...flags } });
+  const { backup = expect.unreachable(), machines } = config;
+  const notices: string[] = [];
+  const start = async (): Promise<Node> => {
+    const started = await Node.start(config, { onNotice: (notice) => notices.push(notice) });
+    onTestFinished(() => started.close());
+    return started;
+  };
+  const node = await start();
+  const settings = await loadClientConfigPromise({ file: join(dir, "client", "synod.yaml") });
+  const cluster = await connect({ ...settings, deadlineMs: patiently.timeout });
+  onTestFinished(() => cluster.close());
+  const client = cluster.client();
+  const spans = async () => spansOf(await (await openArchive(backup)).catalog());
+  return {
+    ...{ node, start, cluster, client, notices, spans, backup },
+    /** Resolves with the present revision, when that can be restored. */
+    async backedUp(): Promise<number> {
+      const revision = (await client.revision()) - 1;
+      await vi.waitFor(async () => expect((await spans()).at(-1)?.to.revision).toBe(revision), patiently);
+      return revision;
+    },
+    /** The values of keys in a restored state. */
+    async restored(goal: Goal, ...keys: readonly string[]): Promise<readonly (string | undefined)[]> {
+      const { store } = await replay(await openArchive(backup), { goal, machines });
+      return keys.map((key) => {
+        const [query, reply] = [new ByteWriter(), new ByteWriter()];
+        encodeGet(query, key);
+        store?.query(new ByteReader(query.view()), reply);
+        return readValue(new ByteReader(reply.view()));
+      });
+    },
+    /** The flags with which `synod backup` reads it. */
+    words: Object.entries(flags).flatMap(([name, value]) => (/bytes$/.test(name) ? [] : [`--${name}`, value])),
+  };
+}

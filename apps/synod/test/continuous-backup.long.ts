@@ -1,0 +1,132 @@
+import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { backedUpNode } from "./backed-up-node.ts";
+import { patiently } from "./peers.ts";
+import { newFolder } from "./program.ts";
+import { runHere } from "./run-here.ts";
+
+const timeout = 300_000;
+const machines = join(import.meta.dirname, "paying-machine.ts");
+
+/** Runs a check while one bit of a file is changed. */
+async function whileDamaged(path: string, check: () => Promise<void>): Promise<void> {
+  const bytes = readFileSync(path);
+  writeFileSync(path, bytes.with(-30, (bytes.at(-30) ?? 0) ^ 1));
+  await check();
+  writeFileSync(path, bytes);
+}
+
+test(
+  "an encrypted backup with a user's machine is restored to each point, and names bad files",
+  { timeout },
+  async () => {
+    const folder = newFolder();
+    const [target, keyFile, output] = [join(folder, "backup"), join(folder, "key"), join(folder, "restored")];
+    writeFileSync(keyFile, Buffer.from("\ufeff\r\na secret for the backups of tests\r\n", "utf16le"));
+    const world = await backedUpNode({ backup: target, "backup-key-file": keyFile, machines });
+    const { client, restored } = world;
+    const backup = (...words: string[]) => runHere(["backup", ...words, ...world.words]);
+    const filesOf = (pattern: string): string[] => globSync(join(target, "*", pattern)).sort();
+    await client.put("city", "Vienna");
+    const before = await world.backedUp();
+    const beforeMs = Date.now();
+    await vi.waitUntil(() => Date.now() > beforeMs);
+    // These share a slot.
+    await Promise.all([client.put("a", "1"), client.put("b", "2"), client.delete("city")]);
+    await world.backedUp();
+    // A restore finds the machines of a module only if it is the first to import it.
+    await restored({});
+    const { account } = await import("./paying-machine.ts");
+    await world.cluster.clientOf(account).pay(100);
+    await client.put("last", "x".repeat(500_000));
+    const end = await world.backedUp();
+
+    const keys = ["city", "a", "b"];
+    expect(await restored({ atMs: beforeMs }, ...keys)).toEqual(["Vienna", undefined, undefined]);
+    expect(await restored({ revision: before + 1 }, ...keys)).toEqual(["Vienna", "1", undefined]);
+    expect(await restored({ revision: before + 2 }, ...keys)).toEqual(["Vienna", "1", "2"]);
+    expect(await restored({}, ...keys)).toEqual([undefined, "1", "2"]);
+    await expect(restored({ revision: end + 1 })).rejects.toThrow(`the backup ends before revision ${end + 1}`);
+    await expect(restored({ atMs: 1 })).rejects.toThrow("the backup begins later");
+    expect((await backup("list")).stdout).toMatch(new RegExp(`^cluster .*\n  from .* to .* \\(revision ${end}\\)\n$`));
+    expect(filesOf("*/*/*.{log,part}").filter((path) => readFileSync(path).includes("Vienna"))).toEqual([]);
+
+    // The comparison after the payment is the one that shows edited code.
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv("TEST_FEE", "1");
+    await vi.waitFor(
+      async () => expect((await backup("verify")).stderr).toContain("differs from that of node 1"),
+      patiently,
+    );
+    vi.unstubAllEnvs();
+    await world.node.close();
+    expect(await backup("verify")).toMatchObject({ code: 0, stdout: expect.stringContaining("as recorded by node 1") });
+    const without = async (...words: string[]) =>
+      (await runHere(["backup", "verify", "--backup", target, ...words])).stderr;
+    expect(await without()).toContain("is encrypted; name its secret with --backup-key-file");
+    expect(await without("--backup-key-file", keyFile)).toContain("name the modules of the nodes with --machines");
+
+    const lost = filesOf(`log/*/*-r${before + 3}-*.log`)[0] ?? expect.unreachable();
+    const expectOffer = async (what: string): Promise<void> => {
+      const { code, stderr } = await backup("restore", "--output", output);
+      expect(code).toBe(1);
+      expect(stderr).toContain(`${lost} ${what}`);
+      expect((await backup("verify")).stderr).toContain(`${lost} ${what}`);
+      const time = /--time (\S+)/.exec(stderr)?.[1] ?? "";
+      expect(await restored({ atMs: Date.parse(time) }, ...keys)).toEqual(["Vienna", undefined, undefined]);
+      expect((await backup("restore", "--output", output, "--time", time)).stdout).toContain(
+        `(revision ${before}), from`,
+      );
+    };
+    await whileDamaged(lost, () => expectOffer("is damaged"));
+    const part = filesOf("snapshots/*/*.part")[0] ?? expect.unreachable();
+    await whileDamaged(part, () => expect(restored({})).rejects.toThrow(`${part} is damaged`));
+    rmSync(lost);
+    await expectOffer("is missing");
+  },
+);
+
+test("a target that fails is reported, and the backup continues afterwards", { timeout }, async () => {
+  const target = join(newFolder(), "backup");
+  const world = await backedUpNode({ backup: target, "backup-buffer-bytes": String(2 ** 20) });
+  const { client, node, restored } = world;
+  await client.put("state", "before");
+  await world.backedUp();
+
+  const whileBlocked = async (write: () => Promise<void>): Promise<void> => {
+    renameSync(target, `${target}.away`);
+    writeFileSync(target, "");
+    await write();
+    const failing = { failure: expect.stringContaining(target), behindSeconds: expect.toSatisfy((each) => each > 1.5) };
+    await vi.waitFor(async () => expect((await node.status()).backup).toMatchObject(failing), patiently);
+    rmSync(target);
+    renameSync(`${target}.away`, target);
+    await world.backedUp();
+  };
+  await whileBlocked(() => client.put("state", "buffered"));
+  expect(await world.spans()).toHaveLength(1);
+  const buffered = await world.backedUp();
+  await whileBlocked(async () => {
+    for (let count = 0; count < 8; count++) await client.put("large", String(count).repeat(400_000));
+    await client.put("state", "after the gap");
+  });
+  expect(await world.spans()).toHaveLength(2);
+  await vi.waitFor(async () => expect((await node.status()).backup?.failure).toBeUndefined(), patiently);
+  expect(await (await fetch(`http://127.0.0.1:${node.observedAt?.port}/metrics`)).text()).toMatch(
+    /^synod_backup_writing 1\n[^]*^synod_backup_behind_seconds \d/m,
+  );
+  expect(await restored({}, "state")).toEqual(["after the gap"]);
+  expect(await restored({ revision: buffered }, "state")).toEqual(["buffered"]);
+  await expect(restored({ revision: buffered + 1 })).rejects.toThrow("the backup has a gap");
+
+  // A node that stops writes its last file, and continues after it.
+  await client.put("state", "stopping");
+  await node.close();
+  expect(await restored({}, "state")).toEqual(["stopping"]);
+  await world.start();
+  await client.put("state", "restarted");
+  await world.backedUp();
+  expect(await world.spans()).toHaveLength(2);
+  expect(await restored({}, "state")).toEqual(["restarted"]);
+});

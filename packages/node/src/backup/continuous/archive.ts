@@ -1,0 +1,185 @@
+/**
+ * The files of one cluster in a target. Each is written once, and never changed:
+ *
+ *     a line in JSON | the body, perhaps encrypted | CRC-32C of both u32
+ */
+import { crc32c, setU32, u32 } from "@synod/wire";
+import * as Option from "effect/Option";
+import * as Schema from "effect/Schema";
+import { BackupError, BadFile } from "./backup-error.ts";
+import { BackupKey } from "./encryption.ts";
+import {
+  logFolder,
+  logFoldersAmong,
+  logsAmong,
+  manifestName,
+  snapshotsAmong,
+  type LogEntry,
+  type SnapshotEntry,
+} from "./names.ts";
+import type { Target } from "./target.ts";
+
+const formatVersion = 1;
+const checksumBytes = 4;
+/** How many folders are listed at a time. */
+const listsAtOnce = 16;
+
+const Header = Schema.Struct({
+  synod: Schema.Literal("backup"),
+  format: Schema.Int,
+  /** The cluster and the name, so that a file cannot take the place of another one. */
+  file: Schema.String,
+  /** For a file of the log, the one before it, so that a missing file can be named. */
+  previous: Schema.optional(Schema.String),
+  encryption: Schema.optional(Schema.Struct({ key: Schema.String, salt: Schema.String })),
+});
+const readHeader = Schema.decodeUnknownOption(Schema.fromJsonString(Header));
+
+export interface Catalog {
+  /** Both from the oldest to the newest. */
+  readonly snapshots: readonly SnapshotEntry[];
+  readonly logs: readonly LogEntry[];
+}
+
+export interface ArchivedFile {
+  readonly body: Uint8Array;
+  readonly previous: string | undefined;
+}
+
+export class Archive {
+  /** The folder in the target: the name of the cluster, and after a restore or recovery a dot and its generation. */
+  readonly name: string;
+  readonly #target: Target;
+  readonly #keys: readonly BackupKey[];
+
+  /** @param keys the first one encrypts */
+  constructor(target: Target, name: string, keys: readonly BackupKey[]) {
+    this.name = name;
+    this.#target = target;
+    this.#keys = keys;
+  }
+
+  get cluster(): string {
+    return this.name.replace(/\.\d+$/, "");
+  }
+
+  show(name = ""): string {
+    return this.#target.show(name === "" ? this.name : this.#path(name));
+  }
+
+  async snapshots(): Promise<readonly SnapshotEntry[]> {
+    return snapshotsAmong(await this.#target.list(this.#path("snapshots")));
+  }
+
+  async logFolders(): Promise<readonly number[]> {
+    return logFoldersAmong(await this.#target.list(this.#path("log")));
+  }
+
+  async logsIn(folder: number): Promise<readonly LogEntry[]> {
+    return logsAmong(logFolder(folder), await this.#target.list(this.#path(logFolder(folder))));
+  }
+
+  /** The file with the last slot of the log. */
+  async newestLog(): Promise<LogEntry | undefined> {
+    for (const folder of (await this.logFolders()).toReversed()) {
+      const newest = (await this.logsIn(folder)).toSorted((one, other) => one.last.slot - other.last.slot).at(-1);
+      if (newest !== undefined) return newest;
+    }
+    return undefined;
+  }
+
+  async catalog(): Promise<Catalog> {
+    const [snapshots, folders] = [await this.snapshots(), await this.logFolders()];
+    const logs: (readonly LogEntry[])[] = [];
+    for (let at = 0; at < folders.length; at += listsAtOnce) {
+      logs.push(...(await Promise.all(folders.slice(at, at + listsAtOnce).map((folder) => this.logsIn(folder)))));
+    }
+    return { snapshots, logs: logs.flat().sort((one, other) => one.first - other.first) };
+  }
+
+  async write(name: string, body: Uint8Array, previous?: string): Promise<void> {
+    const [key] = this.#keys;
+    const salt = BackupKey.newSalt();
+    const encryption = key && { key: key.id, salt };
+    const header: typeof Header.Type = {
+      synod: "backup",
+      format: formatVersion,
+      file: this.#path(name),
+      previous,
+      encryption,
+    };
+    const line = Buffer.from(`${JSON.stringify(header)}\n`);
+    const pieces = [line, ...(key?.encrypt(body, salt, line) ?? [body])];
+    const checksum = new Uint8Array(checksumBytes);
+    setU32(
+      checksum,
+      0,
+      pieces.reduce((before, piece) => crc32c(piece, 0, piece.length, before), 0),
+    );
+    await this.#target.write(this.#path(name), [...pieces, checksum]);
+  }
+
+  /** Rejects with a BadFile if it is damaged or missing, and with another BackupError if it cannot be read. */
+  async read(name: string): Promise<ArchivedFile> {
+    const bytes = await this.#target.read(this.#path(name));
+    const shown = this.show(name);
+    if (bytes === undefined) throw new BadFile(`${shown} is missing`);
+    const end = bytes.length - checksumBytes;
+    if (end <= 0 || crc32c(bytes, 0, end) !== u32(bytes, end))
+      throw new BadFile(`${shown} is damaged: its checksum is wrong`);
+    const line = bytes.subarray(0, bytes.indexOf(10) + 1);
+    const header = Option.getOrUndefined(readHeader(new TextDecoder().decode(line)));
+    if (header === undefined) throw new BadFile(`${shown} is damaged: it is not a file of a backup`);
+    const { format, file, previous, encryption } = header;
+    if (format !== formatVersion)
+      throw new BackupError(`${shown} has format ${format}, and this version of synod reads format ${formatVersion}`);
+    if (file !== this.#path(name)) throw new BadFile(`${shown} is damaged: it has the contents of ${file}`);
+    const body = bytes.subarray(line.length, end);
+    if (encryption === undefined) return { body, previous };
+    const key = this.#keys.find(({ id }) => id === encryption.key);
+    if (key === undefined) {
+      const remedy =
+        this.#keys.length === 0 ? "name its secret with --backup-key-file" : "the key file lacks its secret";
+      throw new BackupError(`${shown} is encrypted; ${remedy}`);
+    }
+    try {
+      return { body: key.decrypt(body, encryption.salt, line), previous };
+    } catch (cause) {
+      throw new BadFile(`${shown} is damaged: it was changed after it was encrypted`, { cause });
+    }
+  }
+
+  /** Reads the next files while the caller uses one, which hides the latency of a server. */
+  async *readEach<Entry extends { readonly name: string }>(
+    entries: readonly Entry[],
+  ): AsyncGenerator<readonly [Entry, ArchivedFile | BadFile]> {
+    const reading: Promise<PromiseSettledResult<ArchivedFile>[]>[] = [];
+    let [begun, ahead] = [0, 1];
+    for (const entry of entries) {
+      for (const { name } of entries.slice(begun, begun + Math.max(0, ahead - reading.length))) {
+        reading.push(Promise.allSettled([this.read(name)]));
+        begun += 1;
+      }
+      const [read] = (await reading.shift()) ?? [];
+      if (read?.status === "fulfilled") {
+        ahead = read.value.body.length < 2 ** 20 ? Math.min(ahead + 1, 12) : 2;
+        yield [entry, read.value];
+      } else if (read?.reason instanceof BadFile) yield [entry, read.reason];
+      else throw read?.reason;
+    }
+  }
+
+  /** Without its manifest, a snapshot that is half removed does not count as damaged. */
+  async removeSnapshot(folder: string): Promise<void> {
+    await this.#target.remove(this.#path(manifestName(folder)));
+    await this.#target.removeFolder(this.#path(folder));
+  }
+
+  removeLogs(folder: number): Promise<void> {
+    return this.#target.removeFolder(this.#path(logFolder(folder)));
+  }
+
+  #path(name: string): string {
+    return `${this.name}/${name}`;
+  }
+}

@@ -1,0 +1,50 @@
+/** Encrypts the files of a backup with AES-256-GCM. Each file has a key of its own, so no nonce is ever used twice. */
+import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scryptSync } from "node:crypto";
+import { readTextFile } from "../../config/text-file.ts";
+
+const minSecretLength = 16;
+const [cipher, nonce, tagBytes] = ["aes-256-gcm", new Uint8Array(12), 16] as const;
+
+/** @throws RangeError, and the errors of `readTextFile` */
+export function readSecrets(path: string): readonly string[] {
+  const lines = readTextFile(path).split("\n");
+  const secrets = lines.map((line) => line.trim()).filter((line) => line !== "");
+  if (secrets.length > 0 && secrets.every(({ length }) => length >= minSecretLength)) return secrets;
+  throw new RangeError(
+    `expected a secret of at least ${minSecretLength} characters; make one with: openssl rand -base64 32`,
+  );
+}
+
+export class BackupKey {
+  /** Tells a wrong secret from a damaged file. */
+  readonly id: string;
+  readonly #key: Uint8Array;
+
+  constructor(secret: string) {
+    this.#key = scryptSync(secret.normalize(), "synod backup 1", 32);
+    this.id = Buffer.from(this.#derived("id"), 0, 8).toString("hex");
+  }
+
+  static newSalt(): string {
+    return randomBytes(24).toString("base64url");
+  }
+
+  /** @param header is not encrypted, but cannot be changed unnoticed */
+  encrypt(body: Uint8Array, salt: string, header: Uint8Array): readonly Uint8Array[] {
+    const encrypting = createCipheriv(cipher, Buffer.from(this.#derived(`file ${salt}`)), nonce).setAAD(header);
+    return [encrypting.update(body), encrypting.final(), encrypting.getAuthTag()];
+  }
+
+  /** @throws Error if the body or the header was changed */
+  decrypt(body: Uint8Array, salt: string, header: Uint8Array): Uint8Array {
+    const key = Buffer.from(this.#derived(`file ${salt}`));
+    const decrypting = createDecipheriv(cipher, key, nonce, { authTagLength: tagBytes });
+    const plain = decrypting.setAAD(header).setAuthTag(body.subarray(-tagBytes)).update(body.subarray(0, -tagBytes));
+    decrypting.final();
+    return plain;
+  }
+
+  #derived(purpose: string): ArrayBuffer {
+    return hkdfSync("sha256", this.#key, "", purpose, 32);
+  }
+}

@@ -1,0 +1,99 @@
+/** A backup in a bucket of an S3-compatible server. Only the given endpoint is ever contacted. */
+import { errorCode, errorMessage } from "@synod/storage";
+import type { S3mini } from "s3mini";
+import type { BackupConfig } from "../../config/node-config.ts";
+import { BackupError } from "./backup-error.ts";
+import type { Target } from "./target.ts";
+
+export const credentialVariables = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] as const;
+/** The limit for one request, which carries about 8 MiB at most. */
+const timeoutMs = 30_000;
+
+interface Bucket {
+  readonly name: string;
+  /** Empty, or with a slash at its end. */
+  readonly prefix: string;
+}
+
+/** Undefined if the text is not `s3://BUCKET/PREFIX`. */
+export function bucketOf(target: string): Bucket | undefined {
+  const [, name, path = ""] = /^s3:\/\/([\w.-]+)(\/.*)?$/i.exec(target) ?? [];
+  const folders = path.split("/").filter((folder) => folder !== "");
+  return name === undefined ? undefined : { name, prefix: folders.map((folder) => `${folder}/`).join("") };
+}
+
+/** @param signal ends all requests */
+export async function openBucket(bucket: Bucket, config: BackupConfig, signal?: AbortSignal): Promise<Target> {
+  const { endpoint, region = "us-east-1" } = config;
+  const { S3mini } = await import("s3mini").catch((cause: unknown) => {
+    throw new BackupError("a backup in a bucket needs the optional package s3mini: npm install s3mini", { cause });
+  });
+  const [accessKeyId = "", secretAccessKey = ""] = credentialVariables.map((name) => process.env[name]?.trim());
+  const send: typeof fetch = (url, request) => {
+    const limits = [AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])];
+    return fetch(url, { ...request, redirect: "manual", signal: AbortSignal.any(limits) });
+  };
+  const url = `${endpoint}/${bucket.name}`;
+  return new S3Target(new S3mini({ accessKeyId, secretAccessKey, region, endpoint: url, fetch: send }), bucket);
+}
+
+class S3Target implements Target {
+  readonly #client: S3mini;
+  readonly #bucket: Bucket;
+
+  constructor(client: S3mini, bucket: Bucket) {
+    this.#client = client;
+    this.#bucket = bucket;
+  }
+
+  show(name: string): string {
+    return `s3://${this.#bucket.name}/${this.#bucket.prefix}${name}`;
+  }
+
+  list(folder: string): Promise<readonly string[]> {
+    return this.#ask(folder === "" ? "" : `${folder}/`, "read", async (prefix) => {
+      const objects = await this.#client.listObjects("/", prefix, undefined, { delimiter: "/" });
+      if (objects === null) throw new Error("there is no such bucket; create it first");
+      return objects.map(({ Key }) => Key.slice(prefix.length).replace(/\/$/, "")).filter((name) => name !== "");
+    });
+  }
+
+  read(name: string): Promise<Uint8Array | undefined> {
+    return this.#ask(name, "read", async (key) => {
+      const bytes = await this.#client.getObjectArrayBuffer(key);
+      return bytes === null ? undefined : new Uint8Array(bytes);
+    });
+  }
+
+  async write(name: string, pieces: readonly Uint8Array[]): Promise<void> {
+    await this.#ask(name, "written", async (key) => (await this.#client.putObject(key, Buffer.concat(pieces))).text());
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#ask(name, "removed", (key) => this.#client.deleteObject(key));
+  }
+
+  async removeFolder(folder: string): Promise<void> {
+    const names = await this.list(folder);
+    await this.#ask(folder, "removed", async (key) => {
+      const removed = await this.#client.deleteObjects(names.map((name) => `${key}/${name}`));
+      if (removed.includes(false)) throw new Error("the server has refused to delete some of its files");
+    });
+  }
+
+  #ask<Result>(name: string, verb: string, request: (key: string) => Promise<Result>): Promise<Result> {
+    return request(`${this.#bucket.prefix}${name}`).catch((cause: unknown) => {
+      throw new BackupError(`${this.show(name)} cannot be ${verb}: ${this.#explain(cause)}`, { cause });
+    });
+  }
+
+  #explain(failure: unknown): string {
+    const { status, cause, name } = Object(failure);
+    const { origin } = this.#client.endpoint;
+    if (name === "TimeoutError") return `${origin} has not answered within ${timeoutMs / 1000} s`;
+    if (status === 403) return `${errorMessage(failure)}; check ${credentialVariables.join(", ")} and the region`;
+    if (status === 301) return `${errorMessage(failure)}; check the endpoint and the region`;
+    if (status !== undefined || !(cause instanceof Error)) return errorMessage(failure);
+    return `${origin} cannot be reached: ${errorCode(cause) ?? errorCode(failure) ?? cause.message}`;
+  }
+}

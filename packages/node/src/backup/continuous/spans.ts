@@ -1,0 +1,35 @@
+/** Which states of a backup can be restored, according to the names of its files. */
+import type { LogPoint } from "@synod/machines/internal";
+import type { Catalog } from "./archive.ts";
+import type { LogEntry } from "./names.ts";
+
+/** Each state between these two can be restored. */
+export interface Span {
+  readonly from: LogPoint;
+  readonly to: LogPoint;
+}
+
+/** From the oldest to the newest. */
+export function spansOf({ snapshots, logs }: Catalog): readonly Span[] {
+  const spans: Span[] = [];
+  for (const { slot, revision, atMs, isComplete } of snapshots) {
+    if (!isComplete || slot <= (spans.at(-1)?.to.slot ?? -1)) continue;
+    const from = { slot, revision, atMs };
+    const last = logsAfter(logs, slot).at(-1)?.last ?? from;
+    spans.push({ from, to: last.atMs < atMs ? { ...from, slot: last.slot } : last });
+  }
+  return spans;
+}
+
+/** The files that continue a slot without a gap. Several may have the same slots, because leaders overlap. */
+export function logsAfter(logs: readonly LogEntry[], slot: number): readonly LogEntry[] {
+  const chain: LogEntry[] = [];
+  let through = slot;
+  for (const log of logs) {
+    if (log.first > through + 1) break;
+    if (log.last.slot <= through) continue;
+    chain.push(log);
+    through = log.last.slot;
+  }
+  return chain;
+}

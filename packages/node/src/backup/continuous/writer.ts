@@ -1,0 +1,291 @@
+/**
+ * Writes the continuous backup of a node. The leader writes, and a new leader reads from the target where to go on. Two
+ * writers do no harm, because all nodes apply the same values. The log and the snapshots have a loop each, so the log
+ * stays current while a large snapshot is copied. The roles never wait for either.
+ */
+import { readGeneration, type NoticeEvent, type TailReport } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import type { LogRecords } from "@synod/machines/internal";
+import { errorMessage, openNewestSnapshot } from "@synod/storage";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import { setTimeout } from "node:timers/promises";
+import type { BackupConfig } from "../../config/node-config.ts";
+import type { BackupsOptions } from "../backups.ts";
+import { Archive } from "./archive.ts";
+import { logFolder, logName, snapshotFolder, type LogEntry } from "./names.ts";
+import { keysOf, openTarget } from "./open.ts";
+import { removeOldFiles } from "./retention.ts";
+import { uploadSnapshot } from "./snapshots.ts";
+
+export interface BackupStatus {
+  readonly target: string;
+  /** Whether this node writes the backup now, as the leader does. The other nodes do not know how far it is behind. */
+  readonly isWriting: boolean;
+  /** Writes of this many last seconds may not be restorable yet. */
+  readonly behindSeconds?: number | undefined;
+  /** Why the last attempt failed, until one succeeds. */
+  readonly failure?: string | undefined;
+}
+
+export interface BackupSource {
+  readonly node: number;
+  /** The node's data folder. */
+  readonly data: string;
+  readonly snapshots: BackupsOptions;
+  readonly tail: (after: number, minBytes: number) => Promise<TailReport | undefined>;
+  readonly onNotice: (notice: string, event: NoticeEvent) => void;
+}
+
+export const defaultBufferBytes = 64 * 1024 * 1024;
+const [defaultKeepHours, defaultSnapshotHours, hourMs] = [168, 6, 3_600_000];
+/** A file of the log is written after this time, or as soon as it has this size. */
+const [fileMs, fileBytes] = [1000, 4 * 1024 * 1024];
+const pollMs = 200;
+/** Without a leader for this long, every node writes the log that it has: the others may be lost. */
+const leaderlessMs = 1500;
+/** An S3 server lists this many files in one answer. */
+const filesPerFolder = 1000;
+/** A snapshot is due when the log after the last one is this many times as large, and has this size. */
+const [logFactor, minLogBytes] = [4, 256 * 1024 * 1024];
+const tidyMs = 60_000;
+/** Each attempt of a snapshot reads the whole state, so the pause after a failure doubles up to this. */
+const maxRetryMs = 60_000;
+/** A node that stops waits this long for its last file. */
+const stopMs = 3000;
+
+/** What a node knows about the target while it writes. */
+interface Position {
+  readonly archive: Archive;
+  newest: LogEntry | undefined;
+  folder: string | undefined;
+  filesInFolder: number;
+  snapshot: { readonly slot: number; readonly atMs: number } | undefined;
+  bytesSinceSnapshot: number;
+  /** All that was applied before this time is in the log, and all before that time can be restored. */
+  loggedAtMs: number;
+  restorableAtMs: number;
+  tidiedAtMs: number;
+}
+
+export class BackupWriter {
+  readonly #openArchive: () => Archive;
+  readonly #config: BackupConfig;
+  readonly #source: BackupSource;
+  readonly #failures = new Map<"log" | "snapshot", string>();
+  #position: Position | undefined;
+  /** Undefined while another node writes. */
+  #writesSinceMs: number | undefined;
+  #sawLeaderAtMs = Date.now();
+  #leads = false;
+  #snapshotBytes = 0;
+
+  constructor(openArchive: () => Archive, config: BackupConfig, source: BackupSource) {
+    this.#openArchive = openArchive;
+    this.#config = config;
+    this.#source = source;
+  }
+
+  get status(): BackupStatus {
+    const sinceMs = this.#position?.restorableAtMs ?? this.#writesSinceMs;
+    return {
+      target: this.#config.target,
+      isWriting: sinceMs !== undefined,
+      behindSeconds: sinceMs && Math.max(0, Date.now() - sinceMs) / 1000,
+      failure: this.#failures.get("log") ?? this.#failures.get("snapshot"),
+    };
+  }
+
+  /** Writes until the signal aborts, and then the rest of the log. Never rejects. */
+  async run(stop: AbortSignal): Promise<void> {
+    const pause = (ms: number) => setTimeout(ms, undefined, { signal: stop }).catch(() => stop.reason);
+    const writeLog = async (): Promise<void> => {
+      for (let isLast = false; !isLast;) {
+        isLast = stop.aborted;
+        const hasMore = await this.#attempt("log", () => this.#logStep(isLast));
+        if (hasMore === true) isLast = false;
+        else await pause(hasMore === undefined ? fileMs : pollMs);
+      }
+    };
+    const writeSnapshots = async (): Promise<void> => {
+      for (let pauseMs = pollMs; !stop.aborted; await pause(pauseMs)) {
+        const hasWorked = await this.#attempt("snapshot", () => this.#snapshotStep(stop).then(() => true), stop);
+        pauseMs = hasWorked === true ? pollMs : Math.min(Math.max(2 * pauseMs, fileMs), maxRetryMs);
+      }
+    };
+    await Promise.all([writeLog(), writeSnapshots()]);
+  }
+
+  /** Reports when a loop begins to fail, and when it works again. */
+  async #attempt<Result>(
+    loop: "log" | "snapshot",
+    step: () => Promise<Result>,
+    stop?: AbortSignal,
+  ): Promise<Result | undefined> {
+    try {
+      const result = await step();
+      if (this.#failures.delete(loop) && this.status.isWriting) this.#tell(`can back up its ${loop} again`, "backup");
+      return result;
+    } catch (failure) {
+      if (!this.#failures.has(loop) && stop?.aborted !== true)
+        this.#tell(`cannot back up its ${loop}, and keeps trying: ${errorMessage(failure)}`, "backupFailed");
+      this.#failures.set(loop, errorMessage(failure));
+      return undefined;
+    }
+  }
+
+  /** Writes at most one file. Returns whether more is waiting. */
+  async #logStep(isLast: boolean): Promise<boolean> {
+    const [position, nowMs] = [this.#position, Date.now()];
+    const isDue = isLast || this.#failures.has("log") || Math.abs(nowMs - (position?.loggedAtMs ?? 0)) >= fileMs;
+    const minBytes = Math.min(fileBytes, (this.#config.bufferBytes ?? defaultBufferBytes) / 4);
+    const after = position === undefined ? Infinity : (position.newest?.last.slot ?? 0);
+    const report = await this.#source.tail(after, isDue ? 0 : minBytes);
+    if (report === undefined || !this.#writes(report, nowMs)) return false;
+    if (position === undefined) {
+      this.#position = await this.#readPosition();
+      return true;
+    }
+    const { records } = report;
+    if (records !== undefined) {
+      // A node whose log begins later would need a snapshot, and only the leader writes those.
+      if (records.first > after + 1 && !this.#leads) return false;
+      await this.#writeLog(position, records);
+    } else if (!isDue) return false;
+    // A new leader may still be catching up. Or the target has the log of a copy of this cluster.
+    else if (report.slot < after) return false;
+    // The node has restored a snapshot, and applied nothing since.
+    else if (report.snapshotSlot > Math.max(after, position.snapshot?.slot ?? 0)) position.snapshot = undefined;
+    const hasMore = records !== undefined && records.last.slot < report.slot;
+    position.loggedAtMs = hasMore ? records.last.atMs : nowMs;
+    if (isRestorable(position)) position.restorableAtMs = position.loggedAtMs;
+    return hasMore;
+  }
+
+  #writes({ leader, slot, snapshotBytes }: TailReport, nowMs: number): boolean {
+    this.#snapshotBytes = snapshotBytes;
+    if (leader !== 0) this.#sawLeaderAtMs = nowMs;
+    this.#leads = leader === this.#source.node;
+    const wrote = this.#writesSinceMs !== undefined;
+    const writes =
+      slot > 0 && (this.#leads || (leader === 0 && (wrote || nowMs - this.#sawLeaderAtMs >= leaderlessMs)));
+    if (writes) this.#writesSinceMs ??= nowMs;
+    else this.#writesSinceMs = this.#position = undefined;
+    return writes;
+  }
+
+  async #readPosition(): Promise<Position> {
+    const archive = this.#openArchive();
+    const newest = await archive.newestLog();
+    const snapshot = (await archive.snapshots()).findLast(({ isComplete }) => isComplete);
+    const position = {
+      ...{ archive, newest, folder: undefined, filesInFolder: 0, bytesSinceSnapshot: 0, loggedAtMs: 0, tidiedAtMs: 0 },
+      snapshot,
+    };
+    const restorable = isRestorable(position) ? newest?.last : snapshot;
+    return { ...position, restorableAtMs: restorable?.atMs ?? this.#writesSinceMs ?? Date.now() };
+  }
+
+  async #writeLog(position: Position, { first, last, bytes }: LogRecords): Promise<void> {
+    const { newest } = position;
+    const previous = newest?.last.slot === first - 1 ? newest : undefined;
+    const isFull = position.filesInFolder >= filesPerFolder || previous === undefined;
+    const folder = isFull || position.folder === undefined ? logFolder(first) : position.folder;
+    const entry = { first, last, since: previous?.since ?? first };
+    const name = logName(folder, entry);
+    await position.archive.write(name, bytes, previous?.name);
+    position.filesInFolder = folder === position.folder ? position.filesInFolder + 1 : 1;
+    position.folder = folder;
+    position.newest = { ...entry, name };
+    position.bytesSinceSnapshot += bytes.length;
+    if (newest === undefined || previous !== undefined || isRestorable(position)) return;
+    const slots = `slots ${newest.last.slot + 1} to ${first - 1}`;
+    this.#tell(`no longer has ${slots} for the backup, which continues with a new snapshot`, "backupFailed");
+  }
+
+  async #snapshotStep(stop: AbortSignal): Promise<void> {
+    const position = this.#position;
+    if (position === undefined || position.loggedAtMs === 0 || !this.#leads) return;
+    // The snapshot comes first, because a target may forbid deletions. A full target needs the removal in any case.
+    try {
+      if (this.#isSnapshotDue(position)) await this.#writeSnapshot(position, stop);
+    } finally {
+      if (Math.abs(Date.now() - position.tidiedAtMs) >= tidyMs && !stop.aborted) await this.#tidy(position);
+    }
+  }
+
+  #isSnapshotDue(position: Position): boolean {
+    const { snapshot, newest, bytesSinceSnapshot } = position;
+    if (snapshot === undefined || !isRestorable(position)) return true;
+    const isOld = Date.now() - snapshot.atMs >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
+    const isLong = bytesSinceSnapshot >= Math.max(minLogBytes, logFactor * this.#snapshotBytes);
+    return (isOld || isLong) && (newest?.last.slot ?? 0) > snapshot.slot;
+  }
+
+  async #writeSnapshot(position: Position, stop: AbortSignal): Promise<void> {
+    const { snapshots, tail } = this.#source;
+    const bytesBefore = position.bytesSinceSnapshot;
+    await snapshots.makeSnapshot();
+    const file = openNewestSnapshot(snapshots.folder);
+    if (file === undefined) return;
+    try {
+      const report = await tail(Infinity, 0);
+      if (report === undefined) return;
+      const point = { slot: file.info.slot, revision: report.revision, atMs: Date.now() };
+      await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, stop).catch(async (failure) => {
+        // Otherwise repeated attempts would fill the target.
+        if (!stop.aborted) await Promise.allSettled([position.archive.removeSnapshot(snapshotFolder(point))]);
+        throw failure;
+      });
+      position.snapshot = point;
+      position.bytesSinceSnapshot -= bytesBefore;
+      this.#tell(`has backed up a snapshot of slot ${point.slot} to ${position.archive.show()}`, "backup");
+    } finally {
+      file.close();
+    }
+  }
+
+  /** Also notices if somebody has emptied the target. */
+  async #tidy(position: Position): Promise<void> {
+    const newest = (await position.archive.snapshots()).findLast(({ isComplete }) => isComplete);
+    if (newest === undefined || newest.slot < (position.snapshot?.slot ?? 0)) position.snapshot = undefined;
+    await removeOldFiles(position.archive, Date.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
+    position.tidiedAtMs = Date.now();
+  }
+
+  #tell(what: string, event: NoticeEvent): void {
+    this.#source.onNotice(`node ${this.#source.node} ${what}`, event);
+  }
+}
+
+/** Whether the log continues the newest snapshot without a gap. */
+function isRestorable({ snapshot, newest }: Pick<Position, "snapshot" | "newest">): boolean {
+  return snapshot !== undefined && snapshot.slot + 1 >= (newest?.since ?? 0);
+}
+
+/** Writes the backup until the scope closes. */
+export const continuousBackup = Effect.fnUntraced(function* (
+  config: BackupConfig,
+  source: BackupSource,
+): Effect.fn.Return<BackupWriter, ConfigurationError, Scope.Scope> {
+  const [stop, giveUp] = [new AbortController(), new AbortController()];
+  const [target, keys] = yield* Effect.tryPromise({
+    try: async () => [await openTarget(config, giveUp.signal), keysOf(config)] as const,
+    catch: (cause) => new ConfigurationError({ message: `backup: ${errorMessage(cause)}`, cause }),
+  });
+  // A node that joins learns the generation from the members, before it applies a slot.
+  const openArchive = (): Archive => {
+    const [{ cluster }, generation] = [source.snapshots.about, readGeneration(source.data)?.generation];
+    return new Archive(target, generation ? `${cluster}.${generation}` : cluster, keys);
+  };
+  const writer = new BackupWriter(openArchive, config, source);
+  const running = writer.run(stop.signal);
+  yield* Effect.addFinalizer(() =>
+    Effect.promise(async () => {
+      stop.abort();
+      await Promise.race([running, setTimeout(stopMs, undefined, { ref: false })]);
+      giveUp.abort();
+    }),
+  );
+  return writer;
+});
