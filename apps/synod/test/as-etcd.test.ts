@@ -29,6 +29,15 @@ test("Patroni's variables and flags describe three members", () => {
   });
 });
 
+test.each([
+  ["", ["http://localhost:2379"]],
+  ["--listen-client-urls http://0.0.0.0:2479,http://[::1]:2579", ["http://etcd1:2479", "http://[::1]:2579"]],
+  ["--listen-client-urls http://0.0.0.0:2479 --advertise-client-urls http://other:80", ["http://other:80"]],
+])("the member list leads clients to a member with the flags '%s'", (flags, clientUrls) => {
+  const { options } = configOf(`--initial-advertise-peer-urls http://etcd1:2380 ${flags}`);
+  expect(options.announced).toMatchObject({ clientUrls });
+});
+
 test("a file replaces flags and variables, however it was saved", () => {
   const file = join(newFolder(), "etcd.yaml");
   const lines = [

@@ -92,7 +92,7 @@ export function memberConfigOf(given: Given): MemberConfig {
   const peers = [advertise[0], ...others].map(({ host, port }) => ({ host, port }));
   const { seconds, keptRevisions } = historyOf(read);
   const addresses = addressesOf(read);
-  const clientUrls = textsOf(read.get("advertise-client-urls", urls) ?? localUrls(2379));
+  const clientUrls = clientUrlsOf(read, advertise[0]);
   return {
     peer: {
       ...{ name, data, peers, size: peers.length, protocol: "multi", clients: { tokens: [] } },
@@ -142,6 +142,16 @@ function judgeUnsupported({ values, notices, faults }: Given): void {
 
 function localUrls(port: number): Urls {
   return [{ host: "localhost", port, text: `http://localhost:${port}`, isPlain: true }];
+}
+
+/** Clients such as Patroni call the URLs of the member list, so these must lead to the member. */
+function clientUrlsOf(read: Reader, peerUrl: Url): readonly string[] {
+  const advertised = read.get("advertise-client-urls", urls);
+  if (advertised !== undefined) return textsOf(advertised);
+  return (read.get("listen-client-urls", urls) ?? localUrls(2379)).map((url) => {
+    const host = placeOf(url).host === "::" ? peerUrl.host : url.host;
+    return `${url.isPlain ? "http" : "https"}://${showPlace({ host, port: url.port })}`;
+  });
 }
 
 function textsOf(all: readonly Url[]): readonly string[] {
