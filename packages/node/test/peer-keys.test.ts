@@ -1,8 +1,10 @@
 import { runPromise } from "@synod/actors";
+import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { keysFromSecret } from "../src/certificates/secret.ts";
 import { loadPeerConfig } from "../src/config/load-peer-config.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
 
@@ -23,4 +25,22 @@ test("a peer that cannot write a new certificate starts with that of its last st
 
 test("an alias with a port is refused", async () => {
   await expect(load({ data: "data", aliases: "a.example:2379" })).rejects.toThrow("without a port");
+});
+
+test("a secret gives the same authority, however its file was saved", () => {
+  const secret = "a secret for this test";
+  const saved = Buffer.from(`\ufeff${secret}\r\n\r\n`, "utf16le");
+  const { subject } = new X509Certificate(keysFromSecret(secret).authority);
+  for (const bytes of [saved, Buffer.from(`\ufeff${secret} \r\n`)])
+    expect(new X509Certificate(keysFromSecret(bytes).authority).subject).toBe(subject);
+  expect(() => keysFromSecret(saved.toString("utf8"))).toThrow("pass the bytes of the file");
+});
+
+test("a list of peers may have spaces, capitals and a comma at its end, but no peer twice", async () => {
+  const { peers } = await load({ data: "data", peers: " A.example , b.example:4402," });
+  expect(peers).toEqual([
+    { host: "a.example", port: 4400 },
+    { host: "b.example", port: 4402 },
+  ]);
+  await expect(load({ data: "data", peers: "a,b,A:4400" })).rejects.toThrow("a:4400 is listed twice");
 });

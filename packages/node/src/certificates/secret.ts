@@ -1,6 +1,7 @@
 /** Makes certificates from a shared secret. All that know the secret derive the same key of an authority from it. */
 import type { TlsKeys } from "@synod/transports/network";
 import { createECDH, createHash, createPrivateKey, createPublicKey, scryptSync } from "node:crypto";
+import { decodeText } from "../config/text-file.ts";
 import { authorityOf, newPeerCertificate, type CertifiedKey } from "./authority.ts";
 
 /** Anybody who reaches a port can test guesses against its certificate, without asking the node again. */
@@ -9,11 +10,18 @@ export const minSecretLength = 16;
 /**
  * New keys for a peer or client.
  *
- * @param secrets one on each line. The first one signs, and all are trusted, so that peers can change to a new one.
- * @throws RangeError if a secret is too short
+ * @param secrets one on each line, as text or as the bytes of a file in UTF-8 or UTF-16. The first one signs, and all are
+ *   trusted, so that peers can change to a new one.
+ * @throws RangeError if a secret is too short, or is not text
  */
-export function keysFromSecret(secrets: string, hosts: readonly string[] = []): TlsKeys & CertifiedKey {
-  const lines = secrets
+export function keysFromSecret(secrets: string | Uint8Array, hosts: readonly string[] = []): TlsKeys & CertifiedKey {
+  const text = typeof secrets === "string" ? secrets : decodeText(secrets);
+  // Such a text would give other keys than the file gives to the peers.
+  if (text.includes("\0"))
+    throw new RangeError(
+      "the secret has zero bytes, as UTF-16 has when it is read as UTF-8; pass the bytes of the file",
+    );
+  const lines = text
     .split(/[\r\n]/)
     .map((line) => line.trim())
     .filter((line) => line !== "");

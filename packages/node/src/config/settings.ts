@@ -76,7 +76,10 @@ function withSetting(map: SettingMap, [name, ...inner]: readonly string[], setti
 }
 
 function splitList(text: string): readonly string[] {
-  return text.split(",").map((part) => part.trim());
+  return text
+    .split(",")
+    .map((part) => part.trim())
+    .filter((part) => part !== "");
 }
 
 /** A part without a name is kept as text, and is reported later as an unknown name. */

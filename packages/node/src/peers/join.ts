@@ -3,6 +3,7 @@ import { runPromise } from "@synod/actors";
 import { connect, type RemoteCluster } from "@synod/client";
 import { requireKnown, type Known } from "@synod/client/internal";
 import { loadPeerConfig } from "../config/load-peer-config.ts";
+import { decodeText } from "../config/text-file.ts";
 import type { NodeFlag } from "../config/variables.ts";
 import type { NodeOptions } from "../node.ts";
 import { Peer } from "./peer.ts";
@@ -11,8 +12,8 @@ import { Peer } from "./peer.ts";
 export interface JoinOptions extends Pick<NodeOptions, "machines" | "onNotice" | "meter"> {
   /** `HOST` or `HOST:PORT` of all instances, including this one; as a list, or separated by commas. */
   readonly peers?: string | readonly string[] | undefined;
-  /** The same on all instances, with at least 16 characters. It secures all connections. */
-  readonly secret?: string | undefined;
+  /** The same on all instances, with at least 16 characters, as text or as the bytes of a file. It secures all connections. */
+  readonly secret?: string | Uint8Array | undefined;
   /** The data folder of this instance. */
   readonly data?: string | undefined;
   /** The address `HOST:PORT` at which this instance listens; `[::]:4400` by default. */
@@ -47,7 +48,8 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
   };
   signal?.throwIfAborted();
-  const peer = await Peer.start(await runPromise(loadPeerConfig({ flags }, secret)), ofNode);
+  const text = secret instanceof Uint8Array ? decodeText(secret) : secret;
+  const peer = await Peer.start(await runPromise(loadPeerConfig({ flags }, text)), ofNode);
   const stop = (): void => void peer.close();
   signal?.addEventListener("abort", stop);
   try {
