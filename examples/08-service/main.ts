@@ -2,30 +2,28 @@
 // Run it with `npx node examples/08-service/main.ts`. To run a bundle of the service instead, name it as the argument.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import { Effect } from "effect";
-import { initCluster } from "synod/node/init";
 import { freePorts } from "synod/transports/network";
 
 const [service = join(import.meta.dirname, "service.ts")] = process.argv.slice(2);
 const ports = await freePorts(6);
 
-// Creates a folder for each node and one for clients, with certificates, as `npx synod init` does.
 const dir = await mkdtemp(join(tmpdir(), "synod-service-"));
-const hosts = new Map([1, 2, 3].map((node) => [node, `127.0.0.1:${ports[node + 2]}`]));
-const { nodes, client } = await Effect.runPromise(Effect.scoped(initCluster({ dir, hosts })));
+const peers = ports.slice(3).map((port) => `127.0.0.1:${port}`);
+const shared = { ...process.env, SYNOD_PEERS: peers.join(), SYNOD_SECRET: randomUUID(), SYNOD_OBSERVE: "127.0.0.1:0" };
 
 // In production each instance runs on a host of its own.
 const printed = new EventEmitter();
 const [shipped, reported] = [once(printed, "shipped 2"), once(printed, "reported")];
-const instances = nodes.map(({ folder }, index) => {
-  const words = [service, join(folder, "node.yaml"), join(client, "synod.yaml"), String(ports[index])];
-  const child = spawn(process.execPath, words, { env: { ...process.env, SYNOD_OBSERVE: "127.0.0.1:0" } });
+const instances = peers.map((peer, index) => {
+  const env = { ...shared, SYNOD_LISTEN: peer, SYNOD_DATA: join(dir, `data${index}`) };
+  const child = spawn(process.execPath, [service, String(ports[index])], { env });
   process.once("exit", () => child.kill("SIGKILL"));
   const lines = createInterface(child.stdout).on("line", (line) => printed.emit(line.replace(/ \S+Z$/, "")));
   const log = text(child.stderr);

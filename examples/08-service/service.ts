@@ -1,7 +1,7 @@
-// One of three instances of a shop: node service.ts D/node1/node.yaml D/client/synod.yaml 8001
+// One of three instances of a shop. Each runs the same command:
+// SYNOD_PEERS=a.example,b.example,c.example SYNOD_SECRET_FILE=secret SYNOD_DATA=data node service.ts 8001
 import { createServer } from "node:http";
-import { connect, defineMachine } from "synod";
-import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "synod/node";
+import { defineMachine, joinCluster } from "synod";
 
 export const shop = defineMachine(import.meta, {
   name: "shop",
@@ -11,10 +11,9 @@ export const shop = defineMachine(import.meta, {
   queries: { items: (items) => items, count: (items) => items.length },
 });
 
-const [nodeFile, clientFile, port] = process.argv.slice(2);
+const [port] = process.argv.slice(2);
 const patiently = { deadlineMs: 60_000 };
-const node = await Node.start(await loadNodeConfigPromise({ file: nodeFile }), { machines: [shop] });
-const cluster = await connect({ ...(await loadClientConfigPromise({ file: clientFile })), ...patiently });
+const cluster = await joinCluster({ machines: [shop] });
 const [store, orders, parcels] = [cluster.client(), cluster.clientOf(shop), cluster.queue<number>("parcels")];
 
 const working = { concurrency: 4, visibilityTimeoutMs: 5000 };
@@ -36,5 +35,5 @@ const server = createServer(async ({ url = "/" }, response) => {
 }).listen(Number(port), "127.0.0.1", () => console.log("listening at", server.address()));
 process.once("SIGTERM", async () => {
   await server[Symbol.asyncDispose]();
-  for (const part of [reports, worker, cluster, node]) await part.close();
+  for (const part of [reports, worker, cluster]) await part.close();
 });

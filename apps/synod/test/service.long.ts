@@ -1,13 +1,13 @@
 /** The service of examples/08-service as three processes, which are killed and upgraded while clients order. */
 import { connect } from "@synod/client";
 import { defineMachine } from "@synod/machines";
-import { loadClientConfigPromise } from "@synod/node";
+import { keysFromSecret } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { secret } from "./peers.ts";
 import { newFolder, Program, Script } from "./program.ts";
-import { runHere } from "./run-here.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const soon = { timeout: 90_000, interval: 50 };
@@ -60,13 +60,9 @@ class Deployment {
   #items = 0;
 
   async init(): Promise<void> {
-    this.#ports = await freePorts(6);
-    const hosts = [1, 2, 3].flatMap((node) => ["--host", `${node}=${this.#address(node, "node")}`]);
-    expect(await runHere(["init", "--dir", this.folder, ...hosts])).toMatchObject({ code: 0 });
-    for (const node of [1, 2, 3]) {
-      const text = readFileSync(this.fileOf(node), "utf8");
-      writeFileSync(this.fileOf(node), text.replace(/^observe: .*/m, `observe: ${this.#address(node, "health")}`));
-    }
+    // Peers get their numbers in the order of their names.
+    this.#ports = (await freePorts(6)).toSorted();
+    onTestFinished(() => void vi.unstubAllEnvs());
     mkdirSync(join(this.folder, "node_modules"));
     symlinkSync(root, join(this.folder, "node_modules/synod"));
     writeFileSync(join(this.folder, "service-1.mts"), version1);
@@ -74,16 +70,22 @@ class Deployment {
     writeFileSync(join(this.folder, "machines.mts"), version2.replace(/\/\/ The machines end here.*/s, ""));
   }
 
-  fileOf(node: number): string {
-    return join(this.folder, `node${node}`, "node.yaml");
+  get peers(): readonly string[] {
+    return [1, 2, 3].map((node) => this.#address(node, "node"));
   }
 
-  get clientFile(): string {
-    return join(this.folder, "client/synod.yaml");
+  /** The next process gets the settings of this node. */
+  configure(node: number): void {
+    vi.stubEnv("SYNOD_PEERS", this.peers.join());
+    vi.stubEnv("SYNOD_SECRET", secret);
+    vi.stubEnv("SYNOD_LISTEN", this.#address(node, "node"));
+    vi.stubEnv("SYNOD_OBSERVE", this.#address(node, "health"));
+    vi.stubEnv("SYNOD_DATA", join(this.folder, `data${node}`));
   }
 
   launch(node: number, version: number): Program {
-    const instance = new Script(join(this.folder, `service-${version}.mts`), this.fileOf(node), this.clientFile, "0");
+    this.configure(node);
+    const instance = new Script(join(this.folder, `service-${version}.mts`), "0");
     this.instances.push(instance);
     this.#running.set(node, instance);
     return instance;
@@ -157,7 +159,7 @@ test(
     const service = new Deployment();
     await service.init();
     await Promise.all([1, 2, 3].map((node) => service.start(node, 1)));
-    const cluster = await connect({ ...(await loadClientConfigPromise({ file: service.clientFile })), ...patient });
+    const cluster = await connect({ endpoints: service.peers, tls: keysFromSecret(secret), ...patient });
     onTestFinished(() => cluster.close());
     const orders = cluster.clientOf(shop);
 
@@ -195,7 +197,8 @@ test(
     // With the code, here from `synod node`, it catches up.
     await service.underLoad(async () => {
       await service.stop(3, "SIGKILL");
-      new Program("node", "--config", service.fileOf(3), "--machines", join(service.folder, "machines.mts"));
+      service.configure(3);
+      new Program("node", "--machines", join(service.folder, "machines.mts"));
       await service.becomes(3, /^200/);
     });
     expect(service.failures).toEqual([]);
