@@ -3,7 +3,7 @@ import { freePorts } from "@synod/transports/network";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { EtcdMembers, eventually, main, run } from "./etcd-members.ts";
 
 const timeout = 600_000;
@@ -161,6 +161,9 @@ test("kubeadm grows a cluster with a learner; members are then wiped, moved and 
   await expect(plane.ctl(2, `member remove ${voter}`)).rejects.toThrow("not enough started members");
   rmSync(members.path("cp1"), { recursive: true });
   plane.start(1);
+  // An operator stops the next member at the first answer, so this one must vote by then.
+  const answered = await vi.waitFor(() => metricsAt(first.metrics), { timeout, interval: 20 });
+  expect([answered.get("synod_members"), answered.get("synod_ready")]).toEqual([3, 1]);
   await eventually(() => expect(members.logs.get("cp1")).toContain("has replaced node 1"));
   await plane.votes(1, 3);
   expect(await plane.ctl(1, "get city --consistency=s")).toBe("city\nVienna\n");

@@ -13,6 +13,8 @@ export { metrics } from "./observe/metrics.ts";
 export { fieldOf, only, type Metric, type Sample } from "./observe/metrics/metric.ts";
 export { histogramOf } from "./observe/metrics/storage.ts";
 export { prometheusText } from "./observe/prometheus.ts";
+export { hasJoined } from "./observe/readiness.ts";
+export { statusOf } from "./observe/statuses.ts";
 export { readYaml } from "./config/text-file.ts";
 export { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 export { Archive } from "./backup/continuous/archive.ts";

@@ -1,3 +1,4 @@
+import { membersOf } from "@synod/client/prompt";
 import { joinCluster, makeNodeFolder } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -63,6 +64,8 @@ test("instances of a service form a cluster with joinCluster, and one returns wi
   await expect(stranger).rejects.toThrow("enough");
 
   await using returned = await start(2);
+  // A rollout may stop the next instance now.
+  expect(membersOf((await returned.status()).roles)).toContain(4);
   expect(await returned.client().get("greeting", patient)).toBe("hello");
   await vi.waitFor(() => expect(notices.join("\n")).toMatch(/node 4 has replaced node \d/), patiently);
 

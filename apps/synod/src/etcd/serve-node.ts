@@ -2,7 +2,7 @@
 import { connect, type RemoteCluster } from "@synod/client";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
 import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
-import { clusterOf, observationOf, prometheusText, type PeerOfNode } from "@synod/node/internal";
+import { clusterOf, hasJoined, observationOf, prometheusText, statusOf, type PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -36,6 +36,7 @@ export interface EtcdSettings extends Pick<
 
 /** The pause before the next attempt to reach the node, while it does not answer yet. */
 const pause = "500 millis";
+const joiningPause = "200 millis";
 const probePause = "5 seconds";
 
 /** Serves until the scope closes. Connections and watches remain when a certificate is renewed. */
@@ -52,6 +53,8 @@ export const serveNode = Effect.fnUntraced(function* (
   const secured = (): TlsOptions | undefined => shown && { ...tls, ...tlsOptionsOf(shown) };
   const cluster = yield* Effect.acquireRelease(reach(config, own), (reached) => Effect.promise(() => reached.close()));
   const source = sourceOf(cluster, config, peer, maxLearners);
+  while (peer !== undefined && !(yield* Effect.promise(() => mayServe(node, source))))
+    yield* Effect.sleep(joiningPause);
   const probes = new Probes(cluster);
   const clients = yield* Effect.acquireRelease(
     Effect.sync(() => new ClientJudge(node, own, shown)),
@@ -108,6 +111,18 @@ function sourceOf(cluster: RemoteCluster, config: NodeConfig, peer?: PeerOfNode,
   const membership = new AnnouncedMembers(cluster, peer.announced, status, maxLearners);
   const key = String(peer.announced.id);
   return clusterSource({ ...seen, key, members: (isForClient) => membership.members(isForClient), membership });
+}
+
+/**
+ * A new node could pass calls on before it votes. But `etcdctl endpoint health` would then call it healthy, and an operator
+ * would stop the next member, which the majority still needs. Only a learner must answer earlier, to be promoted.
+ */
+async function mayServe(node: Node, source: ClusterSource): Promise<boolean> {
+  const seen = await observationOf(node);
+  if (hasJoined(seen)) return true;
+  const { commitPoint = 0 } = statusOf(seen, "proposer");
+  // Before the first heartbeat it knows only the first members, and may take itself for a learner.
+  return commitPoint !== 0 && (await source.view()).isLearner === true;
 }
 
 /** A starting node accepts clients only after it has read its log. */

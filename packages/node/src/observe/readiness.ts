@@ -22,7 +22,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   const { leader } = statusOf(seen, "proposer");
   if (leader === 0) return "it knows no leader: too few nodes are running, or it cannot reach them";
   // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
-  const standing = standingOf(Number(seen.about.node), (role) => statusOf(seen, role));
+  const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
   if (standing === "catching up") return "it has just become a member, and is catching up";
   const { halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
@@ -39,6 +39,15 @@ export function whyNotReady(seen: Observation): string | undefined {
     return `its snapshot is damaged, and it has not received one from another node yet: ${damagedSnapshot}`;
   }
   return undefined;
+}
+
+/** Whether the node of a peer is a member that the others can rely on. This needs no leader. */
+export function hasJoined(seen: Observation): boolean {
+  return "members" in statusOf(seen, "proposer") && standingIn(seen) === "member";
+}
+
+function standingIn(seen: Observation): ReturnType<typeof standingOf> {
+  return standingOf(Number(seen.about.node), (role) => statusOf(seen, role));
 }
 
 /**

@@ -12,8 +12,9 @@ import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
-import { locate, makeNodeFolder, Node, type NodeOptions } from "../node.ts";
+import { locate, makeNodeFolder, Node, observationOf, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
+import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { isDamage, PeerFolder } from "./peer-folder.ts";
@@ -57,7 +58,8 @@ export class Peer implements AsyncDisposable {
   #missesMember = false;
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
-  readonly #hasNode = Promise.withResolvers<void>();
+  /** Aborts with the reason when the peer ends. */
+  readonly #over = new AbortController();
   /** Ends the present pause. */
   #woken = new AbortController();
   #own: OwnPlace | undefined;
@@ -98,9 +100,15 @@ export class Peer implements AsyncDisposable {
     return this.#node?.config.node ?? 0;
   }
 
-  /** What a client needs. Resolves when the peer first runs a node, and rejects if its node cannot start. */
+  /**
+   * What a client needs. Rejects if the peer ends first. It resolves only when its node is a member, because a rollout stops
+   * the next instance of a service as soon as this one serves.
+   */
   async connection(): Promise<{ readonly endpoints: readonly string[]; readonly tls: TlsKeys | "plain" }> {
-    await this.#hasNode.promise;
+    while (this.#node === undefined || !hasJoined(await observationOf(this.#node))) {
+      await pause(minPauseMs, this.#over.signal);
+      this.#over.signal.throwIfAborted();
+    }
     const places = [...(this.#own ? [this.#own.address] : []), ...this.#config.peers];
     return { endpoints: [...new Set(places.map(showPlace))], tls: this.#keys.keys ?? "plain" };
   }
@@ -116,8 +124,6 @@ export class Peer implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
-    // Only `connection` reports this.
-    this.#hasNode.promise.catch(() => undefined);
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
@@ -127,9 +133,9 @@ export class Peer implements AsyncDisposable {
         await pause(minPauseMs, signal);
         await pause(pauseMs, AbortSignal.any([signal, this.#woken.signal]));
       }
-      this.#hasNode.reject(new ConfigurationError({ message: "the peer was closed before it became a member" }));
+      this.#over.abort(new ConfigurationError({ message: "the peer was closed before it became a member" }));
     } catch (failure) {
-      this.#hasNode.reject(failure);
+      this.#over.abort(failure);
       (this.#options.onGivenUp ?? ((why) => this.#tell(why, "threadEnded")))(errorMessage(failure));
     } finally {
       await this.#releasePort();
@@ -309,7 +315,6 @@ export class Peer implements AsyncDisposable {
       `${this.#own?.name} runs node ${number} at ${showPlace(config.advertise)}, with its data in ${config.data}`,
       "started",
     );
-    this.#hasNode.resolve();
   }
 
   #nodeConfig(founders: readonly Founder[], node: number): NodeConfig {
