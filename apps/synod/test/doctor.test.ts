@@ -26,7 +26,11 @@ function up(node: number, { all, failed = {}, ...status }: Differences = {}): Se
     return { node, role, running: failure === undefined, failure, report };
   });
   const usual = { cluster: "c", node, roles, abilities: ["a"], release: "1.0.0", certificateEndsMs: inDays(31) };
-  return { node, address: `host${node}:4400`, status: { ...usual, ...status } };
+  return {
+    node,
+    address: `host${node}:4400`,
+    status: { ...usual, backup: { target: "/b", isWriting: true }, ...status },
+  };
 }
 
 const down = (node: number): SeenNode => ({ node, address: `host${node}:4400`, status: undefined });
@@ -101,6 +105,12 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["a full disk", third({ all: { snapshotsWithoutRoom: 1 } }), ["critical full-disk 3"]],
   ["a certificate near its end", third({ certificateEndsMs: inDays(29) }), ["warning certificate 3"]],
   ["an authority at its end", each([1, 2, 3], { authorityEndsMs: inDays(1) }), ["critical certificate 1,2,3"]],
+  ["no backup", each([1, 2, 3], { backup: undefined }), ["warning backup"]],
+  ["a node without the backup", third({ backup: undefined }), ["warning backup 3"]],
+  ["a backup that nobody writes", each([1, 2, 3], { backup: { target: "/b", isWriting: false } }), ["warning backup"]],
+  ["a current backup", third({ backup: { target: "/b", isWriting: true, behindSeconds: 5 } }), []],
+  ["a stale backup", third({ backup: { target: "/b", isWriting: true, behindSeconds: 6 } }), ["warning backup 3"]],
+  ["a failing backup", third({ backup: { target: "/b", isWriting: true, failure: "full" } }), ["warning backup 3"]],
   ["another version", third({ release: "1.1.0" }), ["warning releases 1,2,3"]],
   ["other features", third({ abilities: ["a", "b"] }), ["warning releases 1,2,3"]],
   ["a bundle with the same features", third({ release: "bundled" }), []],
@@ -137,6 +147,7 @@ test("what an earlier release or a silent store does not report is named, not as
   const earlier = { ...down(3), status: { cluster: "c", node: 3, roles, abilities: [] } };
   const { problems, unchecked } = diagnose(findings([up(1), up(2), earlier], { store: "no answer" }));
   expect(problems).toMatchObject([
+    { kind: "backup", nodes: [3] },
     { problem: expect.stringMatching(/1.0.0 on nodes 1, 2; an earlier release on node 3/) },
   ]);
   expect(unchecked).toEqual([expect.stringContaining("the quota"), expect.stringContaining("of node 3")]);

@@ -36,7 +36,16 @@ test("synod history and synod restore-prefix", { timeout: 240_000 }, async () =>
   const synod = (...words: readonly string[]): Promise<Ended> =>
     runHere([...words, ...(words[0] === "history" ? [] : ["--plan-file", planFile]), ...place]);
   const setting = { client, planFile, synod, now: async () => String((await client.revision()) - 1) };
-  for (const check of [showsHistory, asksFirst, keepsLaterWrites, leavesLocks, takesAnyKey, continues, refuses]) {
+  for (const check of [
+    showsHistory,
+    asksFirst,
+    keepsLaterWrites,
+    noticesRaces,
+    leavesLocks,
+    takesAnyKey,
+    continues,
+    refuses,
+  ]) {
     await check(setting);
   }
 });
@@ -114,6 +123,35 @@ async function keepsLaterWrites({ client, synod, now }: Setting): Promise<void> 
   expect(valueOf(ended).outcome).toEqual({ restored: 2, skipped, undeleted: [], sawAllChanges: true });
   const expected = ["w/again=old", "w/back=old", "w/changed=later", "w/later=later", `${long}=later`, "w/new=later"];
   expect(await contents(client, "w/")).toEqual(expected);
+}
+
+/** Other clients act between the restore's last look at the cluster and its write. */
+async function noticesRaces({ client, synod, now }: Setting): Promise<void> {
+  const lease = await client.grantLease({ ttlSeconds: 600 });
+  await Promise.all(["r/deleted", "r/plain", "r/written"].map((key) => client.put(key, "old")));
+  await client.put("r/leased", "old", { lease });
+  const revision = await now();
+  await client.deletePrefix("r/");
+  const spy = vi.spyOn(KeyValueClient.prototype, "transact").mockImplementation(async (...asked) => {
+    spy.mockRestore();
+    await Promise.all([
+      client.put("r/written", "later"),
+      client.put("r/deleted", "later"),
+      client.revokeLease(lease.id),
+    ]);
+    await client.delete("r/deleted");
+    return client.transact(...asked);
+  });
+  const ended = await synod("restore-prefix", "r/", "--revision", revision, "--yes", "--json");
+  expect(ended.code).toBe(1);
+  expect(valueOf(ended).outcome).toMatchObject({
+    skipped: [
+      { key: "r/leased", reason: "leaseEnded" },
+      { key: "r/written", reason: "writtenSince" },
+    ],
+    undeleted: ["r/deleted"],
+  });
+  expect(await contents(client, "r/")).toEqual(["r/deleted=old", "r/plain=old", "r/written=later"]);
 }
 
 async function leavesLocks({ client, synod, now }: Setting): Promise<void> {
@@ -198,6 +236,8 @@ async function refuses({ synod }: Setting): Promise<void> {
     [["p/"], "expected either --time or --revision"],
     [["p/", "--revision", "1", "--time", "1s ago"], "expected either --time or --revision"],
     [["p/", "--revision", "99999999"], "the revision does not exist yet"],
+    [["p/", "--revision", "1", "--backup-key-file", "key"], "--backup-key-file needs --from"],
+    [["p/", "--revision", "1", "--from", newFolder()], "contains no continuous backup"],
     [["a b!", "--base64", "--revision", "1"], "is not base64"],
   ] as const;
   for (const [words, why] of refusals) {

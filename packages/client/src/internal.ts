@@ -6,6 +6,7 @@ export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
 export { continued } from "./key-value/changes.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
+export { pagesOf } from "./key-value/local-pages.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, type Known } from "./base/known-options.ts";

@@ -9,7 +9,7 @@ import * as Flag from "effect/cli/Flag";
 import { X509Certificate } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { json } from "@synod/cli/command-line";
-import { failWith, Refused } from "@synod/cli/failure";
+import { failWith, ProgramError, Refused } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { storeOf } from "../history/past.ts";
 import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
@@ -69,7 +69,10 @@ interface Asked extends Place {
 
 const checkCluster = Effect.fnUntraced(function* ({ ignore, json: asJson, ...flags }: Asked) {
   const settings = yield* settingsOf(flags);
-  const cluster = yield* connectWith(settings);
+  const cluster = yield* Effect.mapError(connectWith(settings), ({ message }) => {
+    const remedy = "check these addresses, and start the nodes; if all are lost, follow docs/drills.md";
+    return new ProgramError({ message: `${message}; ${remedy}` });
+  });
   const all = diagnose(yield* Effect.promise(() => examine(cluster, settings)));
   const data = { ...all, problems: all.problems.filter(({ kind }) => !ignore.includes(kind)) };
   yield* print(asJson ? showJson({ answer: { text: "", data } }) : show(data));

@@ -2,7 +2,7 @@
 import { showBytes } from "@synod/client/prompt";
 import { named, type AnsweringNode, type Findings, type Problem } from "./findings.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
-import { quorumProblems, releaseProblems } from "./member-rules.ts";
+import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
 import { diskProblems, roleProblems } from "./node-rules.ts";
 
 export interface Diagnosis {
@@ -17,6 +17,8 @@ const dayMs = 86_400_000;
 /** The same as in the alarm SynodCertificateEnds. */
 const certificateDays = 30;
 const quotaShare = 0.8;
+/** The same as in the alarm SynodBackupBehind. */
+const backupSeconds = 5;
 
 export function diagnose(findings: Findings): Diagnosis {
   const members = membersAmong(findings.nodes);
@@ -26,6 +28,7 @@ export function diagnose(findings: Findings): Diagnosis {
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node)]),
     ...quotaProblems(findings),
     ...certificateProblems(findings, answering),
+    ...backupProblems(members),
     ...releaseProblems(members),
   ].sort((one, other) => Number(other.severity === "critical") - Number(one.severity === "critical"));
   return { members: members.all, problems, unchecked: [...unchecked(findings, answering)] };
@@ -61,6 +64,39 @@ function* certificateProblems(findings: Findings, answering: readonly AnsweringN
     const nodes = group.map(({ node }) => node);
     const change = "Change to a new authority, as docs/certificates.md describes.";
     yield* check(`the authority of ${named(nodes)}`, endsMs, nodes, change);
+  }
+}
+
+function* backupProblems({ answering, witnesses }: Members): Generator<Problem> {
+  const problemOf = (nodes: readonly AnsweringNode[], problem: string, remedy: string): Problem => {
+    return { kind: "backup", severity: "warning", nodes: nodes.map(({ node }) => node), problem, remedy };
+  };
+  // A witness has no state, and never leads.
+  const replicas = answering.filter(({ node }) => !witnesses.includes(node));
+  const without = replicas.filter(({ status }) => status.backup === undefined);
+  const setting = "Give all nodes the same setting backup, as docs/backups.md describes.";
+  if (without.length === replicas.length) {
+    const remedy = `${setting} If synod snapshot is enough for you, pass --ignore backup.`;
+    if (without.length > 0) yield problemOf([], "the cluster has no continuous backup", remedy);
+    return;
+  }
+  if (without.length > 0) {
+    const which = named(without.map(({ node }) => node));
+    yield problemOf(
+      without,
+      `there is no backup while the leader is ${which.replace("nodes", "one of nodes")}`,
+      setting,
+    );
+  }
+  for (const seen of replicas) {
+    const { target, behindSeconds = 0, failure } = seen.status.backup ?? {};
+    if (behindSeconds <= backupSeconds && failure === undefined) continue;
+    const state = behindSeconds > backupSeconds ? `is ${Math.round(behindSeconds)} seconds behind` : "fails";
+    const problem = `the backup of node ${seen.node} in ${target} ${state}${failure === undefined ? "" : `: ${failure}`}`;
+    yield problemOf([seen], problem, "Check that the node reaches the target, may write to it, and that it has room.");
+  }
+  if (without.length === 0 && !replicas.some(({ status }) => status.backup?.isWriting)) {
+    yield problemOf([], "no node that answers writes the backup", "The leader writes it, so check that one works.");
   }
 }
 

@@ -46,7 +46,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       severity: "critical",
       nodes: missing,
       problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
-      remedy: `Start ${named(missing)}. Only if they are lost for good, use synod recover; docs/drills.md has the steps.`,
+      remedy: `Start ${named(missing)}. Only if they are lost for good, ${hasViews ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
     };
   } else if (!isServing) {
     yield {

@@ -1,5 +1,5 @@
 /** Reads the past of a running cluster: the changes that it still has, and the times of its revisions. */
-import { CommandRefused, type KeyValueClient, type RemoteCluster } from "@synod/client";
+import { CommandRefused, WrongService, type KeyValueClient, type RemoteCluster } from "@synod/client";
 import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import type { KeyRange, RevisionChanges } from "@synod/machines";
 import { revisionTimes, type TimeMark } from "@synod/machines/internal";
@@ -18,7 +18,7 @@ export async function marksOf(cluster: RemoteCluster): Promise<readonly TimeMark
   try {
     return await cluster.clientOf(revisionTimes).marks();
   } catch (failure) {
-    if (!(failure instanceof CommandRefused)) throw failure;
+    if (!(failure instanceof CommandRefused || failure instanceof WrongService)) throw failure;
     return "the cluster records no times: they need the protocol multi or cheap, and this release on all members";
   }
 }

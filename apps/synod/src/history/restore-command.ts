@@ -20,6 +20,7 @@ import { openLine } from "@synod/cli/progress-line";
 import { attempt, explained, place, reach, refuse, type Place } from "../remote/reach.ts";
 import { timeFlag } from "../time-flag.ts";
 import { applyPlan, batchesOf, type Outcome } from "./apply-plan.ts";
+import { backupFlags, fromBackup, type AskedBackup } from "./backup-source.ts";
 import { patiently } from "./past.ts";
 import { readPlan, targetOf, writePlan, type SavedPlan } from "./plan-file.ts";
 import { makePlan, type Records, type RestorePlan } from "./restore-plan.ts";
@@ -27,7 +28,7 @@ import { dataOf, showOutcome, showPlan } from "./restore-report.ts";
 import { fromHistory, recordsAt, type Point } from "./restore-source.ts";
 import { base64, counted, readKey } from "./typed-key.ts";
 
-interface Asked extends Place {
+interface Asked extends Place, AskedBackup {
   readonly word: string;
   readonly base64: boolean;
   readonly time: Option.Option<number>;
@@ -55,7 +56,8 @@ interface Restore {
 const restorePrefix = Effect.fnUntraced(function* (asked: Asked) {
   const restore = yield* open(asked);
   const saved = yield* attempt(() => savedPlan(restore));
-  const plan = saved ?? (yield* attempt(() => explained(restore.cluster, newPlan(restore))));
+  const backedUp = saved ? undefined : yield* fromBackup(asked, keyRangeOf({ prefix: restore.prefix }), restore.point);
+  const plan = saved ?? (yield* attempt(() => explained(restore.cluster, newPlan(restore, backedUp))));
   restore.show("");
   const report = (text: string, outcome?: Outcome) =>
     print(asked.json ? showJson({ answer: { text, data: dataOf(plan, outcome) } }) : text);
@@ -112,7 +114,10 @@ function flagsOf({ revision, plannedAt }: RestorePlan, { onlyMissing }: Pick<Ask
   return `--revision ${revision} --planned-at ${plannedAt}${onlyMissing ? " --only-missing" : ""}`;
 }
 
-async function newPlan({ asked, prefix, point, cluster, client, show }: Restore): Promise<RestorePlan> {
+async function newPlan(
+  { asked, prefix, point, cluster, client, show }: Restore,
+  backedUp?: Records,
+): Promise<RestorePlan> {
   const range = keyRangeOf({ prefix });
   const counting = async function* (records: Records["records"], which: string): AsyncGenerator<KeyRecord> {
     let count = 0;
@@ -121,7 +126,7 @@ async function newPlan({ asked, prefix, point, cluster, client, show }: Restore)
       yield record;
     }
   };
-  const earlier = await fromHistory(cluster, client, range, point);
+  const earlier = backedUp ?? (await fromHistory(cluster, client, range, point));
   const revision = Option.getOrUndefined(asked.plannedAt) ?? (await client.revision(patiently)) - 1;
   const present = { revision, records: counting(recordsAt(client, range, revision), "present") };
   const rules = { onlyMissing: asked.onlyMissing, hasLease: (id: bigint) => hasLease(client, id) };
@@ -216,6 +221,7 @@ export const restorePrefixCommand = Command.make(
       Flag.withDescription("Where a large plan is kept until it is applied. Default: a file in the current folder"),
       Flag.optional,
     ),
+    ...backupFlags,
     base64: base64("PREFIX"),
     json,
     ...place,

@@ -1,4 +1,4 @@
-/** The keys of a prefix as of a time or a revision. */
+/** The keys of a prefix as of a time or a revision, from the history of the running cluster. */
 import type { KeyValueClient, RemoteCluster } from "@synod/client";
 import { StoreError, type KeyRange, type KeyRecord } from "@synod/machines";
 import { markAsOf, markOf } from "@synod/machines/internal";
@@ -42,5 +42,8 @@ async function tooOld(cluster: RemoteCluster, asked: string, compacted: number):
   const marks = await marksOf(cluster);
   const mark = typeof marks === "string" ? undefined : markOf(marks, compacted);
   const time = mark === undefined ? "" : `, and the oldest time ${showTime(mark.atMs)}`;
-  return new Error(`the history does not reach back to ${asked}: the oldest revision is ${compacted}${time}`);
+  const advice = "name a continuous backup with --from";
+  return new Error(
+    `the history does not reach back to ${asked}: the oldest revision is ${compacted}${time}; ${advice}`,
+  );
 }

@@ -1,0 +1,57 @@
+/** The keys of a prefix as of a time or a revision, from a continuous backup. */
+import { pagesOf } from "@synod/client/internal";
+import type { KeyRange, KeyRecord } from "@synod/machines";
+import { openArchive, readingVariables, replay } from "@synod/node/internal";
+import * as Effect from "effect/Effect";
+import * as Option from "effect/Option";
+import * as Flag from "effect/cli/Flag";
+import { ProgramError } from "@synod/cli/failure";
+import { configOf, showPoint, source, working } from "../backup/reading.ts";
+import { flagsOf } from "../node/flags.ts";
+import type { Records } from "./restore-plan.ts";
+import type { Point } from "./restore-source.ts";
+
+export const backupFlags = {
+  from: Flag.String("from").pipe(
+    Flag.withMetavar("TARGET"),
+    Flag.withDescription("Read the continuous backup in this folder or s3://BUCKET/PREFIX, in place of the history"),
+    Flag.optional,
+  ),
+  source,
+  settings: flagsOf(readingVariables.filter(({ name }) => name !== "backup")),
+};
+
+export interface AskedBackup {
+  readonly from: Option.Option<string>;
+  readonly source: Option.Option<string>;
+  readonly settings: Parameters<typeof configOf>[0];
+}
+
+/** Undefined without `--from`. */
+export const fromBackup = Effect.fnUntraced(function* (
+  { from, source: name, settings }: AskedBackup,
+  range: KeyRange,
+  goal: Point,
+): Effect.fn.Return<Records | undefined, ProgramError> {
+  if (Option.isNone(from)) {
+    const [given] = Object.entries({ ...settings, source: name }).filter(([, flag]) => Option.isSome(flag));
+    if (given !== undefined) return yield* new ProgramError({ message: `--${given[0]} needs --from` });
+    return undefined;
+  }
+  const { backup, ...code } = yield* configOf({ ...settings, backup: from }, undefined);
+  const { store, point, about, problems } = yield* working(async (work) =>
+    replay(await openArchive(backup, Option.getOrUndefined(name)), { ...code, ...work, goal }),
+  );
+  if (store?.revisions === undefined) {
+    return yield* new ProgramError({ message: `${backup.target} has no store with revisions at that point` });
+  }
+  // A backup that has stopped may end long before the time that was asked for.
+  for (const notice of [...problems, `read the backup of cluster ${about.cluster} up to ${showPoint(point)}`]) {
+    process.stderr.write(`${notice}\n`);
+  }
+  const pages = pagesOf(store, range);
+  async function* records(): AsyncGenerator<KeyRecord> {
+    for await (const page of pages) yield* page.records;
+  }
+  return { revision: point.revision, records: records() };
+});
