@@ -52,7 +52,7 @@ export interface ServedAddress {
   readonly port: number;
   /** Without it, the server does not use TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Decides whether a connection stays open: after its handshake, and again at each `review`. By default, all do. */
+  /** Decides whether a connection stays open. By default, all do. */
   readonly judge?: ListenerOptions["judge"];
   /** Whether it has only the pages for probes and metrics. */
   readonly hasOnlyPages?: boolean | undefined;

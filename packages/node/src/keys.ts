@@ -4,10 +4,10 @@
  */
 import { StorageError } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
+import { secureContextOf } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { createSecureContext } from "node:tls";
-import { checkCertificateFiles, checkNodeFiles } from "./certificates/certificate-files.ts";
+import { checkCertificateFiles, checkNodeFiles, keysIn } from "./certificates/certificate-files.ts";
 import { watchFiles } from "./certificates/renewable-keys.ts";
 import type { CertificateFiles, NodeConfig } from "./config/node-config.ts";
 
@@ -45,12 +45,10 @@ export function watchKeys(
 
 /** @throws Error when the files do not belong to the node, or are not valid now */
 function keysOf(files: CertificateFiles, holder: Omit<KeyHolder, "tls">): TlsKeys {
-  const { texts, faults } = holder.isPeer === true ? checkCertificateFiles(files) : checkNodeFiles(files, holder);
-  if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
-  const { authority = "", certificate, key } = texts;
+  const keys = keysIn(holder.isPeer === true ? checkCertificateFiles(files) : checkNodeFiles(files, holder));
   // OpenSSL checks more than the code above, such as the length of the key.
-  createSecureContext({ ca: authority, cert: certificate, key });
-  return { authority, certificate, key };
+  secureContextOf(keys);
+  return keys;
 }
 
 function keysError({ certificate }: CertificateFiles, cause: unknown): StorageError {

@@ -13,6 +13,7 @@ import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
 import { listCommand } from "./list.ts";
 import { revokeCommand } from "./revoke.ts";
+import { rotateCommand } from "./rotate.ts";
 
 /** The code for certificates is loaded only by these commands. */
 const load = Effect.promise(() => import("@synod/node/init"));
@@ -96,5 +97,5 @@ const renew = Command.make(
 export const certificateCommand = Command.make("certificate").pipe(
   Command.withDescription("Make, renew and revoke certificates of clients and nodes"),
   Command.withShortDescription("creates, renews and revokes certificates"),
-  Command.withSubcommands([client, node, renew, revokeCommand, listCommand]),
+  Command.withSubcommands([client, node, renew, revokeCommand, rotateCommand, listCommand]),
 );

@@ -4,7 +4,7 @@ import type { RemoteCluster } from "@synod/client";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
 import { certificatesIn } from "@synod/transports/network/internal";
-import { identityOf } from "@synod/transports/network";
+import { identityOf, nameSaid } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
@@ -17,6 +17,7 @@ export interface NodeReport {
   readonly certificate: X509Certificate;
   readonly authorities: readonly X509Certificate[];
   readonly revoked: readonly RevokedKey[];
+  readonly clients: readonly { readonly name: string; readonly issuer: string }[];
   /** The key with which this command is connected. */
   readonly callerKey: string;
 }
@@ -38,6 +39,10 @@ export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) 
   const isGiven =
     Object.values(place).some(Option.isSome) || Boolean(process.env["SYNOD_CONFIG"] || process.env["SYNOD_ENDPOINTS"]);
   const cluster = yield* reach(isGiven || !isThere(first) ? place : { ...place, config: Option.some(first) });
+  return yield* reportsOf(cluster);
+});
+
+export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {
   const members = yield* attempt(() => membersOf(cluster));
   const nodes = [...new Set([...members, ...cluster.nodes.keys()])].sort((one, other) => one - other);
   const answers = yield* Effect.promise(() => Promise.all(nodes.map((node) => reportOf(cluster, node))));
@@ -89,10 +94,13 @@ async function reportOf(cluster: RemoteCluster, node: number): Promise<NodeRepor
     const [certificate] = certificatesIn(String(answer.certificate));
     if (certificate === undefined) return `node ${node} runs with tls: plain, so it has no certificates`;
     const authorities = certificatesIn(String(answer.authority));
+    const said = Array.isArray(answer.clients) ? answer.clients.map(Object) : [];
+    const clients = said.map((each) => ({ name: nameSaid(each[0]), issuer: String(each[1]) }));
     return {
       node,
       certificate,
       authorities,
+      clients,
       revoked: readRevokedKeys(answer.revoked),
       callerKey: String(answer.callerKey),
     };
@@ -102,4 +110,4 @@ async function reportOf(cluster: RemoteCluster, node: number): Promise<NodeRepor
   }
 }
 
-export const isOfEarlierRelease = "runs an earlier release, which keeps accepting revoked keys: upgrade it";
+export const isOfEarlierRelease = "runs an earlier release, which shuts no key or authority out: upgrade it";

@@ -89,7 +89,7 @@ function isAuthorityOf({ reports }: Reports, dir: string): boolean {
 /** Revoking such a key would change nothing, and the operator would believe that the leak is closed. */
 function whyWrong({ file, key, certificate }: Named, { reports }: Reports): string | undefined {
   if (certificate?.ca === true || reports.some(({ authorities }) => authorities.map(keyIdOf).includes(key)))
-    return `${file} belongs to an authority, which cannot be revoked; change the authority instead`;
+    return `${file} belongs to an authority, which cannot be revoked; change it with synod certificate rotate`;
   const [named, own] = [certificate, reports[0]?.certificate].map((each) => each && identityOf(each)?.cluster);
   return named === undefined || named === own ? undefined : `${file} belongs to another cluster, ${named}`;
 }

@@ -2,10 +2,13 @@
 import type { EtcdServer, ServedAddress } from "@synod/etcd";
 import type { Node } from "@synod/node";
 import { revokedOf } from "@synod/node/internal";
-import { chainOf, Trust } from "@synod/transports/network/internal";
+import { chainOf, keepChain, Trust } from "@synod/transports/network/internal";
 import type { TlsKeys } from "@synod/transports/network";
 
-export class ClientJudge {
+type Judge = NonNullable<ServedAddress["judge"]>;
+
+export class ClientJudge implements Judge {
+  readonly handshaking = keepChain;
   readonly #ofNode: Trust;
   readonly #ofClients: Trust;
   readonly #stops: readonly ((() => void) | undefined)[];
@@ -31,8 +34,11 @@ export class ClientJudge {
   }
 
   /** A revoked node cannot answer any call, so its clients must go to another one. */
-  readonly judge: NonNullable<ServedAddress["judge"]> = (socket) =>
-    this.#ofNode.isOwnRevoked || this.#ofClients.objectionTo(chainOf(socket)) !== undefined ? "close" : "keep";
+  readonly verdictOn: Judge["verdictOn"] = (socket) => {
+    const objection = this.#ofClients.objectionTo(chainOf(socket));
+    if (this.#ofNode.isOwnRevoked || objection?.isRevoked === true) return "close";
+    return objection === undefined ? "keep" : "drain";
+  };
 
   /** From now on, each change is also applied to the open connections of this server. */
   oversee(server: EtcdServer): void {

@@ -4,6 +4,7 @@ import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, 
 import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
 import { clusterOf, hasJoined, observationOf, prometheusText, statusOf, type PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { oneFullHandshake } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { TlsOptions } from "node:tls";
@@ -39,7 +40,7 @@ const pause = "500 millis";
 const joiningPause = "200 millis";
 const probePause = "5 seconds";
 
-/** Serves until the scope closes. Connections and watches remain when a certificate is renewed. */
+/** Serves until the scope closes. Connections and watches remain when a certificate is renewed, but not when their authority is removed. */
 export const serveNode = Effect.fnUntraced(function* (
   node: Node,
   settings: EtcdSettings,
@@ -62,7 +63,7 @@ export const serveNode = Effect.fnUntraced(function* (
   );
   const listening = <Result>(address: EtcdAddress, open: (at: ServedAddress) => Promise<Result>) =>
     Effect.tryPromise({
-      try: () => open({ ...address, judge: clients.judge, tls: address.isPlain === true ? undefined : secured() }),
+      try: () => open({ ...address, judge: clients, tls: address.isPlain === true ? undefined : secured() }),
       catch: (failure) => new ProgramError({ message: refusalOf(address, failure, address.flag) }),
     });
   const [first, ...further] = addresses;
@@ -141,5 +142,7 @@ const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, ke
 /** If an authority is configured, clients must have a certificate that it has signed. */
 function tlsOptionsOf({ authority, certificate, key }: TlsKeys) {
   const keys = { cert: certificate ?? "", key: key ?? "" };
-  return authority === "" ? keys : { ...keys, ca: authority, requestCert: true, rejectUnauthorized: true };
+  return authority === ""
+    ? keys
+    : { ...keys, ...oneFullHandshake, ca: authority, requestCert: true, rejectUnauthorized: true };
 }

@@ -1,6 +1,5 @@
 /** Three real processes, on which a test runs the commands of docs/drills.md. They are counted from 0. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { keysFromSecret } from "@synod/node";
 import { loadClientConfigPromise } from "@synod/node/client";
 import { freePorts } from "@synod/transports/network";
 import { execFile, spawn, type ChildProcess } from "node:child_process";
@@ -30,6 +29,8 @@ export class Drill {
   readonly logs = ["", "", ""];
   /** Further flags for each start. */
   flags: readonly string[] = [];
+  /** Whether clients of etcd need a certificate of the cluster. */
+  hasEtcdTls = false;
   readonly #kind: "init" | "peers";
   readonly #ports: readonly number[];
   readonly #running = new Set<{ readonly index: number; readonly child: ChildProcess }>();
@@ -116,7 +117,7 @@ export class Drill {
             "--listen",
             this.addressOf(index),
           ];
-    const tls = flags.includes("--etcd-certificate") ? [] : ["--etcd-tls", "plain"];
+    const tls = this.hasEtcdTls || flags.includes("--etcd-certificate") ? [] : ["--etcd-tls", "plain"];
     const ports = ["--etcd", this.etcdAddressOf(index), "--observe", `127.0.0.1:${this.#ports[6 + index]}`];
     const child = spawn(this.path("bin/synod"), ["node", ...own, ...ports, ...tls, ...flags], {
       cwd: this.folder,
@@ -153,12 +154,14 @@ export class Drill {
     await vi.waitFor(() => expect(this.logs[index]).toMatch(text), patiently);
   }
 
-  /** A client that may do everything, with the credentials that the folder has now. */
+  /** A client that may do everything, and follows the credentials in the folder. */
   async connect(indexes = all): Promise<RemoteCluster> {
-    const { tls } =
-      this.#kind === "init"
-        ? await loadClientConfigPromise({ file: this.path("D/client/synod.yaml"), environment: {} })
-        : { tls: keysFromSecret(readFileSync(this.path("secret"), "utf8")) };
+    const { tls } = await loadClientConfigPromise({
+      environment: {},
+      ...(this.#kind === "init"
+        ? { file: this.path("D/client/synod.yaml") }
+        : { flags: { endpoints: this.addressOf(0), "secret-file": this.path("secret") } }),
+    });
     return connect({ endpoints: indexes.map((index) => this.addressOf(index)), tls, deadlineMs: patiently.timeout });
   }
 }

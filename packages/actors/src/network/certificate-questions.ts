@@ -12,6 +12,8 @@ export interface NodeCertificates {
   readonly certificate: string;
   readonly authority: string;
   readonly revoked: readonly RevokedKey[];
+  /** The names of the connected clients that have a certificate, each with the name of its issuer. */
+  readonly clients: readonly (readonly [name: string, issuer: string])[];
   /** The SHA-256 of the key with which the caller is connected; undefined if it has a token. */
   readonly callerKey: string | undefined;
 }
@@ -40,7 +42,17 @@ export function answerAboutCertificates(
   const { certificate = "", authority = "" } = transport.tls ?? {};
   // The file of a certificate may also contain its key.
   const shown = { certificate: certificatesIn(certificate).join(""), authority: certificatesIn(authority).join("") };
+  const clients = new Map<string, readonly [string, string]>();
+  for (const endpoint of gate.clients) {
+    const [name, issuer] = [gate.clientAt(endpoint)?.name, transport.certificateOf(endpoint)?.issuer];
+    if (name !== undefined && issuer !== undefined) clients.set(`${name} ${issuer}`, [name, issuer]);
+  }
   const ofCaller = transport.certificateOf(caller);
-  const answer: NodeCertificates = { ...shown, revoked: revocations.all, callerKey: ofCaller && keyIdOf(ofCaller) };
+  const answer: NodeCertificates = {
+    ...shown,
+    revoked: revocations.all,
+    clients: [...clients.values()],
+    callerKey: ofCaller && keyIdOf(ofCaller),
+  };
   return JSON.stringify({ id, answer });
 }

@@ -219,6 +219,15 @@ export class RemoteCluster implements AsyncDisposable {
     return clusterStatusOf((await Promise.all(answers)).flat());
   }
 
+  /**
+   * Uses other certificates from now on; calls continue. Keys from `loadClientConfig` follow their files without this.
+   *
+   * @throws Unreachable for invalid keys; the present ones stay
+   */
+  renewTls(tls: TlsKeys): void {
+    this.#network.renew(tls);
+  }
+
   /** Asks a node something that is not part of the protocol. Rejects with NotAnswered. */
   ask(node: number, question: string, about?: object): Promise<unknown> {
     return this.#network.questions.ask(node, question, about);

@@ -225,6 +225,13 @@ export class ClientNetwork {
     };
   }
 
+  /** @throws Unreachable for invalid keys, or for a cluster without TLS */
+  renew(tls: TlsKeys): void {
+    if (this.#settings.tls === undefined)
+      throw new Unreachable({ message: 'tls: the connection was made with "plain"' });
+    withKeys(() => this.#transport.renew(tls));
+  }
+
   close(): void {
     this.questions.close();
     this.#transport.close();
@@ -232,13 +239,7 @@ export class ClientNetwork {
 
   /** Returns false when other clients already use these numbers. */
   async #reach(deadlineMs: number): Promise<boolean> {
-    try {
-      this.#dialFirst();
-    } catch (cause) {
-      // Invalid keys are noticed when they are first parsed.
-      const message = `tls: expected PEM texts of the authority, the certificate and its key: ${String(cause)}`;
-      throw new Unreachable({ message });
-    }
+    withKeys(() => this.#dialFirst());
     if (!(await this.#until(() => this.#known !== undefined || this.#taken, deadlineMs))) {
       throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures) });
     }
@@ -344,6 +345,16 @@ export class ClientNetwork {
       this.#nodes.set(Number(node), showPlace(place));
       if (Number(node) !== present && !this.#isConnected(Number(node))) this.#dialNode(Number(node));
     }
+  }
+}
+
+/** Invalid keys are noticed when they are first parsed. @throws Unreachable */
+function withKeys(use: () => void): void {
+  try {
+    use();
+  } catch (cause) {
+    const message = `tls: expected PEM texts of the authority, the certificate and its key: ${String(cause)}`;
+    throw new Unreachable({ message });
   }
 }
 

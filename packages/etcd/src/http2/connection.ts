@@ -175,12 +175,18 @@ export class Http2Connection implements StreamConnection {
 
   /** Closes the connection after all complete requests were answered. The client uses another one for new requests. */
   async leave(): Promise<void> {
-    this.#isLeaving = true;
-    this.write(frame(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none)));
+    this.goAway();
     const awaited = [...this.#streams.values()].filter(({ isAwaited }) => isAwaited);
     await Promise.all(awaited.map(({ signal }) => once(signal, "abort")));
     this.#flush();
     this.socket.destroySoon();
+  }
+
+  /** Tells the client to use another connection for new calls. Those that are already on their way are refused, and it repeats them. */
+  goAway(): void {
+    if (this.#isLeaving) return;
+    this.#isLeaving = true;
+    this.write(frame(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none)));
   }
 
   #flush(): void {

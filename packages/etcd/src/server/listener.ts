@@ -4,22 +4,28 @@
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createNetServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { clearInterval, setInterval } from "node:timers";
+import { clearInterval, setInterval, setTimeout } from "node:timers";
 import { setTimeout as wait } from "node:timers/promises";
-import { createServer as createTlsServer, Server as TlsServer, type TlsOptions } from "node:tls";
+import { createServer as createTlsServer, Server as TlsServer, type TlsOptions, type TLSSocket } from "node:tls";
 import { Http2Connection } from "../http2/connection.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 
-/** Whether a connection stays open, or closes at once. */
-export type Verdict = "keep" | "close";
+/** Whether a connection stays open, closes after the calls that have begun, or closes at once. */
+export type Verdict = "keep" | "drain" | "close";
+
+export interface Judge {
+  /** Called during the TLS handshake, possibly several times. */
+  handshaking(socket: TLSSocket): void;
+  /** Called when a connection opens, and again at each `review`. */
+  verdictOn(socket: Socket): Verdict;
+}
 
 export interface ListenerOptions {
   readonly host: string;
   readonly port: number;
   /** Without it, the port does not use TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Judges a connection after its handshake, and again at each `review`. */
-  readonly judge?: ((socket: Socket) => Verdict) | undefined;
+  readonly judge?: Judge | undefined;
   /** How many connections may come from one IP address. Further ones are closed at once. */
   readonly maxConnections?: number;
   readonly onStream: (stream: Http2Stream) => void;
@@ -41,6 +47,9 @@ const silentMs = 60_000;
 /** How long a server that closes waits for the answers to calls, in milliseconds. */
 const graceMs = 2000;
 
+/** A connection that drains ends its watches after the first time, and all other calls after the second, in milliseconds. */
+const [drainMs, maxDrainMs] = [1000, 4000];
+
 /** It is high because many clients may be behind one proxy. */
 const defaultMaxConnections = 10_000;
 
@@ -50,7 +59,8 @@ const maxPipelined = 128;
 export class Listener {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  readonly #connections = new Set<Http2Connection>();
+  readonly #connections = new Map<Socket, Http2Connection>();
+  readonly #draining = new WeakSet<Socket>();
   /** The answers of each HTTP/1.1 connection that are not yet sent, in the order of the requests. */
   readonly #responses = new Map<Socket, Set<ServerResponse>>();
   /** The number of connections from each address. */
@@ -59,7 +69,7 @@ export class Listener {
   readonly #judge: (socket: Socket) => Verdict;
 
   private constructor(options: ListenerOptions) {
-    this.#judge = options.judge ?? (() => "keep");
+    this.#judge = (socket) => options.judge?.verdictOn(socket) ?? "keep";
     const http = createHttpServer((request, response) => {
       const { socket } = request;
       const responses = this.#responses.get(socket) ?? new Set();
@@ -67,6 +77,7 @@ export class Listener {
       if (socket.destroyed) return;
       this.#responses.set(socket, responses.add(response));
       response.once("close", () => responses.delete(response));
+      if (this.#draining.has(socket)) response.setHeader("connection", "close");
       options.onRequest(request, response);
     });
     // As in etcd, an idle connection stays open. Otherwise, a request that is sent just when the connection closes would
@@ -101,6 +112,8 @@ export class Listener {
         : createTlsServer({ ...tls, ALPNProtocols: ["h2", "http/1.1"] }, onSocket);
     const { maxConnections = defaultMaxConnections } = options;
     this.#server.on("connection", (socket) => this.#count(socket, maxConnections));
+    const { judge } = options;
+    if (judge !== undefined) this.#server.on("keylog", (_, socket: TLSSocket) => judge.handshaking(socket));
     this.#server.on("tlsClientError", () => undefined);
     this.#pinging = setInterval(() => this.#ping(), pingMs);
     this.#pinging.unref();
@@ -136,7 +149,11 @@ export class Listener {
 
   /** Closes the connections that the judge no longer accepts. */
   review(): void {
-    for (const socket of this.#sockets) if (this.#judge(socket) === "close") socket.destroy();
+    for (const socket of this.#sockets) {
+      const verdict = this.#judge(socket);
+      if (verdict === "close") socket.destroy();
+      else if (verdict === "drain" && !this.#draining.has(socket)) this.#drain(socket);
+    }
   }
 
   /** Closes the port and all connections. Calls that have already arrived are answered if they are quick. */
@@ -144,7 +161,7 @@ export class Listener {
     clearInterval(this.#pinging);
     const closed = new Promise((resolve) => this.#server.close(resolve));
     const leaving = new Set<Socket>();
-    for (const connection of this.#connections) {
+    for (const connection of this.#connections.values()) {
       leaving.add(connection.socket);
       void connection.leave();
     }
@@ -163,6 +180,14 @@ export class Listener {
     await closed;
   }
 
+  /** The socket stays open for a while, because a call that the client sends just then would fail on a closed one. */
+  #drain(socket: Socket): void {
+    this.#draining.add(socket);
+    this.#connections.get(socket)?.goAway();
+    setTimeout(() => void this.#connections.get(socket)?.leave(), drainMs).unref();
+    setTimeout(() => socket.destroy(), maxDrainMs).unref();
+  }
+
   #count(socket: Socket, max: number): void {
     const { remoteAddress: address } = socket;
     const count = this.#counts.get(address) ?? 0;
@@ -176,12 +201,12 @@ export class Listener {
   }
 
   #serve(connection: Http2Connection): void {
-    this.#connections.add(connection);
-    connection.socket.on("close", () => this.#connections.delete(connection));
+    this.#connections.set(connection.socket, connection);
+    connection.socket.on("close", () => this.#connections.delete(connection.socket));
   }
 
   #ping(): void {
-    for (const connection of this.#connections) if (!connection.ping()) connection.socket.destroy();
+    for (const connection of this.#connections.values()) if (!connection.ping()) connection.socket.destroy();
   }
 }
 

@@ -24,6 +24,11 @@ export function newAuthority(cluster: string, now = new Date()): CertifiedKey {
   return authorityOf(`Synod cluster ${cluster}`, newKeys(), now);
 }
 
+/** The authority that follows another one. It has a name of its own, because programs find an issuer by its name. */
+export function nextAuthority(cluster: string): CertifiedKey {
+  return authorityOf(`Synod cluster ${cluster} ${randomBytes(4).toString("hex")}`, newKeys());
+}
+
 /** Authorities with the same name and keys accept each other's certificates. */
 export function authorityOf(name: string, keys: KeyPair, now = new Date()): CertifiedKey {
   const subject = nameOf(name);

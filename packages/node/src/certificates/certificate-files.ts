@@ -2,7 +2,7 @@
  * Checks the files of a certificate: whether they belong together, whether they are valid now, and whose certificate it
  * is.
  */
-import { identityOf, type Identity } from "@synod/transports/network";
+import { identityOf, type Identity, type TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { CertificateFiles } from "../config/node-config.ts";
 import { showCause } from "../config/sources.ts";
@@ -53,6 +53,12 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
     faults.push(["certificate", `${files.certificate}: valid only from ${certificate.validFrom}; is the clock right?`]);
   }
   return { texts, identity: identityOf(certificate), faults };
+}
+
+/** @throws Error that names all faults */
+export function keysIn({ texts, faults }: CheckedFiles): TlsKeys {
+  if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
+  return { authority: "", ...texts };
 }
 
 /** Like `checkCertificateFiles`, but the certificate must also belong to this node. */

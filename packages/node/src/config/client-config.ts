@@ -7,7 +7,8 @@ import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transport
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { resolve } from "node:path";
-import { checkCertificateFiles, type CheckedFiles } from "../certificates/certificate-files.ts";
+import { checkCertificateFiles, keysIn, type CheckedFiles } from "../certificates/certificate-files.ts";
+import { FileKeys } from "../certificates/renewable-keys.ts";
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
 import type { CertificateFiles } from "./node-config.ts";
 import type { Settings } from "./settings.ts";
@@ -20,6 +21,7 @@ import { place, plainOr, text, written } from "./written.ts";
 export interface ClientConfig {
   /** The addresses `HOST:PORT` of some nodes. */
   readonly endpoints: readonly string[];
+  /** While a connection uses these keys, they follow their files. */
   readonly tls: TlsKeys | "plain";
   readonly token?: string | undefined;
 }
@@ -75,7 +77,10 @@ export const loadClientConfig = Effect.fnUntraced(function* (
     return yield* Effect.die(new Error("the settings are incomplete, but no fault was reported"));
   return {
     endpoints: whole.endpoints.map(showPlace),
-    tls: checked === undefined ? "plain" : { authority: "", ...checked.texts },
+    tls:
+      files && checked
+        ? new FileKeys(keysIn(checked), Object.values(files), () => keysIn(checkCertificateFiles(files)))
+        : "plain",
     token: whole.token,
   };
 });
@@ -90,8 +95,14 @@ const withSecret = Effect.fnUntraced(function* (
   yield* failWithAll([...misspelt, ...faults]);
   const { keysFromSecret } = yield* Effect.promise(() => import("../certificates/secret.ts"));
   const file = sound.secretFile && resolve(settings.originOf(["secretFile"]).folder, sound.secretFile);
+  let made: { readonly secrets: string; readonly keys: TlsKeys } | undefined;
+  const read = (): TlsKeys => {
+    const secrets = file ? readTextFile(file) : (secret ?? "");
+    if (made?.secrets !== secrets) made = { secrets, keys: keysFromSecret(secrets) };
+    return made.keys;
+  };
   const tls = yield* Effect.try({
-    try: () => keysFromSecret(file ? readTextFile(file) : (secret ?? "")),
+    try: () => new FileKeys(read(), [file], read),
     catch: (cause) => new ConfigurationError({ message: `${file ?? "SYNOD_SECRET"}: ${showCause(cause)}` }),
   });
   return { endpoints: (sound.endpoints ?? []).map(showPlace), tls };

@@ -3,6 +3,7 @@
  * client, and to renew certificates.
  */
 import { ConfigurationError } from "@synod/cluster";
+import { isThere } from "@synod/storage";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
@@ -24,6 +25,8 @@ need it to add a node or a client, and to renew certificates, which are valid fo
     npx synod certificate client NAME --may write --dir DIR      DIR is the folder that contains this one
     npx synod certificate node NUMBER --host HOST --dir DIR
     npx synod certificate renew --dir DIR
+    npx synod certificate revoke FOLDER --dir DIR                when the key of a client or node has leaked
+    npx synod certificate rotate trust --dir DIR                 when this key has leaked
 `;
 
 export function authorityFiles(settings: ClusterSettings, { certificate, key }: CertifiedKey): Files {
@@ -46,9 +49,25 @@ export function keepJoined(
   return replaceFile(join(dir, "authority"), settingsName, clusterText({ ...settings, joined }));
 }
 
+/**
+ * During a change of the authority, one file has the certificate and the key of the new one. Its name says whether it is only trusted
+ * or also signs, so that each step is one write or one rename.
+ */
+export const changeNames = { trusted: "next-key.pem", signing: "new-key.pem", former: "former.pem" } as const;
+
+/** The authority that signs. */
+export interface Signer extends CertifiedKey {
+  /** The certificates of all authorities that holders must trust; by default only this one. */
+  readonly trusted?: string;
+}
+
 export interface AuthorityFolder {
   readonly settings: ClusterSettings;
-  readonly authority: CertifiedKey;
+  readonly authority: Signer;
+  /** The new authority, while a change is under way. */
+  readonly next: (CertifiedKey & { readonly signs: boolean }) | undefined;
+  /** The certificates of the authorities that were removed. */
+  readonly former: string;
 }
 
 /** @param dir the folder that `synod init` created, which must still contain the authority's folder */
@@ -69,9 +88,28 @@ export const readAuthority = Effect.fnUntraced(function* (
       catch: (cause) =>
         new ConfigurationError({ message: `${join(folder, name)}: cannot be read: ${showCause(cause)}` }),
     });
-  const authority = { certificate: yield* read(certificateNames.certificate), key: yield* read(certificateNames.key) };
+  const readIfThere = (name: string) => (isThere(join(folder, name)) ? read(name) : Effect.undefined);
+  const present = { certificate: yield* read(certificateNames.certificate), key: yield* read(certificateNames.key) };
+  const signing = yield* readIfThere(changeNames.signing);
+  const both = signing ?? (yield* readIfThere(changeNames.trusted));
+  const [certificate, key] = both?.split(/(?=-----BEGIN PRIVATE KEY-----)/) ?? [];
+  if (both !== undefined && (!certificate?.includes("CERTIFICATE") || key === undefined)) {
+    const file = join(folder, signing === undefined ? changeNames.trusted : changeNames.signing);
+    return yield* new ConfigurationError({ message: `${file}: expected a certificate, followed by its key` });
+  }
+  const next = certificate && key ? { certificate, key, signs: signing !== undefined } : undefined;
+  const authority = {
+    ...(next?.signs ? next : present),
+    trusted: `${present.certificate.trimEnd()}\n${next?.certificate ?? ""}`,
+  };
+  const former = (yield* readIfThere(changeNames.former)) ?? "";
   const placesIn = (named: Readonly<Record<string, Place>> = {}): ReadonlyMap<number, Place> =>
     new Map(Object.entries(named).map(([node, place]) => [Number(node), place]));
   const shared = { ...whole, quorums: whole.quorums, machine: whole.machine };
-  return { settings: { ...shared, nodes: placesIn(whole.nodes), joined: placesIn(whole.joined) }, authority };
+  return {
+    settings: { ...shared, nodes: placesIn(whole.nodes), joined: placesIn(whole.joined) },
+    authority,
+    next,
+    former,
+  };
 });

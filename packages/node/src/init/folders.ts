@@ -34,6 +34,10 @@ export function replaceFile(folder: string, name: string, text: string): Effect.
   });
 }
 
+export function renameFile(folder: string, from: string, to: string): Effect.Effect<void, ConfigurationError> {
+  return attempt(folder, () => rename(join(folder, from), join(folder, to)));
+}
+
 export function removeFolders(folders: readonly string[]): Effect.Effect<void> {
   return Effect.promise(async () => {
     for (const folder of folders) await rm(folder, { recursive: true, force: true });

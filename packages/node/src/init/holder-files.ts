@@ -3,6 +3,7 @@
  */
 import type { ClientIdentity, Place } from "@synod/transports/network";
 import { newCertificate, type CertifiedKey } from "../certificates/authority.ts";
+import type { Signer } from "./authority-folder.ts";
 import { certificateNames, clientText, nodeText, type ClusterSettings } from "./config-text.ts";
 import type { Files } from "./folders.ts";
 import { listeningAt } from "./places.ts";
@@ -10,22 +11,22 @@ import { listeningAt } from "./places.ts";
 /** The name of a node's configuration file. */
 export const nodeFile = "node.yaml";
 
-export function nodeFiles(authority: CertifiedKey, shared: ClusterSettings, node: number, advertise: Place): Files {
+export function nodeFiles(authority: Signer, shared: ClusterSettings, node: number, advertise: Place): Files {
   const own = { node, joining: !shared.nodes.has(node), listen: listeningAt(advertise), advertise };
   const holder = newCertificate(authority, { cluster: shared.cluster, node }, [advertise.host]);
   return { [nodeFile]: nodeText(shared, own), ...certificateFiles(authority, holder) };
 }
 
 /** @param endpoints addresses of nodes that the client tries first */
-export function clientFiles(authority: CertifiedKey, client: ClientIdentity, endpoints: Iterable<Place>): Files {
+export function clientFiles(authority: Signer, client: ClientIdentity, endpoints: Iterable<Place>): Files {
   const holder = newCertificate(authority, client);
   return { "synod.yaml": clientText(client.client, endpoints), ...certificateFiles(authority, holder) };
 }
 
-function certificateFiles(authority: CertifiedKey, { certificate, key }: CertifiedKey): Files {
+function certificateFiles(authority: Signer, { certificate, key }: CertifiedKey): Files {
   return {
     [certificateNames.certificate]: certificate,
     [certificateNames.key]: key,
-    [certificateNames.authority]: authority.certificate,
+    [certificateNames.authority]: authority.trusted ?? authority.certificate,
   };
 }

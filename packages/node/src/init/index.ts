@@ -2,5 +2,7 @@
 export * from "./certificates.ts";
 export * from "./init-cluster.ts";
 export type { InitOptions } from "./options.ts";
+export * from "./renewal.ts";
+export * from "./rotation.ts";
 export { keepRevoked, readRevoked } from "./revoked-file.ts";
 export type { Hosts } from "./places.ts";

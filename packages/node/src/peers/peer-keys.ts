@@ -1,10 +1,11 @@
 /** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
 import { errorCode, isThere, nodeFiles, writeWholeFile } from "@synod/storage";
-import type { TlsKeys } from "@synod/transports/network";
+import { secureContextOf } from "@synod/transports/network/internal";
 import { chmodSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { checkCertificateFiles } from "../certificates/certificate-files.ts";
+import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
+import { RenewableKeys, watchFiles } from "../certificates/renewable-keys.ts";
 import { keysFromSecret } from "../certificates/secret.ts";
 import type { CertificateFiles, PeerConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
@@ -15,7 +16,7 @@ const renewalMs = 30 * 24 * 3_600_000;
 export class PeerKeys {
   readonly files: CertificateFiles | "plain";
   /** Undefined without TLS. The object stays the same, so that clients use renewed keys when they connect again. */
-  readonly keys: TlsKeys | undefined;
+  readonly keys: RenewableKeys | undefined;
   readonly #config: PeerConfig;
   #made: { readonly secret: string; readonly at: number } | undefined;
 
@@ -26,7 +27,7 @@ export class PeerKeys {
     this.#config = config;
     const own = { authority: file("authority.pem"), certificate: file("certificate.pem"), key: file("key.pem") };
     this.files = tls === "plain" || "key" in tls ? tls : own;
-    this.keys = tls === "plain" ? undefined : { authority: "" };
+    this.keys = tls === "plain" ? undefined : new RenewableKeys({ authority: "" });
     try {
       this.refresh();
     } catch (failure) {
@@ -42,14 +43,18 @@ export class PeerKeys {
     return this.#read();
   }
 
+  /** Calls back when the file of the secret or of a certificate has changed. The result ends that. */
+  watch(changed: () => void): () => void {
+    const { tls } = this.#config;
+    return watchFiles(tls === "plain" || "secret" in tls ? [] : Object.values(tls), changed);
+  }
+
   #read(): boolean {
     const { files, keys } = this;
     if (files === "plain" || keys === undefined) return false;
-    const { texts, faults } = checkCertificateFiles(files);
-    if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
-    const hasChanged = texts.certificate !== keys.certificate || texts.authority !== keys.authority;
-    Object.assign(keys, texts);
-    return hasChanged;
+    const read = keysIn(checkCertificateFiles(files));
+    secureContextOf(read);
+    return keys.renew(read);
   }
 
   #renew(files: CertificateFiles): void {

@@ -124,6 +124,7 @@ export class Peer implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
+    const stopWatching = this.#keys.watch(() => this.#woken.abort());
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
@@ -138,13 +139,14 @@ export class Peer implements AsyncDisposable {
       this.#over.abort(failure);
       (this.#options.onGivenUp ?? ((why) => this.#tell(why, "threadEnded")))(errorMessage(failure));
     } finally {
+      stopWatching();
       await this.#releasePort();
     }
   }
 
   /** Returns why the peer is not settled; undefined if it is. */
   async #round(): Promise<string | undefined> {
-    await this.#refreshKeys();
+    this.#refreshKeys();
     if (this.#isLost && this.#node !== undefined) await this.#listen();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
     const listed = this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
@@ -370,14 +372,12 @@ export class Peer implements AsyncDisposable {
   }
 
   /** A running node follows the files by itself. */
-  async #refreshKeys(): Promise<void> {
-    let hasChanged = false;
+  #refreshKeys(): void {
     try {
-      hasChanged = this.#keys.refresh();
+      this.#keys.refresh();
     } catch (failure) {
       this.#tell(`${errorMessage(failure)}; the peer continues with its present certificate`, "certificate");
     }
-    if (hasChanged && this.#node === undefined) await this.#listen();
   }
 
   readonly #answer = (question: unknown): Promise<PeerAnswer> => {

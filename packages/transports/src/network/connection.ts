@@ -6,7 +6,7 @@ import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Endpoint } from "../transport.ts";
-import { chainOf } from "./sockets.ts";
+import { chainOf } from "./chain.ts";
 import { chunksOf, creditChunk, joinedBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
 
 export interface ConnectionOptions {

@@ -1,3 +1,4 @@
 /** Names that only Synod's own packages use. They may change in any release. */
-export { chainOf } from "./sockets.ts";
+export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
+export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, Trust } from "./trust.ts";

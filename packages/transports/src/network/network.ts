@@ -9,16 +9,19 @@ import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
 import type { Server, Socket } from "node:net";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
+import { Server as TlsServer } from "node:tls";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "../transport.ts";
+import { chainOf } from "./chain.ts";
 import { Connection, type PathTraffic } from "./connection.ts";
 import { Dialler, usualPauseMs } from "./dialler.ts";
 import { hear, say } from "./greeting.ts";
 import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
 import {
   callerOf,
-  chainOf,
+  contextOptionsOf,
   listeningOptions,
   newListener,
+  secureContextOf,
   showPlace,
   unbelievedOf,
   type Place,
@@ -198,14 +201,21 @@ export class NetworkTransport implements Transport {
     this.#paths.get(endpoint)?.close(why);
   }
 
-  /** Uses these keys for new connections. Existing connections continue. */
+  /**
+   * Uses these keys for new connections. Existing connections continue, unless their authority is no longer among the trusted ones.
+   *
+   * @throws Error of OpenSSL for invalid keys; the present ones stay
+   */
   renew(tls: TlsKeys): void {
-    this.#tls = tls;
+    secureContextOf(tls);
+    const issuer = this.#trust.ownIssuer;
     this.#trust.renew(tls);
-    if (this.#listener !== undefined && "setSecureContext" in this.#listener) {
-      const { authority: ca, certificate: cert, key } = tls;
-      (this.#listener as import("node:tls").Server).setSecureContext({ ca, cert, key, minVersion: "TLSv1.3" });
-    }
+    this.#tls = tls;
+    if (this.#listener instanceof TlsServer) this.#listener.setSecureContext(contextOptionsOf(tls));
+    this.#closeUntrusted();
+    // Before the old authority is removed, the nodes must see that no client needs it any more.
+    if (roleOf(this.#options.endpoint) !== "client" || issuer === this.#trust.ownIssuer) return;
+    for (const connection of this.#paths.values()) connection.close("this end has a certificate of another authority");
   }
 
   /** Refuses certificates with these keys from now on, and closes their connections. Each is the SHA-256 of a public key. */

@@ -2,7 +2,6 @@
  * Opens and accepts sockets, with or without TLS. The rest of the network handles both in the same way, except for the
  * other end's certificate.
  */
-import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import {
@@ -10,10 +9,11 @@ import {
   createSecureContext,
   createServer as createTlsServer,
   TLSSocket,
-  type DetailedPeerCertificate,
   type SecureContext,
+  type SecureContextOptions,
   type Server as TlsServer,
 } from "node:tls";
+import { keepChain, oneFullHandshake } from "./chain.ts";
 import { describeCertificate, explainCalling, explainLeft } from "./failures.ts";
 import { connectToHost } from "./first-socket.ts";
 
@@ -60,9 +60,13 @@ export function listeningOptions({ host, port }: Place): { readonly host?: strin
 }
 
 /** The context for connections with TLS. @throws Error of OpenSSL for invalid keys */
-export function secureContextOf({ authority: ca, certificate: cert, key }: TlsKeys): SecureContext {
+export function secureContextOf(tls: TlsKeys): SecureContext {
+  return createSecureContext(contextOptionsOf(tls));
+}
+
+export function contextOptionsOf({ authority: ca, certificate: cert, key }: TlsKeys): SecureContextOptions {
   const own = cert === undefined || key === undefined ? {} : { cert, key };
-  return createSecureContext({ ca, ...own, minVersion: "TLSv1.3" });
+  return { ca, ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
 }
 
 /**
@@ -103,7 +107,6 @@ export interface Callers {
 
 export function newListener(tls: TlsKeys | undefined, handshakeMs: number, callers: Callers): Server | TlsServer {
   if (tls === undefined) return createServer({ noDelay: true }, (socket) => callers.arrived(socket, callerOf(socket)));
-  const { authority: ca, certificate: cert, key } = tls;
   /**
    * The addresses of callers whose connection is not ready, because the address of a closed socket is no longer
    * available.
@@ -111,9 +114,7 @@ export function newListener(tls: TlsKeys | undefined, handshakeMs: number, calle
   const coming = new Set<string>();
   const server = createTlsServer(
     {
-      ca,
-      ...(cert === undefined || key === undefined ? {} : { cert, key }),
-      minVersion: "TLSv1.3",
+      ...contextOptionsOf(tls),
       requestCert: true,
       // A client may have a token instead of a certificate, so it is judged after its greeting.
       rejectUnauthorized: false,
@@ -134,6 +135,7 @@ export function newListener(tls: TlsKeys | undefined, handshakeMs: number, calle
     coming.add(caller);
     socket.once("close", () => fail(caller, explainLeft(socket.bytesRead > 0)));
   });
+  server.on("keylog", (_, socket) => keepChain(socket));
   server.on("tlsClientError", (failure: Error, socket: Socket) => {
     fail(callerOf(socket), explainCalling(failure));
     socket.destroy();
@@ -145,27 +147,6 @@ export function newListener(tls: TlsKeys | undefined, handshakeMs: number, calle
 export function callerOf({ remoteAddress, remotePort = 0 }: Socket): string {
   if (remoteAddress === undefined) return "somebody";
   return showPlace({ host: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, ""), port: remotePort });
-}
-
-const chains = new WeakMap<Socket, readonly X509Certificate[]>();
-
-/**
- * The certificate of the other end, followed by those of its issuers; empty unless the authority signed it. Call this before
- * `getPeerX509Certificate`, which removes the issuers from the socket.
- */
-export function chainOf(socket: Socket): readonly X509Certificate[] {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return [];
-  const chain = chains.get(socket) ?? readChain(socket);
-  chains.set(socket, chain);
-  return chain;
-}
-
-function readChain(socket: TLSSocket): readonly X509Certificate[] {
-  // The last certificate is its own issuer. A socket that has closed has none.
-  const seen = new Set<DetailedPeerCertificate>();
-  let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
-  for (; next?.raw !== undefined && !seen.has(next); next = next.issuerCertificate) seen.add(next);
-  return Array.from(seen, ({ raw }) => new X509Certificate(raw));
 }
 
 /** Describes a certificate of the other end that was not accepted; undefined when there was none. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether a certificate that TLS has accepted still counts. TLS checks it only once, when the connection opens, and knows
- * nothing of revoked keys.
+ * nothing of revoked keys, or of authorities that were removed since.
  */
 import { createHash, X509Certificate, type KeyObject } from "node:crypto";
 import type { TlsKeys } from "./sockets.ts";
@@ -9,21 +9,32 @@ import type { TlsKeys } from "./sockets.ts";
 export interface Objection {
   /** Describes the certificate, for example "a certificate whose key was revoked". */
   readonly shown: string;
+  /** False if only its authority was removed. Its holder may have a new certificate for the next connection. */
   readonly isRevoked: boolean;
 }
 
 export class Trust {
   readonly #revokedKeys = new Set<string>();
-  #tls: TlsKeys | undefined;
+  /** A copy, because the keys may be renewed in place. */
+  #tls: TlsKeys;
+  /** The present authorities, once one was removed. Until then, the check of TLS is enough. */
+  #remaining: readonly X509Certificate[] | undefined;
+  /** Whether a certificate leads to one of them. */
+  #isSigned = new WeakMap<X509Certificate, boolean>();
   /** Parsed at the first use, so that invalid keys are reported where a connection is opened. */
   #own: readonly X509Certificate[] | undefined;
 
   constructor(tls: TlsKeys | undefined) {
-    this.#tls = tls;
+    this.#tls = { authority: "", ...tls };
   }
 
   renew(tls: TlsKeys): void {
-    this.#tls = tls;
+    const authorities = certificatesIn(tls.authority);
+    const kept = authorities.map(keyIdOf);
+    const isOneRemoved = certificatesIn(this.#tls.authority).some((each) => !kept.includes(keyIdOf(each)));
+    if (isOneRemoved || this.#remaining !== undefined) this.#remaining = authorities;
+    this.#isSigned = new WeakMap();
+    this.#tls = { ...tls };
     this.#own = undefined;
   }
 
@@ -34,7 +45,7 @@ export class Trust {
 
   /** Whether the certificate of this end was revoked. Then it must serve nobody, because it gets no news from the others. */
   get isOwnRevoked(): boolean {
-    this.#own ??= certificatesIn(String(this.#tls?.certificate));
+    this.#own ??= certificatesIn(this.#tls.certificate ?? "");
     return this.objectionTo(this.#own)?.isRevoked === true;
   }
 
@@ -44,8 +55,26 @@ export class Trust {
     if (certificate === undefined) return undefined;
     if (this.#revokedKeys.size > 0 && this.#revokedKeys.has(keyIdOf(certificate)))
       return { shown: "a certificate whose key was revoked", isRevoked: true };
-    return undefined;
+    if (this.#remaining === undefined) return undefined;
+    const isSigned = this.#isSigned.get(certificate) ?? leadsTo(this.#remaining, chain);
+    this.#isSigned.set(certificate, isSigned);
+    return isSigned ? undefined : { shown: "a certificate of an authority that was removed", isRevoked: false };
   }
+
+  /** The name of the authority that signed the certificate of this end. */
+  get ownIssuer(): string | undefined {
+    return certificatesIn(this.#tls.certificate ?? "")[0]?.issuer;
+  }
+}
+
+/** The other end chose the issuers in its chain, so each signature on the way is checked. */
+function leadsTo(authorities: readonly X509Certificate[], chain: readonly X509Certificate[]): boolean {
+  for (const [index, certificate] of chain.entries()) {
+    if (authorities.some(({ publicKey }) => certificate.verify(publicKey))) return true;
+    const issuer = chain[index + 1];
+    if (issuer?.ca !== true || !certificate.verify(issuer.publicKey)) return false;
+  }
+  return false;
 }
 
 /** A node checks thousands of connections at once, and exporting a key is slow. */
@@ -67,6 +96,7 @@ export function keyIdOf(holder: X509Certificate | KeyObject): string {
 
 /** All certificates in a text in PEM. @throws Error of OpenSSL for a damaged one */
 export function certificatesIn(text: string): readonly X509Certificate[] {
-  const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  // Programs without types pass the Buffer of a file, which TLS accepts as well.
+  const blocks = String(text).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));
 }

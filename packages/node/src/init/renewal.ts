@@ -1,0 +1,63 @@
+/** Renews the certificates in the folders of nodes and clients. */
+import { ConfigurationError } from "@synod/cluster";
+import type { Identity } from "@synod/transports/network";
+import { keyIdOf } from "@synod/transports/network/internal";
+import * as Effect from "effect/Effect";
+import { X509Certificate } from "node:crypto";
+import { join, resolve } from "node:path";
+import { renewCertificate, replaceKey } from "../certificates/authority.ts";
+import { readAuthority } from "./authority-folder.ts";
+import { certificateNames } from "./config-text.ts";
+import { replaceFile } from "./folders.ts";
+import { readHolders, updateTrust } from "./holders.ts";
+import { readRevoked } from "./revoked-file.ts";
+
+export interface Renewed {
+  readonly file: string;
+  readonly identity: Identity;
+  readonly until: string;
+  /** Set if the certificate was left as it is, because its key is revoked. */
+  readonly isRevoked?: true;
+  /** If the key was replaced and is not revoked yet, the file in which its certificate is kept. */
+  readonly former?: string;
+}
+
+/**
+ * Renews the certificates in all or some folders of a cluster. A folder that is named must not have a revoked key.
+ *
+ * @param newKey whether the holders get new keys; by default, the keys stay the same
+ */
+export const renewCertificates = Effect.fnUntraced(function* (
+  dir: string,
+  folders: readonly string[] = [],
+  { newKey = false }: { readonly newKey?: boolean } = {},
+): Effect.fn.Return<readonly Renewed[], ConfigurationError> {
+  const ofAuthority = yield* readAuthority(resolve(dir));
+  const { authority } = ofAuthority;
+  const revoked = new Set((yield* readRevoked(resolve(dir))).map(({ key }) => key));
+  const holders = yield* readHolders(dir, folders, ofAuthority);
+  const refused = holders.find(({ old }) => revoked.has(keyIdOf(old)));
+  if (refused !== undefined && folders.length > 0 && !newKey) {
+    const message = `${refused.file}: cannot be renewed: its key is revoked; give it a new key with --new-key`;
+    return yield* new ConfigurationError({ message });
+  }
+  const renewed: Renewed[] = [];
+  for (const { folder, file, identity, old } of holders) {
+    const isRevoked = revoked.has(keyIdOf(old));
+    if (isRevoked && !newKey) {
+      renewed.push({ file, identity, until: old.validTo, isRevoked });
+      continue;
+    }
+    // The folder may have been elsewhere while the authority was changed.
+    yield* updateTrust(folder, ofAuthority);
+    const former = newKey && !isRevoked ? `former-${keyIdOf(old).slice(0, 16)}.pem` : undefined;
+    if (former !== undefined) yield* replaceFile(folder, former, old.toString());
+    const replaced = newKey ? replaceKey(authority, old.toString()) : undefined;
+    if (replaced !== undefined) yield* replaceFile(folder, certificateNames.key, replaced.key);
+    const text = replaced?.certificate ?? renewCertificate(authority, old.toString());
+    yield* replaceFile(folder, certificateNames.certificate, text);
+    const until = new X509Certificate(text).validTo;
+    renewed.push({ file, identity, until, ...(former !== undefined && { former: join(folder, former) }) });
+  }
+  return renewed;
+});

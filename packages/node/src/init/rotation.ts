@@ -1,0 +1,69 @@
+/**
+ * Changes the authority of a cluster in three steps. After each, the operator copies files to all machines, so that old and new
+ * certificates work side by side in between. Each step can be repeated after an interruption.
+ */
+import { ConfigurationError } from "@synod/cluster";
+import { certificatesIn } from "@synod/transports/network/internal";
+import * as Effect from "effect/Effect";
+import { join, resolve } from "node:path";
+import { nextAuthority } from "../certificates/authority.ts";
+import { changeNames, readAuthority } from "./authority-folder.ts";
+import { certificateNames } from "./config-text.ts";
+import { removeFolders, renameFile, replaceFile } from "./folders.ts";
+import { readHolders, updateTrust } from "./holders.ts";
+import { renewCertificates } from "./renewal.ts";
+
+/** The certificate of the new authority in PEM, and whether it signs; undefined unless a change is under way. */
+export function rotationOf(dir: string) {
+  return Effect.map(
+    readAuthority(resolve(dir)),
+    ({ next }) => next && { certificate: next.certificate, signs: next.signs },
+  );
+}
+
+/** Makes a new authority, which all holders trust beside the old one. Returns the files to copy. */
+export const trustNewAuthority = Effect.fnUntraced(function* (dir: string) {
+  const ofAuthority = yield* readAuthority(resolve(dir));
+  yield* readHolders(dir, [], ofAuthority);
+  if (ofAuthority.next === undefined) {
+    const { certificate, key } = nextAuthority(ofAuthority.settings.cluster);
+    yield* replaceFile(join(dir, "authority"), changeNames.trusted, `${certificate}${key}`);
+  }
+  return yield* updateAll(dir);
+});
+
+/** The new authority signs the certificates of all holders, except those with revoked keys. Returns the files to copy. */
+export const signWithNewAuthority = Effect.fnUntraced(function* (dir: string) {
+  const { next } = yield* readAuthority(resolve(dir));
+  if (next === undefined) return yield* tooEarly("trust");
+  if (!next.signs) yield* renameFile(join(dir, "authority"), changeNames.trusted, changeNames.signing);
+  return (yield* renewCertificates(dir)).flatMap(({ file, isRevoked }) => (isRevoked ? [] : [file]));
+});
+
+/** No holder trusts the old authority any more. Returns the files to copy. */
+export const removeOldAuthority = Effect.fnUntraced(function* (dir: string) {
+  const folder = join(dir, "authority");
+  const { authority, next, former } = yield* readAuthority(resolve(dir));
+  if (next?.signs !== true) return yield* tooEarly(next === undefined ? "trust" : "sign");
+  const known = new Set(certificatesIn(`${former}${authority.trusted}`).map(String));
+  known.delete(String(certificatesIn(next.certificate)[0]));
+  yield* replaceFile(folder, changeNames.former, [...known].join(""));
+  const files = yield* updateAll(dir);
+  yield* replaceFile(folder, certificateNames.certificate, next.certificate);
+  yield* replaceFile(folder, certificateNames.key, next.key);
+  yield* removeFolders([join(folder, changeNames.signing)]);
+  return files;
+});
+
+const updateAll = Effect.fnUntraced(function* (dir: string) {
+  const ofAuthority = yield* readAuthority(resolve(dir));
+  const holders = yield* readHolders(dir, [], ofAuthority);
+  for (const { folder } of holders) yield* updateTrust(folder, ofAuthority);
+  return holders.map(({ folder }) => join(folder, certificateNames.authority));
+});
+
+function tooEarly(step: "trust" | "sign"): ConfigurationError {
+  const state =
+    step === "trust" ? "no change of the authority is under way" : "the new authority has signed nothing yet";
+  return new ConfigurationError({ message: `${state}; the next step is: synod certificate rotate ${step}` });
+}
