@@ -61,7 +61,8 @@ test("a file replaces flags and variables, however it was saved", () => {
 });
 
 test.each([
-  ["--client-crl-file revoked.pem", "revoked certificates"],
+  ["--client-crl-file revoked.pem", "certificates need https"],
+  ["--peer-crl-file revoked.pem", "certificates need https"],
   ["--auto-tls", "self-signed"],
   ["--auth-token-ttl 300", "24 hours"],
   ["--discovery-srv example.com", "no discovery"],

@@ -1,5 +1,6 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { checkCertificateFiles } from "./certificates/certificate-files.ts";
+export { readCrlFile } from "./certificates/crl-file.ts";
 export { RenewableKeys, watchFiles } from "./certificates/renewable-keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";

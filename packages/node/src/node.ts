@@ -181,6 +181,7 @@ export class Node implements AsyncDisposable {
     const renew = (renewed: TlsKeys): void => {
       keys = renewed;
       observer.shows(renewed);
+      onNotice("the files of the certificates have changed, and the node uses the new ones", "certificate");
       runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
     };
     yield* watchKeys(config, renew, (notice) => onNotice(notice, "certificate"));

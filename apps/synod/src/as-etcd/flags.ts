@@ -7,8 +7,8 @@ export const supported = [
   ...["name", "data-dir", "config-file", "version", "help", "log-format"],
   ...["listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"],
   ...["initial-advertise-peer-urls", "advertise-client-urls", "initial-cluster", "initial-cluster-state"],
-  ...["cert-file", "key-file", "trusted-ca-file", "client-cert-auth"],
-  ...["peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth"],
+  ...["cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "client-crl-file"],
+  ...["peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth", "peer-crl-file"],
   ...["cipher-suites", "tls-min-version", "tls-max-version"],
   ...["quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "max-request-bytes", "max-txn-ops"],
   ...["watch-progress-notify-interval", "max-learners", "force-new-cluster"],
@@ -46,10 +46,6 @@ interface Refusal {
 const isOff = (value: string): boolean => readBoolean(value) === false;
 
 export const refusals: readonly Refusal[] = [
-  {
-    flags: words("client-crl-file peer-crl-file"),
-    why: "Synod checks no lists of revoked certificates; replace the authority to exclude a certificate",
-  },
   {
     flags: words("client-cert-allowed-hostname peer-cert-allowed-cn peer-cert-allowed-hostname"),
     why: "Synod accepts every certificate of the trusted authority; use an authority that signs only the allowed ones",

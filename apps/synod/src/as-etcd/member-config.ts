@@ -210,6 +210,8 @@ function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
   if (all.every(({ isPlain }) => isPlain)) {
     if (read.get("peer-client-cert-auth", yesOrNo) === true)
       read.fault("peer-client-cert-auth", "certificates need https in the peer URLs");
+    if (read.file("peer-crl-file") !== undefined)
+      read.fault("peer-crl-file", "certificates need https in the peer URLs");
     return "plain";
   }
   if (all.some(({ isPlain }) => isPlain))
@@ -219,15 +221,19 @@ function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
     if (path === undefined) read.fault(flag, "missing; with https, members always check each other's certificates");
     return path;
   });
-  const files = { certificate, key, authority };
+  const crl = read.file("peer-crl-file");
+  const files = { certificate, key, authority, ...(crl !== undefined && { crl }) };
   if (certificate && key && authority)
-    for (const [file, message] of checkCertificateFiles(files).faults) read.fault(flags[file], message);
+    for (const [file, message] of checkCertificateFiles(files).faults)
+      read.fault(file === "crl" ? "peer-crl-file" : flags[file], message);
   return files;
 }
 
 function plainClients(read: Reader): "plain" {
   if (read.get("client-cert-auth", yesOrNo) === true)
     read.fault("client-cert-auth", "certificates need https in --listen-client-urls");
+  if (read.file("client-crl-file") !== undefined)
+    read.fault("client-crl-file", "certificates need https in --listen-client-urls");
   return "plain";
 }
 
@@ -246,7 +252,12 @@ function clientTlsOf(read: Reader): PeerConfig["etcdTls"] {
   } catch (failure) {
     read.fault("cert-file", String(failure));
   }
-  return { certificate, key, authority };
+  const crl = read.file("client-crl-file");
+  if (crl === undefined) return { certificate, key, authority };
+  if (authority === undefined)
+    read.fault("client-crl-file", "without --trusted-ca-file, clients show no certificate that could be revoked");
+  for (const [, message] of checkCertificateFiles({ crl }).faults) read.fault("client-crl-file", message);
+  return { certificate, key, authority, crl };
 }
 
 /** These concern clients. Members always use TLS 1.3 among themselves. */

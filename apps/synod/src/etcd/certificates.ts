@@ -1,6 +1,6 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
 import { readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
-import { RenewableKeys, watchFiles } from "@synod/node/internal";
+import { readCrlFile, RenewableKeys, watchFiles } from "@synod/node/internal";
 import { certificatesIn } from "@synod/transports/network/internal";
 import { identityOf, type TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -85,7 +85,7 @@ export function keysOf(files: Files): TlsKeys {
     throw new Error(`${files.key} is not the key of ${files.certificate}`);
   }
   createSecureContext({ cert: certificate, key });
-  return { authority, certificate, key };
+  return { authority, certificate, key, crl: files.crl === undefined ? undefined : readCrlFile(files.crl) };
 }
 
 function faultOf(cause: unknown): string {

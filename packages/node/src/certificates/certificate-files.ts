@@ -7,6 +7,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { CertificateFiles } from "../config/node-config.ts";
 import { showCause } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
+import { readCrlFile } from "./crl-file.ts";
 
 /** The faulty file, and a message. */
 export type FileFault = readonly [file: keyof CertificateFiles, message: string];
@@ -35,6 +36,11 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
   const authorities = read("authority", "the certificate of the authority", readCertificates);
   const certificate = read("certificate", "a certificate", (text) => new X509Certificate(text));
   const key = read("key", "a private key without a passphrase", createPrivateKey);
+  try {
+    if (files.crl !== undefined) texts.crl = readCrlFile(files.crl);
+  } catch (failure) {
+    faults.push(["crl", showCause(failure)]);
+  }
   if (certificate === undefined) return { texts, identity: undefined, faults };
 
   if (key !== undefined && !certificate.checkPrivateKey(key)) {

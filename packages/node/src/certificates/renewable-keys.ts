@@ -11,6 +11,7 @@ export class RenewableKeys implements TlsKeys {
   authority = "";
   certificate: string | undefined;
   key: string | undefined;
+  crl: string | undefined;
   readonly #watchers = new Set<(keys: TlsKeys) => void>();
 
   constructor(keys: TlsKeys) {
@@ -18,9 +19,10 @@ export class RenewableKeys implements TlsKeys {
   }
 
   /** Returns whether the keys have changed. */
-  renew({ authority, certificate, key }: TlsKeys): boolean {
-    if (authority === this.authority && certificate === this.certificate && key === this.key) return false;
-    Object.assign(this, { authority, certificate, key });
+  renew(keys: TlsKeys): boolean {
+    const changed = (["authority", "certificate", "key", "crl"] as const).filter((name) => keys[name] !== this[name]);
+    if (changed.length === 0) return false;
+    for (const name of changed) Object.assign(this, { [name]: keys[name] });
     for (const watcher of this.#watchers) watcher(this);
     return true;
   }

@@ -41,6 +41,7 @@ const clientFields = {
       authority: text("expected the file with the authority's certificate"),
       certificate: Schema.optional(text("expected the file of the client's certificate")),
       key: Schema.optional(text("expected the file of the certificate's key")),
+      crl: Schema.optional(text("expected the file with the lists of revoked certificates")),
     }),
     "authority, certificate and key",
   ),
@@ -128,11 +129,12 @@ function filesOf({ tls }: Partial<ClientSettings>, settings: Settings): ClientFi
   if (typeof tls !== "object") return undefined;
   const absolute = (name: keyof CertificateFiles, file: string): string =>
     resolve(settings.originOf(["tls", name]).folder, file);
-  const { authority, certificate, key } = tls;
+  const { authority, certificate, key, crl } = tls;
   return {
     authority: absolute("authority", authority),
     ...(certificate === undefined ? {} : { certificate: absolute("certificate", certificate) }),
     ...(key === undefined ? {} : { key: absolute("key", key) }),
+    ...(crl === undefined ? {} : { crl: absolute("crl", crl) }),
   };
 }
 

@@ -66,6 +66,7 @@ export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft
             certificate: absolute(["tls", "certificate"], tls.certificate),
             key: absolute(["tls", "key"], tls.key),
             authority: absolute(["tls", "authority"], tls.authority),
+            ...(tls.crl !== undefined && { crl: absolute(["tls", "crl"], tls.crl) }),
           },
     etcdTls:
       typeof etcdTls !== "object"
@@ -74,6 +75,7 @@ export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft
             certificate: absolute(["etcdTls", "certificate"], etcdTls.certificate),
             key: absolute(["etcdTls", "key"], etcdTls.key),
             authority: etcdTls.authority && absolute(["etcdTls", "authority"], etcdTls.authority),
+            ...(etcdTls.crl !== undefined && { crl: absolute(["etcdTls", "crl"], etcdTls.crl) }),
           },
     clients: { tokens: clients?.tokens ?? [] },
   };

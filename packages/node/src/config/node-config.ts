@@ -57,6 +57,8 @@ export interface CertificateFiles {
   readonly key: string;
   /** The certificate of the cluster's authority. */
   readonly authority: string;
+  /** Lists of revoked certificates, which may also be in DER. */
+  readonly crl?: string | undefined;
 }
 
 /** The absolute paths of files in PEM. */
@@ -67,6 +69,8 @@ export interface EtcdFiles {
    * The certificate of the authority that signed the clients' certificates. Without it, clients need no certificate.
    */
   readonly authority?: string | undefined;
+  /** Lists of revoked certificates of clients, which may also be in DER. */
+  readonly crl?: string | undefined;
 }
 
 /** Where the files of a continuous backup are, and how they are written. */

@@ -41,16 +41,20 @@ const token = Schema.Struct({
   ),
 });
 
+const crlFile = Schema.optional(text("expected the file with the lists of revoked certificates"));
+
 const certificateFiles = Schema.Struct({
   certificate: text("expected the file of the node's certificate"),
   key: text("expected the file of the certificate's key"),
   authority: text("expected the file with the authority's certificate"),
+  crl: crlFile,
 });
 
 const etcdFiles = Schema.Struct({
   certificate: text("expected the file of the certificate for clients of etcd"),
   key: text("expected the file of the certificate's key"),
   authority: Schema.optional(text("expected the file with the certificate of the clients' authority")),
+  crl: crlFile,
 });
 
 const yesOrNo = written("expected true or false", (said) =>

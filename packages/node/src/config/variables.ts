@@ -22,6 +22,12 @@ const network = [
     value: "FILE",
     about: "The certificate of the authority that signed all certificates of the cluster",
   },
+  {
+    name: "crl",
+    path: ["tls", "crl"],
+    value: "FILE",
+    about: "The authority's list of revoked certificates, in PEM or DER",
+  },
 ] as const satisfies readonly Variable[];
 
 /** The variables of a node. Later ones take precedence. */
@@ -111,6 +117,12 @@ export const nodeVariables = [
     path: ["etcdTls", "authority"],
     value: "FILE",
     about: "The authority of the certificates of etcd clients. Without it, these clients need no certificate",
+  },
+  {
+    name: "etcd-crl",
+    path: ["etcdTls", "crl"],
+    value: "FILE",
+    about: "That authority's list of revoked certificates, in PEM or DER",
   },
   {
     name: "etcd-history-seconds",

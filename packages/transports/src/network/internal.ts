@@ -1,4 +1,5 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
+export { revocationListsIn } from "./crl.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, Trust } from "./trust.ts";

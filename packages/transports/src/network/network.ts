@@ -142,6 +142,8 @@ export class NetworkTransport implements Transport {
    * when the port is in use.
    */
   async listen({ host, port }: Place): Promise<Place> {
+    // Invalid lists must be reported here, and not when somebody calls.
+    if (this.#tls !== undefined) secureContextOf(this.#tls);
     const listener = newListener(this.#tls, helloMs, {
       arrived: (socket, caller) => void this.#receive(socket, caller),
       // A failed handshake is reported, but is not an error of this end.

@@ -14,6 +14,7 @@ import {
   type Server as TlsServer,
 } from "node:tls";
 import { keepChain, oneFullHandshake } from "./chain.ts";
+import { revocationListsIn } from "./crl.ts";
 import { describeCertificate, explainCalling, explainLeft } from "./failures.ts";
 import { connectToHost } from "./first-socket.ts";
 
@@ -22,6 +23,8 @@ export interface TlsKeys {
   readonly authority: string;
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
+  /** Lists of revoked certificates. */
+  readonly crl?: string | undefined;
   /** Keys that change, for example with their files, call back with the new ones. The result ends that. */
   watch?(renewed: (keys: TlsKeys) => void): () => void;
 }
@@ -59,8 +62,9 @@ export function listeningOptions({ host, port }: Place): { readonly host?: strin
   return host === "::" ? { port } : { host, port };
 }
 
-/** The context for connections with TLS. @throws Error of OpenSSL for invalid keys */
+/** The context for connections with TLS. @throws Error for invalid keys or lists */
 export function secureContextOf(tls: TlsKeys): SecureContext {
+  if (tls.crl !== undefined) revocationListsIn(tls.crl);
   return createSecureContext(contextOptionsOf(tls));
 }
 

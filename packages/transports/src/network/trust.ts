@@ -3,6 +3,7 @@
  * nothing of revoked keys, or of authorities that were removed since.
  */
 import { createHash, X509Certificate, type KeyObject } from "node:crypto";
+import { revocationListsIn } from "./crl.ts";
 import type { TlsKeys } from "./sockets.ts";
 
 /** Why a certificate does not count. */
@@ -55,10 +56,23 @@ export class Trust {
     if (certificate === undefined) return undefined;
     if (this.#revokedKeys.size > 0 && this.#revokedKeys.has(keyIdOf(certificate)))
       return { shown: "a certificate whose key was revoked", isRevoked: true };
+    if (this.#isListed(chain)) return { shown: "a certificate that its authority has revoked", isRevoked: true };
     if (this.#remaining === undefined) return undefined;
     const isSigned = this.#isSigned.get(certificate) ?? leadsTo(this.#remaining, chain);
     this.#isSigned.set(certificate, isSigned);
     return isSigned ? undefined : { shown: "a certificate of an authority that was removed", isRevoked: false };
+  }
+
+  #isListed(chain: readonly X509Certificate[]): boolean {
+    if (this.#tls.crl === undefined) return false;
+    const lists = revocationListsIn(this.#tls.crl);
+    try {
+      return chain.some((each) => lists.has(each));
+    } catch (failure) {
+      if (!(failure instanceof RangeError)) throw failure;
+      // OpenSSL also accepts certificates that are not in strict DER. Such a certificate cannot be looked up.
+      return true;
+    }
   }
 
   /** The name of the authority that signed the certificate of this end. */
