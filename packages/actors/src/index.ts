@@ -6,6 +6,7 @@ export * from "./machine-module.ts";
 export type { NodeCertificates } from "./network/certificate-questions.ts";
 export { generationFile, readGeneration, replacedNotice, writeGeneration } from "./network/generation.ts";
 export { newDisk } from "./network/known-disks.ts";
+export { revokedFile, writeRevokedFile } from "./network/revoked-file.ts";
 export * from "./network/settings.ts";
 export type * from "./network/traffic.ts";
 export * from "./node-keys.ts";

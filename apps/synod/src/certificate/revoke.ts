@@ -35,8 +35,9 @@ export const revokeCommand = Command.make(
   },
   Effect.fnUntraced(
     function* ({ files, dir, ...flags }) {
-      const named = yield* Effect.forEach(files, (file) => readInput(file, () => readNamed(file)));
+      const given = yield* Effect.forEach(files, (file) => readInput(file, () => readNamed(file)));
       const asked = yield* askNodes(dir, flags);
+      const named = given.map((each) => withHolder(each, asked));
       const { keepRevoked, readRevoked } = yield* Effect.promise(() => import("@synod/node/init"));
       const hasAuthority = yield* readInput(dir, () => isAuthorityOf(asked, dir));
       const all = unionOf([asked.revoked, hasAuthority ? yield* readRevoked(dir) : [], named.map(entryOf)]);
@@ -74,6 +75,12 @@ function readNamed(path: string): Named {
     throw new Error("expected a certificate, or a key without a passphrase, in PEM");
   const name = certificate === undefined ? "an unknown holder" : holderOf(certificate);
   return { file, certificate, name, key: keyIdOf(certificate ?? createPublicKey(text)), atMs: Date.now() };
+}
+
+/** A key alone does not say whose it is, but a node may show it. */
+function withHolder(named: Named, { reports }: Reports): Named {
+  const holder = reports.find(({ certificate }) => keyIdOf(certificate) === named.key);
+  return holder === undefined ? named : { ...named, name: `node ${holder.node}` };
 }
 
 function entryOf({ key, name, atMs }: Named): RevokedKey {

@@ -74,6 +74,7 @@ test(
     expect(await certificate(drill, "revoke D/node1 --config D/client-billing/synod.yaml")).toContain("`administer`");
 
     await drill.stop([2]);
+    cpSync(drill.dataOf(2), drill.path("early"), { recursive: true });
     expect(await certificate(drill, "revoke D/node2")).toContain("only 1 of 3 members would run");
     const expectBillingOut = await openAll(drill, billing, [0, 1]);
     cpSync(drill.path("D/client-billing"), drill.path("D/copy"), { recursive: true });
@@ -100,9 +101,12 @@ test(
     drill.start(0);
     await expectRefused(drill, billing, [0], "key was revoked");
     await drill.stop(all);
-    // Only the replicated state has the keys now, as in a backup.
     renameSync(drill.dataOf(0), drill.path("survivor"));
     await drill.lose([1, 2]);
+    await drill.run("synod recover --dir D --from early");
+    expect(readFileSync(`${drill.dataOf(0)}/revoked.json`, "utf8")).toMatch(/client billing.*node 2/);
+    await drill.lose(all);
+    // Only the replicated state has the keys now, as in a backup.
     for (const folder of ["survivor", "D/authority"]) rmSync(drill.path(`${folder}/revoked.json`));
     await drill.run("synod recover --dir D --from survivor");
     await drill.startAll();

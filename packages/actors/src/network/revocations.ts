@@ -4,11 +4,11 @@
  */
 import { maxRevokedKeys, readRevokedKeys, type RevokedKey, type StoreWithMachines } from "@synod/machines/internal";
 import { roleOf } from "@synod/protocol";
-import { errorMessage, readIfThere, writeWholeFile } from "@synod/storage";
+import { errorMessage } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import type { NetworkTransport } from "@synod/transports/network";
-import { join } from "node:path";
 import type { NetworkNotice, RevokedKeys } from "../control.ts";
+import { readRevokedFile, revokedFile, writeRevokedFile } from "./revoked-file.ts";
 
 export interface RevocationsOptions {
   /** The data folder of the node. */
@@ -22,7 +22,6 @@ const loggedKeys = 10;
 
 export class Revocations {
   readonly #options: RevocationsOptions;
-  readonly #path: string;
   readonly #byKey = new Map<string, RevokedKey>();
   /** Why the file lacks some of the keys. */
   #unsaved: string | undefined;
@@ -31,7 +30,6 @@ export class Revocations {
 
   constructor(options: RevocationsOptions) {
     this.#options = options;
-    this.#path = join(options.folder, "revoked.json");
   }
 
   get all(): readonly RevokedKey[] {
@@ -41,9 +39,9 @@ export class Revocations {
   /** Must be called before the node accepts connections. */
   load(): void {
     try {
-      for (const each of readRevokedKeys(JSON.parse(readIfThere(this.#path) ?? "[]"))) this.#byKey.set(each.key, each);
+      for (const each of readRevokedFile(this.#options.folder)) this.#byKey.set(each.key, each);
     } catch (failure) {
-      this.#tell(`${this.#path} cannot be read: ${errorMessage(failure)}; the revoked keys come from the other nodes`);
+      this.#tell(`${revokedFile} cannot be read: ${errorMessage(failure)}; the revoked keys come from the other nodes`);
     }
     if (this.#byKey.size > 0) this.#enforce();
   }
@@ -65,7 +63,7 @@ export class Revocations {
   revoke(said: unknown): string | undefined {
     const fresh = this.#freshIn(said);
     if (this.#byKey.size + fresh.length > maxRevokedKeys)
-      return `keeps at most ${maxRevokedKeys} revoked keys; change the authority instead`;
+      return `keeps at most ${maxRevokedKeys} revoked keys; change the authority with synod certificate rotate instead`;
     this.add(fresh);
     return this.#unsaved;
   }
@@ -100,7 +98,7 @@ export class Revocations {
 
   #save(): void {
     try {
-      writeWholeFile(this.#path, `${JSON.stringify(this.all)}\n`);
+      writeRevokedFile(this.#options.folder, this.all);
       this.#unsaved = undefined;
     } catch (failure) {
       const why = `refuses the revoked keys, but cannot store them yet: ${errorMessage(failure)}`;

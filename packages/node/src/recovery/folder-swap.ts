@@ -6,12 +6,20 @@
  *     recovery.ready/      the same when they are complete; from then on, the next start or recovery finishes the swap
  *     before-recovery-N/   the old contents
  */
-import { generationFile } from "@synod/actors";
+import { generationFile, revokedFile } from "@synod/actors";
 import { isThere, lockFolder, nodeFiles } from "@synod/storage";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 
-const files = [generationFile, "cluster.json", "disks.json", "starts.json", "places.json", "machine-version"];
+const files = [
+  generationFile,
+  revokedFile,
+  "cluster.json",
+  "disks.json",
+  "starts.json",
+  "places.json",
+  "machine-version",
+];
 const isOfCluster = (name: string): boolean =>
   [...files, "peer.json", "former"].includes(name) || /^node-\d+(\.start)?$/.test(name);
 

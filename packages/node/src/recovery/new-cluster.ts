@@ -2,7 +2,7 @@
  * Turns a backup into the data folders of a new cluster that takes the place of the old one. Its name, configuration and
  * certificates stay, so clients need no change. It is a later generation, which the old nodes cannot join.
  */
-import { writeGeneration, type Plan } from "@synod/actors";
+import { writeGeneration, writeRevokedFile, type Plan } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/parts";
@@ -63,6 +63,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const latest = Math.max(0, ...old.map((each) => each.generation));
   const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
+  const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
   let snapshots: string | undefined;
   for (const { node, data } of nodes) {
@@ -77,6 +78,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     snapshots ??= written;
     yield* attempt(data, () => {
       writeGeneration(path, { generation, former });
+      if (revoked.size > 0) writeRevokedFile(path, [...revoked.values()]);
       if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation });
     });
     // An interruption is noticed here.

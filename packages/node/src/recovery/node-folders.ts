@@ -1,6 +1,7 @@
 /** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
-import { readGeneration } from "@synod/actors";
+import { readGeneration, revokedFile } from "@synod/actors";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
+import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { isThere, nodeFiles, readIfThere } from "@synod/storage";
 import { readPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -14,6 +15,7 @@ export interface NodeFolder {
   readonly generation: number;
   /** The addresses of the nodes that it has known, also in earlier generations. */
   readonly addresses: readonly string[];
+  readonly revoked: readonly RevokedKey[];
 }
 
 /** The data folder itself, or those of a peer's present and previous node. */
@@ -34,6 +36,7 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
     const { generation = 0, former = [] } = readGeneration(path) ?? {};
     const places = Object.values<unknown>(Object(readJson(readIfThere(join(path, "places.json")))));
     const addresses = [...places, ...former].filter((each) => readPlace(each) !== undefined).map(String);
-    return { path, marker, node, generation: generation === "open" ? 0 : generation, addresses };
+    const revoked = readRevokedKeys(readJson(readIfThere(join(path, revokedFile))));
+    return { path, marker, node, generation: generation === "open" ? 0 : generation, addresses, revoked };
   });
 });

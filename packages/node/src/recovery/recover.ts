@@ -107,7 +107,10 @@ export const planRecovery = Effect.fnUntraced(function* (
       restoredSlot: restoredSlotOf(slot, Date.now()),
       state: () => replica.snapshot(),
     },
-    target: dropsRemoved ? without(target, (node) => isFormer(membership, node)) : target,
+    target: {
+      ...(dropsRemoved ? without(target, (node) => isFormer(membership, node)) : target),
+      revoked: [target, ...folders].flatMap(({ revoked = [] }) => revoked),
+    },
     former: survivors.flatMap(({ addresses }) => addresses),
   };
 }, Effect.scoped);

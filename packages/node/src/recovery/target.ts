@@ -1,5 +1,6 @@
 /** The data folders in which a recovered or restored cluster begins. */
 import { ConfigurationError } from "@synod/cluster";
+import type { RevokedKey } from "@synod/machines/internal";
 import { isThere, nodeFiles } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -14,10 +15,16 @@ import { nodeFields } from "../config/node-schema.ts";
 import { readSources, showCause, type Sources } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { nodeVariables, type NodeFlag } from "../config/variables.ts";
+import { readRevoked } from "../init/revoked-file.ts";
 
 export type PeerTarget = Pick<PeerConfig, "data" | "machine" | "machines"> & Partial<Pick<PeerConfig, "peers" | "tls">>;
 
-export type Target =
+export type Target = Folders & {
+  /** Keys that the new cluster must refuse, even if its state is from before they were revoked. */
+  readonly revoked?: readonly RevokedKey[];
+};
+
+type Folders =
   /** Nodes from `synod init`, which keep their configuration and certificates. Exactly these become the members. */
   | { readonly nodes: readonly [NodeConfig, ...NodeConfig[]] }
   /** One peer, which begins as the only member. The others join it. */
@@ -60,7 +67,7 @@ export const loadTarget = Effect.fnUntraced(function* ({
     if (earlier.some((each) => each.data === data))
       return yield* refuse(`${file}: another node has the data folder ${data} too; each needs its own on this machine`);
   }
-  return { nodes: [first, ...others] };
+  return { nodes: [first, ...others], revoked: dir === undefined ? [] : yield* readRevoked(dir) };
 });
 
 const filesIn = Effect.fnUntraced(function* (dir: string) {
