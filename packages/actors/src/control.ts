@@ -9,6 +9,7 @@ import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { Permission, TlsKeys } from "@synod/transports/network";
+import type { MessagePort } from "node:worker_threads";
 import type { NodeNetwork } from "./network/settings.ts";
 import type { NetworkReport } from "./network/traffic.ts";
 import type { Placement } from "./placement.ts";
@@ -144,6 +145,8 @@ export interface WorkerControl {
   tail(after: number, minBytes: number): TailReport;
   /** Sends the answer to a question of a client, over the network. */
   answer(client: Endpoint, text: string): void;
+  /** Accepts a client of this process, as if it came over the network. */
+  accept(port: MessagePort): void;
   /** Uses these keys for new connections. */
   renew(tls: TlsKeys): void;
   /** Makes another member the leader, if this node on a network leads. */

@@ -9,6 +9,7 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { TlsKeys } from "@synod/transports/network";
+import type { MessagePort } from "node:worker_threads";
 import type {
   DefinitionsModule,
   MachineModule,
@@ -351,6 +352,13 @@ export class Supervisor {
     this.#tls = tls;
     for (const [, thread] of this.#threads()) yield* thread.renew(tls);
   });
+
+  /** Lets a client of this process connect to a node on a network. The port is closed while the roles do not run. */
+  accept(port: MessagePort): Effect.Effect<void> {
+    const thread = this.#threads()[0]?.[1];
+    const refuse = Effect.sync(() => port.close());
+    return thread === undefined ? refuse : Effect.catch(thread.accept(port), () => refuse);
+  }
 
   /** Reports the present addresses of other nodes. */
   readonly locate = Effect.fnUntraced(

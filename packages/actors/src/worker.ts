@@ -167,6 +167,9 @@ const control: WorkerControl = {
   answer(client, text) {
     link?.answer(client, text);
   },
+  accept(client) {
+    link?.transport.accept(client);
+  },
   renew(tls) {
     link?.renew(tls);
   },

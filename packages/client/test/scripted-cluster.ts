@@ -42,6 +42,7 @@ export class ScriptedCluster {
     machine = newKeyValueMachine() as StateMachine,
     random = Math.random,
     askReplica = undefined as SessionOptions["askReplica"],
+    replica = undefined as number | undefined,
   } = {}) {
     this.#replica = new Replica({ machine, node: 1 });
     this.session = new Session({
@@ -49,6 +50,7 @@ export class ScriptedCluster {
       access,
       random,
       askReplica,
+      replica,
       send: (to, message) => void this.sent.push({ to, message }),
       wake: () => void (this.wakes += 1),
       now: () => this.now,

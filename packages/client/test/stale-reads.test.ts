@@ -5,6 +5,7 @@ import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } fro
 import { encodeGet, readValue } from "@synod/machines";
 import { describe, expect, test } from "vitest";
 import type { Connection, QueryOptions } from "../src/index.ts";
+import { forwarded } from "../src/key-value/forwarded.ts";
 import { StoreClient } from "../src/key-value/store.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
@@ -13,9 +14,13 @@ interface Asked {
   readonly message: StaleRead;
 }
 
-function newCluster(): { cluster: ScriptedCluster; asked: Asked[]; get: (options?: QueryOptions) => Promise<unknown> } {
+function newCluster(replica?: number): {
+  cluster: ScriptedCluster;
+  asked: Asked[];
+  get: (options?: QueryOptions) => Promise<unknown>;
+} {
   const asked: Asked[] = [];
-  const cluster = new ScriptedCluster({ askReplica: (to, message) => void asked.push({ to, message }) });
+  const cluster = new ScriptedCluster({ replica, askReplica: (to, message) => void asked.push({ to, message }) });
   const get = (options?: QueryOptions): Promise<unknown> =>
     cluster.session.query((query) => encodeGet(query, "k"), readValue, options);
   return { cluster, asked, get };
@@ -61,6 +66,32 @@ test("if a replica does not answer, the leader does, and later reads go to anoth
   const [before = 0, after = 0] = asked.map(({ to }) => nodeOf(to));
   expect(asked).toHaveLength(2);
   expect(after).not.toBe(before);
+});
+
+test("the replica that the caller named is asked again ten seconds after it did not answer", () => {
+  const { cluster, asked, get } = newCluster(2);
+  for (const waitMs of [300, 10_000, 0]) {
+    get({ staleMs: 500 }).catch(() => undefined);
+    cluster.turn();
+    const { message } = asked.at(-1) as Asked;
+    if (waitMs !== 300) cluster.answer(...cluster.answersTo(message.query));
+    cluster.wait(waitMs);
+  }
+  expect(asked.map(({ to }) => nodeOf(to) === 2)).toEqual([true, false, true]);
+});
+
+test("a forwarded list is linearizable at the client's replica, which is not blamed if there is no majority", async () => {
+  const { cluster, asked, get } = newCluster(2);
+  const connection = { session: cluster.session, requireRevisions: () => undefined } as unknown as Connection;
+  for (let list = 0; list < 5; list++) {
+    void new StoreClient(connection).range({ prefix: "a" }, forwarded({}));
+    expect(cluster.turn()).toEqual([]);
+  }
+  expect(asked.map(({ to, message }) => [nodeOf(to), message.staleMs])).toEqual(Array(4).fill([2, 0]));
+  expect(cluster.wait(300).map(({ message }) => message.kind)).toEqual(Array(4).fill("Read"));
+  void get({ staleMs: Infinity });
+  cluster.turn();
+  expect(asked.at(-1)).toMatchObject({ to: addressOf("learner", 2), message: { staleMs: anyAgeMs } });
 });
 
 test("if the protocol does not support older answers, the read is linearizable", () => {

@@ -30,6 +30,8 @@ export interface SeenCluster {
   /** Undefined when the members cannot change. */
   readonly administration?: Administration | undefined;
   readonly membership?: Membership | undefined;
+  /** The reports of this node alone, which cost less than `status`. */
+  readonly ownRoles?: (() => Promise<ClusterStatus["roles"]>) | undefined;
 }
 
 export function clusterSource(seen: SeenCluster): ClusterSource {
@@ -43,6 +45,11 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
     others: async () => ((await seen.others?.()) ?? []).map(withId),
     administration,
     membership,
+    term: async () => {
+      const own = termOf((await seen.ownRoles?.()) ?? []);
+      // A node that has just started has not heard of a leader yet.
+      return own > 0 ? own : Math.max(1, termOf((await status()).roles));
+    },
     view: async () => {
       const [{ leader, roles }, members] = await Promise.all([status(), seen.members(false)]);
       const idAt = (of: number): bigint =>
@@ -53,7 +60,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       const storedBytes = own.reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
         leader: leader === 0 ? 0n : idAt(leader),
-        term: termOf(roles),
+        term: Math.max(1, termOf(roles)),
         index: most("commitPoint"),
         appliedIndex: most("delivered", own),
         storedBytes,
@@ -74,7 +81,7 @@ function termOf(roles: ClusterStatus["roles"]): number {
   const ballots = roles.map(({ role, report }) =>
     role === "learner" || report?.status["state"] === "leading" ? Number(report?.status["ballot"] ?? 0) : 0,
   );
-  return Math.max(1, ...ballots);
+  return Math.max(0, ...ballots);
 }
 
 /**

@@ -26,3 +26,13 @@ test("the ballot of a candidate that does not lead is not the term", async () =>
 test("during an election, the term is that of the last leader", async () => {
   expect(await termOf(roleOf(1, "learner", { ballot: 2 }), ...candidate)).toBe(2);
 });
+
+test("the other nodes are asked for the term only until this node has heard of a leader", async () => {
+  const termWith = (ballot: number) =>
+    clusterSource({
+      ...{ name: "test", node: 1, members: () => [] },
+      status: async () => clusterStatusOf([roleOf(2, "learner", { ballot: 7 })]),
+      ownRoles: async () => [roleOf(1, "learner", { ballot })],
+    }).term?.();
+  expect([await termWith(0), await termWith(5)]).toEqual([7, 5]);
+});

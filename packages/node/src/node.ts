@@ -25,6 +25,7 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import { dirname, join } from "node:path";
+import { MessageChannel, type MessagePort } from "node:worker_threads";
 import type { Backup } from "./backup/backup-file.ts";
 import { Backups } from "./backup/backups.ts";
 import { continuousBackup, defaultBufferBytes, type BackupStatus } from "./backup/continuous/writer.ts";
@@ -94,6 +95,15 @@ export function observationOf(node: Node): Promise<Observation> {
 /** Tells a node the present addresses of other nodes. A thread that has just ended gets them with the next call. */
 export function locate(node: Node, addresses: Readonly<Record<number, string>>): Promise<void> {
   return runPromise(Effect.ignore(supervisors.get(node)?.locate(addresses) ?? Effect.void));
+}
+
+/** Opens a connection to a node for a client in its process. */
+export async function portTo(node: Node): Promise<MessagePort> {
+  const supervisor = supervisors.get(node);
+  if (supervisor === undefined) throw new TypeError("the node was not started");
+  const { port1, port2 } = new MessageChannel();
+  await runPromise(supervisor.accept(port2));
+  return port1;
 }
 
 export class Node implements AsyncDisposable {

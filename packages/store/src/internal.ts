@@ -8,4 +8,5 @@ export { maxQuotaBytes, minQuotaBytes, quotaWishOf, type QuotaWish } from "./rev
 export { storeFormat } from "./store.ts";
 export { storeMachine } from "./machine.ts";
 export { encodeLeaseKeys } from "./format/lease-keys.ts";
+export { viewRangePage } from "./format/replies.ts";
 export { restoredParts } from "./backup.ts";

@@ -3,6 +3,7 @@ import type { Endpoint, Transport } from "@synod/transports";
 import type { TransportHarness } from "@synod/transports/compliance";
 import { NetworkTransport, type Gate, type NetworkOptions, type TlsKeys } from "@synod/transports/network";
 import { setImmediate } from "node:timers/promises";
+import { MessageChannel } from "node:worker_threads";
 
 /** Admits every connection. */
 export const openGate: Gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
@@ -21,6 +22,26 @@ export function newNetworkEnd(endpoint: Endpoint, options: Partial<NetworkOption
     gate: openGate,
     ...options,
   });
+}
+
+/** Ends in one process, which need no sockets. The port of an address is the index of an end. */
+export function portHarness(): TransportHarness {
+  const pathBytes = 1024 * 1024;
+  return {
+    pathBytes,
+    turn: () => setImmediate(),
+    async connect(endpoints): Promise<ReadonlyMap<Endpoint, Transport>> {
+      const portTo = async (place: string) => {
+        const { port1, port2 } = new MessageChannel();
+        ends[Number(place.split(":")[1])]?.accept(port2);
+        return port1;
+      };
+      const ends: NetworkTransport[] = endpoints.map((endpoint) => newNetworkEnd(endpoint, { pathBytes, portTo }));
+      for (const [i, end] of ends.entries()) for (let port = 0; port < i; port++) end.dial({ ...loopback, port });
+      await until(() => ends.every(({ connected }) => connected.size === ends.length - 1));
+      return new Map(endpoints.map((endpoint, i) => [endpoint, ends[i] as Transport]));
+    },
+  };
 }
 
 export function networkHarness(keysOf: (endpoint: Endpoint) => TlsKeys | undefined): TransportHarness {

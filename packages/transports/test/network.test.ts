@@ -6,11 +6,15 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { explainDialled } from "../src/network/failures.ts";
-import { loopback, networkHarness, newNetworkEnd, until } from "./network-harness.ts";
+import { loopback, networkHarness, newNetworkEnd, portHarness, until } from "./network-harness.ts";
 import { OtherRelease, said } from "./other-release.ts";
 
 describe("a network without TLS", () => {
   for (const { name, run } of transportCompliance) test(name, () => run(networkHarness(() => undefined)));
+});
+
+describe("message ports in place of sockets", () => {
+  for (const { name, run } of transportCompliance) test(name, () => run(portHarness()));
 });
 
 test("above the limit of clients, another client is refused with the reason, and nodes are still accepted", async () => {

@@ -1,8 +1,17 @@
 /** Serves etcd's protocol for a node. The server is a client of the cluster and uses the certificate of its node. */
-import { connect, type RemoteCluster } from "@synod/client";
+import type { RemoteCluster } from "@synod/client";
+import { connectBeside } from "@synod/client/internal";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
-import { etcdUrlOf, type Node, type NodeConfig } from "@synod/node";
-import { clusterOf, hasJoined, observationOf, prometheusText, statusOf, type PeerOfNode } from "@synod/node/internal";
+import { etcdUrlOf, type Node } from "@synod/node";
+import {
+  clusterOf,
+  hasJoined,
+  observationOf,
+  portTo,
+  prometheusText,
+  statusOf,
+  type PeerOfNode,
+} from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import { oneFullHandshake } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
@@ -52,8 +61,8 @@ export const serveNode = Effect.fnUntraced(function* (
   const own = yield* followNodeKeys(config, tell);
   const shown = config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, tell);
   const secured = (): TlsOptions | undefined => shown && { ...tls, ...tlsOptionsOf(shown) };
-  const cluster = yield* Effect.acquireRelease(reach(config, own), (reached) => Effect.promise(() => reached.close()));
-  const source = sourceOf(cluster, config, peer, maxLearners);
+  const cluster = yield* Effect.acquireRelease(reach(node, own), (reached) => Effect.promise(() => reached.close()));
+  const source = sourceOf(cluster, node, peer, maxLearners);
   while (peer !== undefined && !(yield* Effect.promise(() => mayServe(node, source))))
     yield* Effect.sleep(joiningPause);
   const probes = new Probes(cluster);
@@ -103,10 +112,12 @@ export const serveNode = Effect.fnUntraced(function* (
   }
 }, Effect.scoped);
 
-function sourceOf(cluster: RemoteCluster, config: NodeConfig, peer?: PeerOfNode, maxLearners?: number): ClusterSource {
+function sourceOf(cluster: RemoteCluster, node: Node, peer?: PeerOfNode, maxLearners?: number): ClusterSource {
+  const { config } = node;
   const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, clusterOf(peer.founders), peer));
   const status = () => nodes.status();
-  const seen = { name: config.cluster, node: config.node, status, administration: cluster };
+  const ownRoles = async () => (await node.status()).roles;
+  const seen = { name: config.cluster, node: config.node, status, ownRoles, administration: cluster };
   if (peer?.announced === undefined)
     return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
   const membership = new AnnouncedMembers(cluster, peer.announced, status, maxLearners);
@@ -127,12 +138,12 @@ async function mayServe(node: Node, source: ClusterSource): Promise<boolean> {
 }
 
 /** A starting node accepts clients only after it has read its log. */
-const reach = Effect.fnUntraced(function* ({ listen, advertise }: NodeConfig, keys: TlsKeys | undefined) {
-  const isAnywhere = /^(::|0\.0\.0\.0)$/.test(listen.host);
-  const own = listen.port === 0 ? advertise : { ...listen, host: isAnywhere ? "127.0.0.1" : listen.host };
+const reach = Effect.fnUntraced(function* (node: Node, keys: TlsKeys | undefined) {
+  const local = { node: node.config.node, openPort: () => portTo(node) };
+  const endpoints = [showPlace(node.config.advertise)];
   for (;;) {
     const cluster = yield* Effect.promise(() =>
-      connect({ endpoints: [showPlace(own)], tls: keys ?? "plain" }).catch(() => undefined),
+      connectBeside(local, { endpoints, tls: keys ?? "plain" }).catch(() => undefined),
     );
     if (cluster !== undefined) return cluster;
     yield* Effect.sleep(pause);

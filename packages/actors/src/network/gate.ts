@@ -203,10 +203,11 @@ export class NodeGate implements Gate {
     throw new Refused(`it belongs to the cluster ${nameSaid(cluster)}, this node belongs to ${this.#options.cluster}`);
   }
 
-  #clientOf(about: Hello["about"], { certificate, unbelieved }: Peer): KnownClient {
+  #clientOf(about: Hello["about"], { certificate, unbelieved, isLocal }: Peer): KnownClient {
     const { tls, tokens } = this.#options;
     if (about["cluster"] !== undefined) this.#checkCluster(about["cluster"]);
     if (tls === undefined) return { name: "anybody", may: "administer" };
+    if (isLocal === true) return { name: `node ${this.#options.node}`, may: "administer" };
     if (this.#isOfPeer(certificate)) return { name: "a peer", may: "administer" };
     const identity = certificate && identityOf(certificate);
     if (identity !== undefined) {

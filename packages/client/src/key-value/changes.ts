@@ -155,29 +155,34 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   ): Routine<readonly [page: HistoryPage, isUrgent: boolean]> {
     const { key, end, previous, only } = this.#options;
     const isUrgent = this.#wantsProgress;
-    let second: AbortController | undefined;
-    const first = new AbortController();
+    /** Ends the queries that still wait. */
+    const over = new AbortController();
+    const cancel = (): void => over.abort(signal.reason);
+    let isNudged = false;
+    if (signal.aborted) cancel();
+    // `AbortSignal.any` would cost more than the whole query.
+    signal.addEventListener("abort", cancel);
     try {
       return yield* answerTo((resolve, reject) => {
-        const ask = (mayWait: boolean, { signal: over }: AbortController, fail = reject): void =>
+        const ask = (mayWait: boolean, fail = reject): void =>
           this.#parts.session.submitQuery(
             (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait, isContinued }),
             readHistory,
             (page) => resolve([page, !mayWait]),
             fail,
-            { deadlineMs: Infinity, isPatient: mayWait, signal: AbortSignal.any([signal, over]) },
+            { deadlineMs: Infinity, isPatient: mayWait, signal: over.signal },
           );
-        ask(!isUrgent, first);
+        ask(!isUrgent);
         if (isUrgent) return;
         this.#nudge = () => {
           this.#nudge = undefined;
-          second = new AbortController();
+          isNudged = true;
           // A compaction does not end the first query, because its replica knows that no change for it was removed.
           const failUnlessCompacted = (failure: unknown): void => {
             if (!(failure instanceof StoreError && failure.reason === "compacted")) reject(failure);
           };
           try {
-            ask(false, second, failUnlessCompacted);
+            ask(false, failUnlessCompacted);
           } catch (failure) {
             reject(failure);
           }
@@ -185,7 +190,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       });
     } finally {
       this.#nudge = undefined;
-      if (second !== undefined) for (const query of [first, second]) query.abort();
+      signal.removeEventListener("abort", cancel);
+      if (isNudged) over.abort();
     }
   }
 }

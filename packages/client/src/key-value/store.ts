@@ -29,6 +29,7 @@ import {
   type TransactionReply,
 } from "@synod/machines";
 import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
+import { viewRangePage } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
@@ -37,10 +38,12 @@ import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
+import { isForwarded } from "./forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
+import type { Asking } from "../session/queries.ts";
 import { Cancelled, Closed, CommandRefused, LockLost } from "../errors.ts";
 import { passed } from "../base/time.ts";
 import {
@@ -108,7 +111,7 @@ export class StoreClient {
     };
     this.#connection.requireRevisions();
     const reply = await (beginRevisions ? this.earlier.run(ask, asked, "revisions") : ask(asked));
-    reply.records.forEach(withJson);
+    if (!isForwarded(options)) reply.records.forEach(withJson);
     return reply;
   }
 
@@ -306,12 +309,13 @@ export class StoreClient {
   }
 
   #pagesFor(options: QueryOptions | undefined): ReadPage {
-    return (request, mayBeBehind) =>
-      this.#ask(
-        (query) => encodeRange(query, request),
-        readRangePage,
-        mayBeBehind ? options : { ...options, staleMs: 0 },
-      );
+    return (request, mayBeBehind) => {
+      const encode = (query: ByteWriter): void => encodeRange(query, request);
+      const asking = mayBeBehind ? options : { ...options, staleMs: 0 };
+      if (!isForwarded(options)) return this.#ask(encode, readRangePage, asking);
+      const mayBeLarge = request.countOnly !== true && request.limit !== 1;
+      return this.#ask(encode, viewRangePage, { ...asking, asksReplica: mayBeLarge });
+    };
   }
 
   #replyReads(options: CallOptions): ReplyReads {
@@ -325,7 +329,7 @@ export class StoreClient {
   #ask<Answer>(
     encode: (query: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
-    options: QueryOptions | undefined,
+    options: Asking | undefined,
   ): Routine<Answer> {
     return answerTo((resolve, reject) =>
       this.#connection.session.submitQuery(encode, decode, resolve, reject, options),

@@ -25,7 +25,7 @@ import { clusterStatusOf, type ClusterStatus, type RoleState } from "../status.t
 import { takeBackup } from "./backup.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
 import { whileCopying, type JoiningOptions } from "./joining.ts";
-import type { ClientNetwork } from "./network.ts";
+import type { ClientNetwork, LocalNode } from "./network.ts";
 
 export interface ConnectOptions {
   /** `HOST:PORT` of some nodes. One that answers is enough; it names the others. */
@@ -50,7 +50,12 @@ const connectOptions: Known<ConnectOptions> = { endpoints: true, tls: true, toke
  * const cluster = await connect({ endpoints: ["10.0.0.1:4400"], tls: { authority, certificate, key } });
  * await cluster.client().put("greeting", "hello");
  */
-export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
+export function connect(options: ConnectOptions): Promise<RemoteCluster> {
+  return connectBeside(undefined, options);
+}
+
+/** `connect` for a program that runs a node itself. It reaches that node without a socket. */
+export async function connectBeside(local: LocalNode | undefined, options: ConnectOptions): Promise<RemoteCluster> {
   requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;
   await inProgramOnly();
@@ -62,6 +67,7 @@ export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
     tls: tls === "plain" ? undefined : tls,
     token,
     deadlineMs: admit({ deadlineMs }),
+    local,
   };
   // This module is loaded only here, because programs with a cluster in their own process need no sockets.
   const { ClientNetwork } = await import("./network.ts");

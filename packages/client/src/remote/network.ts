@@ -29,6 +29,7 @@ import { newCodec } from "@synod/wire";
 import { randomUUID, X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers";
+import type { MessagePort } from "node:worker_threads";
 import type { ClientPlace } from "../base/client-base.ts";
 import { whenLate } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
@@ -43,6 +44,13 @@ export interface NetworkSettings {
   readonly token: string | undefined;
   /** How long to look for a node that answers, in milliseconds. */
   readonly deadlineMs: number;
+  readonly local?: LocalNode | undefined;
+}
+
+/** A node of this process, to which all `endpoints` lead. */
+export interface LocalNode {
+  readonly node: number;
+  readonly openPort: () => Promise<MessagePort>;
 }
 
 /** What the first node that answered has reported about its cluster. */
@@ -103,6 +111,7 @@ export class ClientNetwork {
       instance: randomUUID(),
       tls: settings.tls,
       gate: this.#gate(),
+      portTo: (place) => (this.#isLocal(place) ? settings.local?.openPort() : undefined),
       events: {
         opened: (endpoint) => {
           this.questions.arrived(nodeOf(endpoint));
@@ -290,7 +299,7 @@ export class ClientNetwork {
       },
       recognise: (welcome, peer) => {
         const known = readKnown(welcome);
-        if (tls !== undefined) checkNode(welcome, known.cluster, peer, tls);
+        if (tls !== undefined && peer.isLocal !== true) checkNode(welcome, known.cluster, peer, tls);
         if (this.#known !== undefined && known.cluster !== this.#known.cluster) {
           throw new Refused(
             `it belongs to the cluster ${known.cluster}, and other endpoints to ${this.#known.cluster}`,
@@ -320,6 +329,11 @@ export class ClientNetwork {
   #dialNode(node: number): void {
     const place = this.#nodes.get(node);
     if (place !== undefined) this.#transport.dial(parsePlace(place));
+  }
+
+  #isLocal(place: string): boolean {
+    const { local, endpoints } = this.#settings;
+    return local !== undefined && (endpoints.includes(place) || this.#nodes.get(local.node) === place);
   }
 
   #isConnected(node: number): boolean {

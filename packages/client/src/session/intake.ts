@@ -62,7 +62,7 @@ export class Batch implements ReplyVisitor {
   timesUnanswered = 0;
   /** The node whose learner should answer the last attempt. */
   learner = 0;
-  /** For queries that accept older answers, how old these may be in milliseconds. */
+  /** For queries that a replica answers, how old the answers may be in milliseconds. */
   staleMs: number | undefined;
   /** For queries that are answered only when there is something new. */
   isPatient = false;

@@ -141,7 +141,7 @@ export class Outstanding {
   /** How many of these accept older answers. */
   get staleQuestions(): number {
     let count = 0;
-    for (const { isPatient, staleMs } of this.reads.values()) if (!isPatient && staleMs !== undefined) count += 1;
+    for (const { isPatient, staleMs = 0 } of this.reads.values()) if (!isPatient && staleMs > 0) count += 1;
     return count;
   }
 

@@ -21,6 +21,8 @@ export interface Asking extends QueryOptions {
    * it.
    */
   readonly isPatient?: boolean;
+  /** The client's replica answers even a linearizable query, after it has asked the leader for the read index. */
+  readonly asksReplica?: boolean;
 }
 
 /**
@@ -67,9 +69,10 @@ export class Queries {
     const staleMs = options?.staleMs ?? 0;
     if (!(staleMs >= 0)) throw new RangeError(`staleMs: expected a number from 0, got ${staleMs}`);
     const isPatient = options?.isPatient === true;
-    if (staleMs < 1 && !isPatient) return void this.#linearizable.submit(encode, decode, resolve, reject, options);
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
-    const batch = this.#stale.submit(encode, decode, resolve, reject, options);
+    const intake = staleMs < 1 ? this.#linearizable : this.#stale;
+    const batch = intake.submit(encode, decode, resolve, reject, options);
+    if (staleMs < 1 && options?.asksReplica !== true) return;
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
   }
 

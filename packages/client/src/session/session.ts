@@ -273,7 +273,8 @@ export class Session implements HostedActor<ServiceMessage> {
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = late.some((each) => !isAwaited(each));
-    if (unanswered.some((each) => this.#asksReplica(each))) this.#target.replicaUnanswered();
+    // A linearizable read also needs a majority, so it says nothing about the replica.
+    if (unanswered.some((each) => this.#asksReplica(each) && each.staleMs !== 0)) this.#target.replicaUnanswered(now);
     const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner);
     for (const each of registering) this.#register(each, now);

@@ -9,6 +9,8 @@ import { addressOf, everyReplica, nodeOf, type Access, type Address, type Random
  * either, and so on.
  */
 const distrustMs = 1000;
+/** The time after which the replica that the caller named is asked again, if it did not answer. */
+const returnMs = 10_000;
 
 /** A learner that did not answer at `until - forMs`, and is not asked again until then. */
 interface Distrusted {
@@ -28,6 +30,8 @@ export class Target {
   #learnerNode: number;
   /** 0 until the first replica is asked. */
   #replicaNode: number;
+  readonly #namedReplica: number;
+  #returnsAt = 0;
   #distrusted: Distrusted | undefined;
 
   /**
@@ -35,7 +39,7 @@ export class Target {
    * @param replica the node that is asked first for reads that accept older answers; by default, any node
    */
   constructor(access: Access, random: Random, onlyLearner?: number, replica = 0) {
-    this.#replicaNode = replica;
+    this.#replicaNode = this.#namedReplica = replica;
     this.#onlyLearner = onlyLearner;
     this.#access = access;
     this.#random = random;
@@ -86,7 +90,8 @@ export class Target {
   }
 
   /** The replica that was asked did not answer. */
-  replicaUnanswered(): void {
+  replicaUnanswered(now: number): void {
+    this.#returnsAt = now + returnMs;
     this.#replicaNode = this.#anyBut(this.#replicaNode);
   }
 
@@ -112,7 +117,7 @@ export class Target {
   avoid(learnerNode: number, now: number): void {
     this.#distrust(learnerNode, now);
     if (this.#learnerNode === learnerNode) this.#learnerNode = this.#anyBut(learnerNode);
-    if (this.#replicaNode === learnerNode) this.replicaUnanswered();
+    if (this.#replicaNode === learnerNode) this.replicaUnanswered(now);
   }
 
   /** The proposer does not lead and knows no other: asks the next one. */
@@ -122,6 +127,7 @@ export class Target {
 
   /** Called at each tick. @returns whether the proposer is not reachable any more, so that another one is asked now */
   tick(now: number): boolean {
+    if (now >= this.#returnsAt && this.#reachable.includes(this.#namedReplica)) this.#replicaNode = this.#namedReplica;
     if (!this.#reachable.includes(nodeOf(this.proposer))) {
       this.unanswered(now);
       return true;

@@ -5,6 +5,7 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
   readonly isStreaming = true;
   readonly #stream: Http2Stream;
   #parts: Buffer[] = [];
+  #taken = 0;
   #changed: () => void = () => undefined;
 
   /** Starts reading the request. */
@@ -26,18 +27,33 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
     this.#changed();
   }
 
+  /** The next part that has arrived; undefined if there is none now. */
+  take(): Buffer | undefined {
+    const part = this.#parts[this.#taken];
+    if (part === undefined) return undefined;
+    this.#taken += 1;
+    if (2 * this.#taken >= this.#parts.length) [this.#parts, this.#taken] = [this.#parts.slice(this.#taken), 0];
+    this.#stream.taken(part.length);
+    return part;
+  }
+
+  /** Whether all parts were taken, and no more will come. @throws Error if the stream has closed before that */
+  get isOver(): boolean {
+    if (this.#parts.length > 0) return false;
+    if (this.#stream.isClosed && !this.#stream.hasRequest) throw new Error("the request was cancelled");
+    return this.#stream.hasRequest;
+  }
+
+  /** Resolves when a part arrives, or the request ends. */
+  changed(): Promise<void> {
+    return new Promise((resolve) => (this.#changed = resolve));
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void> {
-    for (;;) {
-      const parts = this.#parts;
-      this.#parts = [];
-      for (const part of parts) {
-        this.#stream.taken(part.length);
-        yield part;
-      }
-      if (parts.length > 0) continue;
-      if (this.#stream.hasRequest) return;
-      if (this.#stream.isClosed) throw new Error("the request was cancelled");
-      await new Promise<void>((resolve) => (this.#changed = resolve));
+    while (!this.isOver) {
+      const part = this.take();
+      if (part === undefined) await this.changed();
+      else yield part;
     }
   }
 }

@@ -11,6 +11,7 @@ import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPad
 import {
   flags,
   frame,
+  frameHead,
   frameHeadBytes,
   frameTypes,
   mostFrameBytes,
@@ -147,6 +148,12 @@ export class Http2Connection implements StreamConnection {
     if (this.#output.push(bytes) === 1) nextTick(() => this.#flush());
   }
 
+  writeData(flag: number, stream: number, content: Uint8Array): void {
+    if (content.length < copiedBytes) return this.write(frame(frameTypes.data, flag, stream, content));
+    this.write(frameHead(frameTypes.data, flag, stream, content.length));
+    this.write(content);
+  }
+
   block(stream: Http2Stream): void {
     this.#blocked.add(stream);
     this.#windows.release(stream);
@@ -192,11 +199,21 @@ export class Http2Connection implements StreamConnection {
   #flush(): void {
     const output = this.#output;
     const wasFull = this.isFull;
+    const sizeBytes = this.#outputBytes;
     this.#output = [];
     this.#outputBytes = 0;
+    const { socket } = this;
     const [first] = output;
-    if (first === undefined || this.socket.destroyed) return;
-    if (!this.socket.write(output.length === 1 ? first : Buffer.concat(output))) this.#isSending = true;
+    if (first === undefined || socket.destroyed) return;
+    if (output.length === 1) socket.write(first);
+    else if (sizeBytes < output.length * (copiedBytes / 2)) socket.write(Buffer.concat(output, sizeBytes));
+    else {
+      // Long parts are not copied, because each new buffer brings the next garbage collection nearer.
+      socket.cork();
+      for (const part of output) socket.write(part);
+      socket.uncork();
+    }
+    if (socket.writableNeedDrain) this.#isSending = true;
     else if (wasFull) this.#proceed();
   }
 

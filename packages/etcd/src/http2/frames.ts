@@ -36,11 +36,22 @@ export function putFrame(
   stream: number,
   content: Uint8Array,
 ): number {
-  putUint32(into, at, content.length * 256 + type);
-  into[at + 4] = flag;
-  putUint32(into, at + 5, stream);
+  putHead(into, at, type, flag, stream, content.length);
   into.set(content, at + frameHeadBytes);
   return at + frameHeadBytes + content.length;
+}
+
+function putHead(into: Buffer, at: number, type: number, flag: number, stream: number, length: number): void {
+  putUint32(into, at, length * 256 + type);
+  into[at + 4] = flag;
+  putUint32(into, at + 5, stream);
+}
+
+/** The bytes of a frame before its content. */
+export function frameHead(type: number, flag: number, stream: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(frameHeadBytes);
+  putHead(bytes, 0, type, flag, stream, length);
+  return bytes;
 }
 
 export function frame(type: number, flag: number, stream: number, content: Uint8Array): Buffer {

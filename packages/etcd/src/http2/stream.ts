@@ -24,6 +24,8 @@ export interface StreamConnection {
   readonly room: number;
   /** Sends a frame, together with all others of this turn. */
   write(bytes: Uint8Array): void;
+  /** The same for a frame of data, whose content must not change afterwards. */
+  writeData(flag: number, stream: number, content: Uint8Array): void;
   /** Records that a stream waits for space in the client's window. */
   block(stream: Http2Stream): void;
   forget(stream: Http2Stream): void;
@@ -221,7 +223,7 @@ export class Http2Stream {
       const sent = Math.min(next.length, mostFrameBytes, Math.max(0, this.sendWindow), connection.room);
       if (sent === 0 && (next.length > 0 || connection.isFull)) return connection.block(this);
       const isRest = sent === next.length;
-      connection.write(frame(frameTypes.data, isRest ? isLast : 0, this.id, next.subarray(0, sent)));
+      connection.writeData(isRest ? isLast : 0, this.id, isRest ? next : next.subarray(0, sent));
       connection.sendWindow -= sent;
       this.sendWindow -= sent;
       this.#queue(-sent);

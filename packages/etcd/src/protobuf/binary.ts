@@ -142,8 +142,22 @@ class Reader {
   }
 }
 
-/** The size of the buffer that is kept between messages. A larger message gets its own buffer. */
+/** The first size of the buffer, and the largest that is kept between messages. A larger message keeps its buffer. */
 const usualBytes = 64 * 1024;
+const maxKeptBytes = 8 * 1024 * 1024;
+
+const encodedKey = Symbol("encoded");
+
+/** A message that is a part of many others, with its bytes once it was written. */
+interface Shared {
+  [encodedKey]?: Uint8Array | null;
+}
+
+/** Marks a message that is a part of many others, so that it is encoded only once. It must not change afterwards. */
+export function shared<Written extends object>(message: Written): Written {
+  // The property is not enumerable, because a changed copy must not have it.
+  return encodedKey in message ? message : Object.defineProperty(message, encodedKey, { value: null, writable: true });
+}
 
 class Writer {
   #bytes = Buffer.allocUnsafeSlow(usualBytes);
@@ -167,8 +181,17 @@ class Writer {
       const value = values[field.name];
       if (value === undefined) continue;
       if (!field.isRepeated) this.#field(field, value);
-      else for (const one of (value as readonly unknown[]).toReversed()) this.#value(field, one);
+      else
+        for (let list = value as readonly unknown[], at = list.length - 1; at >= 0; at--) this.#value(field, list[at]);
     }
+  }
+
+  #inner(type: MessageType, message: Shared): void {
+    const encoded = message[encodedKey];
+    if (encoded instanceof Uint8Array) return this.raw(encoded);
+    const end = this.length;
+    this.message(type, message);
+    if (encoded === null) message[encodedKey] = this.#copy(this.length - end);
   }
 
   /** A field with its default value is left out. */
@@ -180,7 +203,7 @@ class Writer {
     if (field.wire === wire.varint) this.#varint(numberOf(field, value));
     else {
       const end = this.length;
-      if (field.kind === "message") this.message(field.inner(), value as object);
+      if (field.kind === "message") this.#inner(field.inner(), value as object);
       else if (field.kind === "string") this.text(value as string);
       else this.raw(value as Uint8Array);
       this.#varint(this.length - end);
@@ -235,10 +258,17 @@ class Writer {
   }
 
   take(): Buffer {
-    const isLarge = this.#bytes.length > usualBytes;
-    const taken = isLarge ? this.#bytes.subarray(this.#start) : Buffer.from(this.#bytes.subarray(this.#start));
-    if (isLarge) this.#bytes = Buffer.allocUnsafeSlow(usualBytes);
+    if (this.#bytes.length <= maxKeptBytes) return this.#copy(this.length);
+    const taken = this.#bytes.subarray(this.#start);
+    this.#bytes = Buffer.allocUnsafeSlow(usualBytes);
     return taken;
+  }
+
+  /** The bytes that were written last. */
+  #copy(length: number): Buffer {
+    const copy = Buffer.allocUnsafe(length);
+    this.#bytes.copy(copy, 0, this.#start, this.#start + length);
+    return copy;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Counts the calls of gRPC, for metrics. */
 import { performance } from "node:perf_hooks";
 import { codes, GrpcError, nameOfCode } from "../errors.ts";
+import { mapped } from "./mapped.ts";
 import type { Call, Method } from "./method.ts";
 
 export interface MethodCounts {
@@ -35,13 +36,15 @@ export class CallCounts {
       this.sentBytes += answer.length;
       return answer;
     };
+    const received = (request: Buffer): Buffer => {
+      this.receivedBytes += request.length;
+      return request;
+    };
     if (method.kind === "unary") {
       return {
         ...method,
-        callBinary: (request: Buffer, call: Call) => {
-          this.receivedBytes += request.length;
-          return this.#count(counts, call, () => method.callBinary(request, call).then(sent));
-        },
+        callBinary: (request: Buffer, call: Call) =>
+          this.#count(counts, call, () => method.callBinary(received(request), call).then(sent)),
         callJson: (request: unknown, call: Call) => this.#count(counts, call, () => method.callJson(request, call)),
       };
     }
@@ -49,7 +52,7 @@ export class CallCounts {
       ...method,
       callBinary: (requests, send, call) =>
         this.#count(counts, call, () =>
-          method.callBinary(this.#received(requests), (answer) => send(sent(answer)), call),
+          method.callBinary(mapped(requests, received), (answer) => send(sent(answer)), call),
         ),
       callJson: (requests, send, call) => this.#count(counts, call, () => method.callJson(requests, send, call)),
     };
@@ -74,13 +77,6 @@ export class CallCounts {
       handled.set(code, (handled.get(code) ?? 0) + 1);
       durations.counts[index] = (durations.counts[index] ?? 0) + 1;
       durations.seconds += seconds;
-    }
-  }
-
-  async *#received(requests: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
-    for await (const request of requests) {
-      this.receivedBytes += request.length;
-      yield request;
     }
   }
 }

@@ -148,19 +148,23 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
 }
 
 /** The messages of a request, as they arrive. */
-async function* messagesOf(body: AsyncIterable<Buffer>, stream: Http2Stream): AsyncGenerator<Buffer, void> {
+function messagesOf(body: RequestBody, stream: Http2Stream): AsyncIterable<Buffer> {
   const received = new Received();
-  for await (const chunk of body) {
-    received.add(chunk);
-    stream.keep(received.bytes.length);
-    while (received.bytes.length >= headLength) {
+  const next = async (): Promise<IteratorResult<Buffer, undefined>> => {
+    for (;;) {
+      stream.keep(received.bytes.length);
       const length = lengthIn(received.bytes);
       if (length > mostMessageBytes) throw tooLarge(length);
-      if (received.bytes.length < headLength + length) break;
-      yield contentOf(received.take(headLength + length), stream);
-      stream.keep(received.bytes.length);
+      if (received.bytes.length >= headLength + length) {
+        return { done: false, value: contentOf(received.take(headLength + length), stream) };
+      }
+      if (body.isOver) return { done: true, value: undefined };
+      const part = body.take();
+      if (part === undefined) await body.changed();
+      else received.add(part);
     }
-  }
+  };
+  return { [Symbol.asyncIterator]: () => ({ next }) };
 }
 
 function lengthIn(frame: Buffer): number {
@@ -192,6 +196,7 @@ function contentOf(message: Buffer, stream: Http2Stream): Buffer {
 
 /** Ends a call with an error. */
 function refuse(stream: Http2Stream, failure: unknown): void {
+  if (stream.isClosed) return;
   const { code, message } = failure instanceof GrpcError ? failure : unexpected(failure);
   const trailers = [
     { name: "grpc-status", value: String(code) },

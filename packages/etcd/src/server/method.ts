@@ -6,6 +6,7 @@ import { codes, etcdError, GrpcError } from "../errors.ts";
 import { decode, encode, encodeFrame, MalformedMessage } from "../protobuf/binary.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
+import { mapped } from "./mapped.ts";
 import type { Peer } from "./peer.ts";
 
 /** The properties of a call other than its messages. */
@@ -109,10 +110,6 @@ export function after(wait: () => Promise<void> | undefined, method: Method): Me
 export async function firstOf<Request>(requests: AsyncIterable<Request>): Promise<Request> {
   for await (const request of requests) return request;
   throw new GrpcError(codes.internal, "the call has no request");
-}
-
-async function* mapped<From, To>(all: AsyncIterable<From>, map: (one: From) => To): AsyncGenerator<To, void> {
-  for await (const one of all) yield map(one);
 }
 
 function readBinary<Request>(type: MessageType<Request, unknown>, request: Buffer): Request {

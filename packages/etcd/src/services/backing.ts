@@ -2,6 +2,7 @@
 import type { Access } from "../auth/access.ts";
 import { etcdError } from "../errors.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
+import { shared } from "../protobuf/binary.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
@@ -64,6 +65,8 @@ export interface ClusterSource {
   /** The member that answers. */
   readonly memberId: bigint;
   view(): Promise<ClusterView>;
+  /** The term of the view, if it can be found with less work. */
+  term?(): Promise<number>;
   members?(): Promise<readonly MemberView[]>;
   /** Running nodes that are not members. */
   others?(): Promise<readonly MemberView[]>;
@@ -80,13 +83,15 @@ export class Backing {
   readonly internals: StoreInternals | undefined;
   readonly cluster: ClusterSource;
   readonly access: Access;
-  readonly term = new Term(async () => (await this.cluster.view()).term);
+  readonly term = new Term(async () => this.cluster.term?.() ?? (await this.cluster.view()).term);
   readonly leader = new Leader({
     read: (deadlineMs) => this.store.range({ key: anyKey, countOnly: true }, { deadlineMs }),
     isReported: async () => (await this.view()).leader !== 0n,
   });
   /** The highest revision that this server has seen; 0 before the first. */
   knownRevision = 0;
+  /** Most answers have the same header as the one before. */
+  #header: Draft<typeof ResponseHeader> = {};
 
   constructor(store: EtcdStore, cluster: ClusterSource, access: Access, internals?: StoreInternals) {
     this.internals = internals;
@@ -105,8 +110,10 @@ export class Backing {
     // A stream may last long. This renews the term for its next answers.
     void this.term.renew();
     if (revision !== undefined && revision > this.knownRevision) this.knownRevision = revision;
+    const term = this.term.value;
+    if (this.#header.revision === revision && this.#header.raft_term === term) return shared(this.#header);
     const { clusterId, memberId } = this.cluster;
-    return { cluster_id: clusterId, member_id: memberId, revision, raft_term: this.term.value };
+    return (this.#header = { cluster_id: clusterId, member_id: memberId, revision, raft_term: term });
   }
 
   /** The header of an answer for which the store was not read. */

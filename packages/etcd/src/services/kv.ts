@@ -1,6 +1,7 @@
 /**
  * etcd's KV service.
  */
+import { forwarded } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -47,7 +48,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, async (request, call) => {
       const range = { ...rangeOf(request), ...(request.serializable ? serializable : {}) };
       const store = await backing.storeFor(call);
-      const reply = await asked(store.range(range, optionsOf(call)));
+      const reply = await asked(store.range(range, forwarded(optionsOf(call))));
       return { ...rangeResponse(reply), header: backing.header(reply.revision) };
     }),
     stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>

@@ -5,7 +5,7 @@
 import { performance } from "node:perf_hooks";
 import { within } from "./within.ts";
 
-/** From this age on, in milliseconds, the term is learned again in the background. All nodes are asked for a report. */
+/** From this age on, in milliseconds, the term is learned again in the background. */
 const renewMs = 1000;
 /** From this age on, calls wait for the term. A busy member renews it earlier, so that its calls do not wait. */
 const staleMs = 2000;

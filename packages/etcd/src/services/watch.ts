@@ -235,7 +235,8 @@ class WatchStream {
     events: readonly Draft<typeof Event>[],
     revision: number,
   ): Promise<void> | undefined {
-    const parts = request.fragment ? fragments(events) : [events];
+    if (!request.fragment) return this.#answer({ header: this.#backing.header(revision), watch_id: id, events });
+    const parts = fragments(events);
     const answers = parts.map((part, index) =>
       this.#write(revision, { watch_id: id, events: part, fragment: index < parts.length - 1 }),
     );
@@ -243,7 +244,11 @@ class WatchStream {
   }
 
   #write(revision: number, response: Draft<typeof WatchResponse>): Promise<void> | undefined {
-    const room = this.#send({ ...response, header: this.#backing.header(revision) });
+    return this.#answer({ ...response, header: this.#backing.header(revision) });
+  }
+
+  #answer(response: Draft<typeof WatchResponse>): Promise<void> | undefined {
+    const room = this.#send(response);
     if (room !== undefined && this.#room === undefined) {
       this.#room = room.then(() => {
         this.#room = undefined;

@@ -5,6 +5,7 @@
 import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
+import { shared } from "../protobuf/binary.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
@@ -130,7 +131,7 @@ export class Watcher implements Follower {
         [events, sizeBytes] = [[], 0];
       };
       for await (const changes of all) {
-        const added = this.#pass(changes);
+        const added = this.#pass(changes, eventOf);
         const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
         if (sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
         for (const event of added) events.push(event);
@@ -149,19 +150,21 @@ export class Watcher implements Follower {
   }
 
   #tell(changes: RevisionChanges): Promise<void> | undefined {
-    return this.#send(this.#pass(changes), changes.revision);
+    return this.#send(this.#pass(changes, sharedEventOf), changes.revision);
   }
 
   /** Continues after a revision. Returns the changes that the client wants. */
-  #pass({ revision, changes }: RevisionChanges): readonly Draft<typeof Event>[] {
+  #pass({ revision, changes }: RevisionChanges, convert: typeof eventOf): readonly Draft<typeof Event>[] {
     this.#next = Math.max(this.#next, revision + 1);
     const { filters } = this.request;
     const hasPrevious = this.wantsPrevious && revision !== this.#withoutPrevious;
-    return changes
-      .filter(
-        ({ kind, record }) => !filters.includes(kind === "put" ? "NOPUT" : "NODELETE") && isWithin(this, record.key),
-      )
-      .map((change) => eventOf(change, hasPrevious));
+    const events: Draft<typeof Event>[] = [];
+    for (const change of changes) {
+      if (filters.includes(change.kind === "put" ? "NOPUT" : "NODELETE") || !isWithin(this, change.record.key))
+        continue;
+      events.push(convert(change, hasPrevious));
+    }
+    return events;
   }
 
   #send(events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
@@ -175,6 +178,17 @@ function eventOf({ kind, record, previous }: KeyChange, hasPrevious: boolean): D
   const before = hasPrevious && previous !== undefined ? { prev_kv: keyValueOf(previous) } : {};
   if (kind === "put") return { kv: keyValueOf(record), ...before };
   return { type: "DELETE", kv: { key: record.key, mod_revision: record.modRevision }, ...before };
+}
+
+const plainEvents = new WeakMap<KeyChange, Draft<typeof Event>>();
+const eventsWithPrevious = new WeakMap<KeyChange, Draft<typeof Event>>();
+
+/** The same event for all watches that get the change from the feed, so that it is encoded once. */
+function sharedEventOf(change: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
+  const events = hasPrevious ? eventsWithPrevious : plainEvents;
+  let event = events.get(change);
+  if (event === undefined) events.set(change, (event = shared(eventOf(change, hasPrevious))));
+  return event;
 }
 
 /** The largest size of the numbers in an event, with the headers of its fields. */

@@ -24,6 +24,10 @@ export interface RangePage extends RangeReply {
   readonly endsEarly: boolean;
 }
 
+const asCopy = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
+const asView = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
+  bytes.buffer instanceof ArrayBuffer ? (bytes as Uint8Array<ArrayBuffer>) : asCopy(bytes);
+
 export function writeStoreError(reply: ByteWriter, error: StoreError): void {
   reply.u8(replyKind.storeError);
   reply.u8(error.code);
@@ -48,16 +52,22 @@ export function readRangePage(reply: ByteReader): RangePage {
   return readRangeBody(reply);
 }
 
+/** The same with keys and values that are views of the reply. Each of them keeps the whole reply in memory. */
+export function viewRangePage(reply: ByteReader): RangePage {
+  expectReply(reply, "range");
+  return readRangeBody(reply, asView);
+}
+
 /** @throws StoreError, LimitError, DecodeError */
 export function readTransactionReply(reply: ByteReader): TransactionReply {
   expectReply(reply, "transaction");
   return readTransactionBody(reply);
 }
 
-function readRangeBody(reply: ByteReader): RangePage {
+function readRangeBody(reply: ByteReader, keep = asCopy): RangePage {
   const [revision, count] = [reply.integer("revision"), reply.integer("count")];
   const [more, endsEarly] = [reply.flag("more records"), reply.flag("ends early")];
-  return { revision, count, more, endsEarly, records: readRecords(reply) };
+  return { revision, count, more, endsEarly, records: readRecords(reply, keep) };
 }
 
 function readTransactionBody(reply: ByteReader): TransactionReply {
@@ -87,16 +97,16 @@ export function readOperationReply(reply: ByteReader): OperationReply {
   }
 }
 
-function readRecords(reply: ByteReader): KeyRecord[] {
+function readRecords(reply: ByteReader, keep = asCopy): KeyRecord[] {
   const records: KeyRecord[] = [];
-  for (let left = reply.u32("count of records"); left > 0; left--) records.push(readRecord(reply));
+  for (let left = reply.u32("count of records"); left > 0; left--) records.push(readRecord(reply, keep));
   return records;
 }
 
-export function readRecord(reply: ByteReader): KeyRecord {
+export function readRecord(reply: ByteReader, keep = asCopy): KeyRecord {
   return {
-    key: new Uint8Array(reply.bytes("key")),
-    value: new Uint8Array(reply.bytes("value")),
+    key: keep(reply.bytes("key")),
+    value: keep(reply.bytes("value")),
     createRevision: reply.integer("created"),
     modRevision: reply.integer("modified"),
     version: reply.integer("version"),

@@ -1,15 +1,15 @@
 /** The certificate of the other end of a connection, with those of its issuers. They are checked again when trust changes. */
 import { constants, X509Certificate } from "node:crypto";
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { TLSSocket, type DetailedPeerCertificate } from "node:tls";
 
 /** Options for TLS. A resumed session would lack the issuers, and a second handshake could change the certificate unnoticed. */
 export const oneFullHandshake = { secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION };
 
-const chains = new WeakMap<Socket, readonly X509Certificate[]>();
+const chains = new WeakMap<Duplex, readonly X509Certificate[]>();
 
 /** The certificate of the other end, followed by those of its issuers; empty unless the authority signed it. */
-export function chainOf(socket: Socket): readonly X509Certificate[] {
+export function chainOf(socket: Duplex): readonly X509Certificate[] {
   return socket instanceof TLSSocket && socket.authorized ? readChain(socket) : [];
 }
 

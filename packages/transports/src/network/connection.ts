@@ -4,13 +4,13 @@
  */
 import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
-import type { Socket } from "node:net";
 import type { Endpoint } from "../transport.ts";
 import { chainOf } from "./chain.ts";
+import type { AnySocket } from "./port-socket.ts";
 import { chunksOf, creditChunk, joinedBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
 
 export interface ConnectionOptions {
-  readonly socket: Socket;
+  readonly socket: AnySocket;
   readonly endpoint: Endpoint;
   /** Identifies one run of the endpoint's process: after a restart it is another one. */
   readonly instance: string;
@@ -49,7 +49,7 @@ export class Connection {
   readonly endpoint: Endpoint;
   readonly instance: string;
   readonly #options: ConnectionOptions;
-  readonly #socket: Socket;
+  readonly #socket: AnySocket;
   #waitingBytes = 0;
   /**
    * Bytes of frames that arrived and are not taken yet, and bytes that were taken but not yet reported to the other

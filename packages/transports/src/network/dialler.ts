@@ -2,22 +2,25 @@
  * Keeps a connection to one address. If the connection fails or ends, it dials again after a pause that grows with each
  * attempt. The pause is partly random, so that many clients do not all return at the same moment.
  */
-import type { Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { SecureContext } from "node:tls";
+import type { MessagePort } from "node:worker_threads";
 import type { Endpoint } from "../transport.ts";
 import { explainDialled } from "./failures.ts";
 import { hear, say } from "./greeting.ts";
 import { readWelcome, Refused, wireVersions, type Hello, type Welcome } from "./hello.ts";
+import { PortSocket, type AnySocket } from "./port-socket.ts";
 import { dialSocket, secureContextOf, type Place, type TlsKeys } from "./sockets.ts";
 
 export interface DiallerOptions {
   readonly place: Place;
+  /** Opens a port in place of a socket, if the address leads to this process. */
+  readonly openPort: () => Promise<MessagePort> | undefined;
   readonly tls: () => TlsKeys | undefined;
   readonly hello: () => Omit<Hello, "synod">;
   /** @throws Refused */
-  readonly recognise: (welcome: Welcome, socket: Socket) => void;
-  readonly opened: (welcome: Welcome, socket: Socket) => void;
+  readonly recognise: (welcome: Welcome, socket: AnySocket) => void;
+  readonly opened: (welcome: Welcome, socket: AnySocket) => void;
   readonly refused: (why: Error) => void;
 }
 
@@ -39,7 +42,7 @@ export class Dialler {
   answered: Endpoint | undefined;
   readonly #options: DiallerOptions;
   readonly #closing = new AbortController();
-  #socket: Socket | undefined;
+  #socket: AnySocket | undefined;
   #pause: NodeJS.Timeout | undefined;
   #pauseMs = firstPauseMs;
 
@@ -65,7 +68,7 @@ export class Dialler {
   }
 
   async #dial(secureContext: SecureContext | undefined): Promise<void> {
-    const { place, refused } = this.#options;
+    const { place, openPort, refused } = this.#options;
     const patience = new AbortController();
     const timer = setTimeout(() => patience.abort(new Error("no answer")), answerMs);
     let failure: Error | undefined;
@@ -75,7 +78,10 @@ export class Dialler {
       this.#dialLater();
     };
     try {
-      const socket = await dialSocket(place, secureContext, AbortSignal.any([patience.signal, this.#closing.signal]));
+      const port = openPort();
+      const signal = AbortSignal.any([patience.signal, this.#closing.signal]);
+      const socket = port === undefined ? await dialSocket(place, secureContext, signal) : new PortSocket(await port);
+      if (this.#closed) return void socket.destroy();
       this.#socket = socket;
       socket.on("error", (error) => (failure = error)).on("close", over);
       void this.#greet(socket);
@@ -87,7 +93,7 @@ export class Dialler {
     }
   }
 
-  async #greet(socket: Socket): Promise<void> {
+  async #greet(socket: AnySocket): Promise<void> {
     const { tls, hello, recognise, opened, refused } = this.#options;
     try {
       say(socket, { synod: wireVersions, ...hello() });

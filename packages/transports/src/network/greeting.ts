@@ -1,13 +1,13 @@
 /**
  * Reads and writes the greeting at the beginning of a connection: each end sends one text, after its length in 32 bits.
  */
-import type { Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import { encodeHello, helloBytes, Refused, type Hello, type Refusal, type Welcome } from "./hello.ts";
+import type { AnySocket } from "./port-socket.ts";
 
 const wordBytes = 4;
 
-export function say(socket: Socket, said: Hello | Welcome | Refusal): void {
+export function say(socket: AnySocket, said: Hello | Welcome | Refusal): void {
   const text = encodeHello(said);
   const length = Buffer.allocUnsafe(wordBytes);
   length.writeUInt32LE(text.length);
@@ -21,7 +21,7 @@ export function say(socket: Socket, said: Hello | Welcome | Refusal): void {
  *
  * @param silence the reason to report when the other end closes the connection without a greeting
  */
-export function hear(socket: Socket, timeoutMs: number, silence: string): Promise<Uint8Array> {
+export function hear(socket: AnySocket, timeoutMs: number, silence: string): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     let heard = Buffer.alloc(0);
     const done = (): void => {

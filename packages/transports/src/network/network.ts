@@ -7,15 +7,17 @@
  */
 import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
-import type { Server, Socket } from "node:net";
+import type { Server } from "node:net";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { Server as TlsServer } from "node:tls";
+import type { MessagePort } from "node:worker_threads";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "../transport.ts";
 import { chainOf } from "./chain.ts";
 import { Connection, type PathTraffic } from "./connection.ts";
 import { Dialler, usualPauseMs } from "./dialler.ts";
 import { hear, say } from "./greeting.ts";
 import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
+import { PortSocket, type AnySocket } from "./port-socket.ts";
 import {
   callerOf,
   contextOptionsOf,
@@ -37,6 +39,8 @@ export interface Peer {
   readonly unbelieved?: string | undefined;
   /** The address from which it connected. */
   readonly address: string;
+  /** Whether it is another thread of this process, which needs no certificate. */
+  readonly isLocal?: boolean;
 }
 
 /** Decides which connections are admitted, and what is sent to the other end. */
@@ -80,6 +84,8 @@ export interface NetworkOptions {
   /** The limit for open connections. Above it, new clients are refused. */
   readonly connections?: number;
   readonly events?: NetworkEvents;
+  /** For an address that leads to this process: opens a port whose other end a transport accepts. Otherwise undefined. */
+  readonly portTo?: ((place: string) => Promise<MessagePort> | undefined) | undefined;
 }
 
 export interface NetworkEvents {
@@ -101,6 +107,7 @@ export interface NetworkEvents {
 /** A caller that has not introduced itself after this many milliseconds is disconnected. */
 const helloMs = 5000;
 const tickMs = 1000;
+const ownProcess = "this process";
 const manyConnections = 4096;
 const manyClientsBytes = 256 * 1024 * 1024;
 /** The bytes that wait for clients are counted each time this fraction of their limit has been sent. */
@@ -113,7 +120,7 @@ export class NetworkTransport implements Transport {
   readonly #paths = new Map<Endpoint, Connection>();
   readonly #diallers = new Map<string, Dialler>();
   /** Sockets whose other end has not introduced itself yet. */
-  readonly #strangers = new Set<Socket>();
+  readonly #strangers = new Set<AnySocket>();
   readonly #trust: Trust;
   #tls: TlsKeys | undefined;
   #listener: Server | undefined;
@@ -158,6 +165,11 @@ export class NetworkTransport implements Transport {
     return { host, port: typeof bound === "object" && bound !== null ? bound.port : port };
   }
 
+  /** Accepts a connection from another thread of this process. */
+  accept(port: MessagePort): void {
+    void this.#receive(new PortSocket(port), ownProcess);
+  }
+
   /**
    * Keeps a connection to this address open from now on.
    *
@@ -171,6 +183,7 @@ export class NetworkTransport implements Transport {
     const { endpoint, instance, gate } = this.#options;
     const dialler = new Dialler({
       place,
+      openPort: () => this.#options.portTo?.(name),
       tls: () => this.#tls,
       hello: () => ({ endpoint, instance, about: gate.introduce() }),
       recognise: (welcome, socket) => gate.recognise(welcome, this.#trustedPeerOf(socket, "it")),
@@ -324,7 +337,7 @@ export class NetworkTransport implements Transport {
   }
 
   /** @throws Refused */
-  #trustedPeerOf(socket: Socket, who: "it" | "the caller"): Peer {
+  #trustedPeerOf(socket: AnySocket, who: "it" | "the caller"): Peer {
     const chain = chainOf(socket);
     const objection = this.#trust.objectionTo(chain);
     if (objection !== undefined) throw new Refused(`${who} shows ${objection.shown}`, { reason: "identity" });
@@ -332,6 +345,7 @@ export class NetworkTransport implements Transport {
       const end = who === "it" ? "the caller" : "the called node";
       throw new Refused(`the certificate of ${end} was revoked: give it a new key`, { reason: "identity" });
     }
+    if (socket instanceof PortSocket) return { certificate: undefined, address: ownProcess, isLocal: true };
     return { certificate: chain[0], unbelieved: unbelievedOf(socket), address: callerOf(socket) };
   }
 
@@ -341,7 +355,7 @@ export class NetworkTransport implements Transport {
   }
 
   /** Handles a new connection from outside. */
-  async #receive(socket: Socket, place: string): Promise<void> {
+  async #receive(socket: AnySocket, place: string): Promise<void> {
     socket.on("error", () => socket.destroy());
     const { gate, endpoint, instance, connections = manyConnections } = this.#options;
     const busy = new Refused(`there are ${connections} connections already`, { reason: "busy" });
@@ -377,7 +391,7 @@ export class NetworkTransport implements Transport {
     }
   }
 
-  #open(socket: Socket, endpoint: Endpoint, instance: string, { frameBytes, pathBytes }: Partial<Admission>): void {
+  #open(socket: AnySocket, endpoint: Endpoint, instance: string, { frameBytes, pathBytes }: Partial<Admission>): void {
     if (this.#closed) {
       socket.destroy();
       return;
@@ -425,7 +439,7 @@ export class NetworkTransport implements Transport {
  * Ends a connection after the other end has received the reason, or after a time limit. Further messages from it are
  * ignored.
  */
-function turnAway(socket: Socket): void {
+function turnAway(socket: AnySocket): void {
   const patience = setTimeout(() => socket.destroy(), helloMs).unref();
   socket.once("close", () => clearTimeout(patience));
   socket.resume().end();

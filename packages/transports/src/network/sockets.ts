@@ -17,6 +17,7 @@ import { keepChain, oneFullHandshake } from "./chain.ts";
 import { revocationListsIn } from "./crl.ts";
 import { describeCertificate, explainCalling, explainLeft } from "./failures.ts";
 import { connectToHost } from "./first-socket.ts";
+import type { AnySocket } from "./port-socket.ts";
 
 /** A key, its certificate, and the certificate of the authority that signed all others, in PEM. */
 export interface TlsKeys {
@@ -154,7 +155,7 @@ export function callerOf({ remoteAddress, remotePort = 0 }: Socket): string {
 }
 
 /** Describes a certificate of the other end that was not accepted; undefined when there was none. */
-export function unbelievedOf(socket: Socket): string | undefined {
+export function unbelievedOf(socket: AnySocket): string | undefined {
   if (!(socket instanceof TLSSocket) || socket.authorized) return undefined;
   const isShown = socket.getPeerX509Certificate() !== undefined;
   return isShown ? describeCertificate(String(socket.authorizationError)) : undefined;
