@@ -76,7 +76,7 @@ function* backupProblems({ answering, witnesses }: Members): Generator<Problem> 
   const without = replicas.filter(({ status }) => status.backup === undefined);
   const setting = "Give all nodes the same setting backup, as docs/backups.md describes.";
   if (without.length === replicas.length) {
-    const remedy = `${setting} If synod snapshot is enough for you, pass --ignore backup.`;
+    const remedy = `${setting} If you use synod snapshot instead, as all protocols but multi and cheap must, pass --ignore backup.`;
     if (without.length > 0) yield problemOf([], "the cluster has no continuous backup", remedy);
     return;
   }
