@@ -228,7 +228,8 @@ export class Node implements AsyncDisposable {
       Effect.sync(() => new Backups(snapshots)),
       (opened) => Effect.sync(() => opened.close()),
     );
-    const tail = (after: number, minBytes: number) => runPromise(supervisor.tail(after, minBytes));
+    const tail = (after: number, minBytes: number) =>
+      runPromise(Effect.orElseSucceed(supervisor.tail(after, minBytes), () => undefined));
     observer.backup =
       config.backup && (yield* continuousBackup(config.backup, { node, data, snapshots, tail, onNotice }));
     const started = new Node(config, supervisor, backups, observedAt);

@@ -17,7 +17,7 @@ test("it returns the newest values without a gap, and keeps no more than its lim
     expect(records.map(({ value }) => value.length)).toEqual(lengths.slice(first - 1));
     expect(records.every(({ slot, value }) => Buffer.compare(value, valueOf(slot, value.length)) === 0)).toBe(true);
     expect(first).toBeGreaterThan(after);
-    if (lengths.reduce((sum, length) => sum + length) < maxBytes / 4) expect(first).toBe(after + 1);
+    if (lengths.reduce<number>((sum, length) => sum + length, 0) < maxBytes / 4) expect(first).toBe(after + 1);
     expect(bytes.length - (lengths.at(-1) ?? 0)).toBeLessThan(maxBytes);
     expect(tail.read(lengths.length, 0)).toBeUndefined();
     expect(tail.read(after, bytes.length + 1)).toBeUndefined();

@@ -1,7 +1,7 @@
 /** What the commands that read a continuous backup share. */
 import { BackupError, loadBackupConfig, readingVariables, type Span } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
-import * as Option from "effect/Option";
+import type * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
 import { json } from "@synod/cli/command-line";
 import { ProgramError } from "@synod/cli/failure";

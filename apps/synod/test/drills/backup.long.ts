@@ -65,17 +65,27 @@ test(
   },
 );
 
-test("peers are restored from one machine", { timeout }, async () => {
-  const drill = await Drill.of("peers");
-  drill.flags = ["--backup", "backup"];
-  await drill.startAll();
-  const load = await Load.on(drill);
-  await load.pause();
-  const pausedMs = Date.now();
-  await writerAmong(drill, all, pausedMs);
-  await drill.lose(all);
+test(
+  "the last peer completes the backup without a leader, and peers are restored from one machine",
+  { timeout },
+  async () => {
+    const drill = await Drill.of("peers");
+    drill.flags = ["--backup", "backup"];
+    await drill.startAll();
+    const load = await Load.on(drill);
+    const leader = await writerAmong(drill, all, Date.now());
+    // Later writes tell the survivor that these are chosen.
+    await load.advance(2);
+    const knownMs = Date.now();
+    await load.advance(3);
+    await load.pause();
+    const survivor = (leader + 1) % 3;
+    await drill.lose(all.filter((index) => index !== survivor));
+    await writerAmong(drill, [survivor], Date.now());
+    await drill.lose([survivor]);
 
-  await drill.follow("Restore peers", { "/mnt/backup": "backup", "/var/lib/synod": drill.dataOf(1) });
-  await load.expectIn(load.cluster);
-  await load.advance();
-});
+    await drill.follow("Restore peers", { "/mnt/backup": "backup", "/var/lib/synod": drill.dataOf(1) });
+    await load.expectIn(load.cluster, knownMs);
+    await load.advance();
+  },
+);

@@ -9,6 +9,7 @@ import type { LogRecords } from "@synod/machines/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import type { BackupsOptions } from "../backups.ts";
@@ -48,11 +49,16 @@ const leaderlessMs = 1500;
 const filesPerFolder = 1000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
 const [logFactor, minLogBytes] = [4, 256 * 1024 * 1024];
-const tidyMs = 60_000;
-/** Each attempt of a snapshot reads the whole state, so the pause after a failure doubles up to this. */
-const maxRetryMs = 60_000;
+/** The time between two removals of old files, and after one has failed. */
+const [tidyMs, tidyAgainMs] = [60_000, 10_000];
+/** The roles write snapshots for the backup in at most this share of the time, even if the target fails or cannot keep up. */
+const snapshotShare = 0.1;
+/** A copy that has failed is repeated after twice the time that it took. */
+const retryFactor = 3;
 /** A node that stops waits this long for its last file. */
 const stopMs = 3000;
+
+type Task = "back up its log" | "back up a snapshot" | "remove old files of the backup";
 
 /** What a node knows about the target while it writes. */
 interface Position {
@@ -72,13 +78,15 @@ export class BackupWriter {
   readonly #openArchive: () => Archive;
   readonly #config: BackupConfig;
   readonly #source: BackupSource;
-  readonly #failures = new Map<"log" | "snapshot", string>();
+  readonly #failures = new Map<Task, string>();
   #position: Position | undefined;
   /** Undefined while another node writes. */
   #writesSinceMs: number | undefined;
   #sawLeaderAtMs = Date.now();
   #leads = false;
   #snapshotBytes = 0;
+  /** The earliest time for the next snapshot, on the clock of `performance`. */
+  #nextSnapshotAt = 0;
 
   constructor(openArchive: () => Archive, config: BackupConfig, source: BackupSource) {
     this.#openArchive = openArchive;
@@ -92,7 +100,7 @@ export class BackupWriter {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
       behindSeconds: sinceMs && Math.max(0, Date.now() - sinceMs) / 1000,
-      failure: this.#failures.get("log") ?? this.#failures.get("snapshot"),
+      failure: [...this.#failures.values()][0],
     };
   }
 
@@ -102,34 +110,27 @@ export class BackupWriter {
     const writeLog = async (): Promise<void> => {
       for (let isLast = false; !isLast;) {
         isLast = stop.aborted;
-        const hasMore = await this.#attempt("log", () => this.#logStep(isLast));
+        const hasMore = await this.#attempt("back up its log", () => this.#logStep(isLast));
         if (hasMore === true) isLast = false;
         else await pause(hasMore === undefined ? fileMs : pollMs);
       }
     };
     const writeSnapshots = async (): Promise<void> => {
-      for (let pauseMs = pollMs; !stop.aborted; await pause(pauseMs)) {
-        const hasWorked = await this.#attempt("snapshot", () => this.#snapshotStep(stop).then(() => true), stop);
-        pauseMs = hasWorked === true ? pollMs : Math.min(Math.max(2 * pauseMs, fileMs), maxRetryMs);
-      }
+      for (; !stop.aborted; await pause(pollMs)) await this.#snapshotStep(stop);
     };
     await Promise.all([writeLog(), writeSnapshots()]);
   }
 
-  /** Reports when a loop begins to fail, and when it works again. */
-  async #attempt<Result>(
-    loop: "log" | "snapshot",
-    step: () => Promise<Result>,
-    stop?: AbortSignal,
-  ): Promise<Result | undefined> {
+  /** Reports when a task begins to fail, and when it works again. Returns undefined if it has failed. */
+  async #attempt<Result>(task: Task, step: () => Promise<Result>, stop?: AbortSignal): Promise<Result | undefined> {
     try {
       const result = await step();
-      if (this.#failures.delete(loop) && this.status.isWriting) this.#tell(`can back up its ${loop} again`, "backup");
+      if (this.#failures.delete(task)) this.#tell(`can ${task} again`, "backup");
       return result;
     } catch (failure) {
-      if (!this.#failures.has(loop) && stop?.aborted !== true)
-        this.#tell(`cannot back up its ${loop}, and keeps trying: ${errorMessage(failure)}`, "backupFailed");
-      this.#failures.set(loop, errorMessage(failure));
+      if (!this.#failures.has(task) && stop?.aborted !== true)
+        this.#tell(`cannot ${task}, and keeps trying: ${errorMessage(failure)}`, "backupFailed");
+      this.#failures.set(task, errorMessage(failure));
       return undefined;
     }
   }
@@ -137,7 +138,8 @@ export class BackupWriter {
   /** Writes at most one file. Returns whether more is waiting. */
   async #logStep(isLast: boolean): Promise<boolean> {
     const [position, nowMs] = [this.#position, Date.now()];
-    const isDue = isLast || this.#failures.has("log") || Math.abs(nowMs - (position?.loggedAtMs ?? 0)) >= fileMs;
+    const isDue =
+      isLast || this.#failures.has("back up its log") || Math.abs(nowMs - (position?.loggedAtMs ?? 0)) >= fileMs;
     const minBytes = Math.min(fileBytes, (this.#config.bufferBytes ?? defaultBufferBytes) / 4);
     const after = position === undefined ? Infinity : (position.newest?.last.slot ?? 0);
     const report = await this.#source.tail(after, isDue ? 0 : minBytes);
@@ -169,9 +171,11 @@ export class BackupWriter {
     const wrote = this.#writesSinceMs !== undefined;
     const writes =
       slot > 0 && (this.#leads || (leader === 0 && (wrote || nowMs - this.#sawLeaderAtMs >= leaderlessMs)));
-    if (writes) this.#writesSinceMs ??= nowMs;
-    else this.#writesSinceMs = this.#position = undefined;
-    return writes;
+    this.#writesSinceMs = writes ? (this.#writesSinceMs ?? nowMs) : undefined;
+    if (writes) return true;
+    this.#position = undefined;
+    this.#failures.clear();
+    return false;
   }
 
   async #readPosition(): Promise<Position> {
@@ -188,6 +192,7 @@ export class BackupWriter {
 
   async #writeLog(position: Position, { first, last, bytes }: LogRecords): Promise<void> {
     const { newest } = position;
+    const wasRestorable = isRestorable(position);
     const previous = newest?.last.slot === first - 1 ? newest : undefined;
     const isFull = position.filesInFolder >= filesPerFolder || previous === undefined;
     const folder = isFull || position.folder === undefined ? logFolder(first) : position.folder;
@@ -198,20 +203,21 @@ export class BackupWriter {
     position.folder = folder;
     position.newest = { ...entry, name };
     position.bytesSinceSnapshot += bytes.length;
-    if (newest === undefined || previous !== undefined || isRestorable(position)) return;
+    if (newest === undefined || !wasRestorable || isRestorable(position)) return;
     const slots = `slots ${newest.last.slot + 1} to ${first - 1}`;
     this.#tell(`no longer has ${slots} for the backup, which continues with a new snapshot`, "backupFailed");
   }
 
   async #snapshotStep(stop: AbortSignal): Promise<void> {
     const position = this.#position;
-    if (position === undefined || position.loggedAtMs === 0 || !this.#leads) return;
-    // The snapshot comes first, because a target may forbid deletions. A full target needs the removal in any case.
-    try {
-      if (this.#isSnapshotDue(position)) await this.#writeSnapshot(position, stop);
-    } finally {
-      if (Math.abs(Date.now() - position.tidiedAtMs) >= tidyMs && !stop.aborted) await this.#tidy(position);
-    }
+    if (position === undefined || !this.#leads) return;
+    const canWrite = position.loggedAtMs > 0 && !this.#failures.has("back up its log");
+    if (canWrite && performance.now() >= this.#nextSnapshotAt && this.#isSnapshotDue(position))
+      await this.#attempt("back up a snapshot", () => this.#writeSnapshot(position, stop), stop);
+    const waitMs = this.#failures.has("remove old files of the backup") ? tidyAgainMs : tidyMs;
+    if (stop.aborted || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
+    await this.#attempt("remove old files of the backup", () => this.#tidy(position), stop);
+    position.tidiedAtMs = Date.now();
   }
 
   #isSnapshotDue(position: Position): boolean {
@@ -225,7 +231,10 @@ export class BackupWriter {
   async #writeSnapshot(position: Position, stop: AbortSignal): Promise<void> {
     const { snapshots, tail } = this.#source;
     const bytesBefore = position.bytesSinceSnapshot;
-    await snapshots.makeSnapshot();
+    const since = performance.now();
+    await snapshots.makeSnapshot().finally(() => {
+      this.#nextSnapshotAt = since + Math.max(fileMs, (performance.now() - since) / snapshotShare);
+    });
     const file = openNewestSnapshot(snapshots.folder);
     if (file === undefined) return;
     try {
@@ -235,6 +244,7 @@ export class BackupWriter {
       await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, stop).catch(async (failure) => {
         // Otherwise repeated attempts would fill the target.
         if (!stop.aborted) await Promise.allSettled([position.archive.removeSnapshot(snapshotFolder(point))]);
+        this.#nextSnapshotAt = Math.max(this.#nextSnapshotAt, since + (performance.now() - since) * retryFactor);
         throw failure;
       });
       position.snapshot = point;
@@ -250,7 +260,6 @@ export class BackupWriter {
     const newest = (await position.archive.snapshots()).findLast(({ isComplete }) => isComplete);
     if (newest === undefined || newest.slot < (position.snapshot?.slot ?? 0)) position.snapshot = undefined;
     await removeOldFiles(position.archive, Date.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
-    position.tidiedAtMs = Date.now();
   }
 
   #tell(what: string, event: NoticeEvent): void {
