@@ -115,10 +115,15 @@ try {
   });
   const [without, withBackup]: [number[], number[]] = [[], []];
   let first: { seconds: number; peakBytes: number } | undefined;
+  let plainBytes: number | undefined;
   // In turns, so that a change of the machine's speed affects both.
   for (let round = 0; round < 3; round++) {
     rmSync(join(folder, "backup"), { recursive: true, force: true });
-    without.push(await withNodes([], async (running) => (await running.client.count(), throughput(running))));
+    await withNodes([], async (running) => {
+      await running.client.count();
+      plainBytes ??= running.peakBytes();
+      without.push(await throughput(running));
+    });
     await withNodes(backupFlags, async (running) => {
       const since = performance.now();
       await running.logged("has backed up a snapshot");
@@ -144,6 +149,7 @@ try {
     row("`synod backup verify`", verified),
     row("`synod backup restore` to three data folders", restored),
     "",
+    `Without a backup, the largest node had ${grouped(Math.round((plainBytes ?? NaN) / 1e6))} MB after its start.`,
     `Puts of 100 bytes in a second: ${rates(without)} without the backup, and ${rates(withBackup)} with it.`,
     `The median with it is ${Math.round((100 * median(withBackup)) / median(without))} % of that without.`,
   ];

@@ -71,6 +71,10 @@ export class Archive {
     return snapshotsAmong(await this.#target.list(this.#path("snapshots")));
   }
 
+  async newestSnapshot(): Promise<SnapshotEntry | undefined> {
+    return (await this.snapshots()).findLast(({ isComplete }) => isComplete);
+  }
+
   async logFolders(): Promise<readonly number[]> {
     return logFoldersAmong(await this.#target.list(this.#path("log")));
   }

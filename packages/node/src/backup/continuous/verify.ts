@@ -53,7 +53,9 @@ export async function verify(archive: Archive, options: VerifyOptions = {}): Pro
   const nodes = reports.flatMap(([node, each]) => (each === digest ? node : []));
   const isEqual = 2 * nodes.length > reports.length;
   if (digest === undefined) {
-    problems.push("the backup has no digest of this state yet; the cluster records one within a minute, so try again");
+    problems.push(
+      "the backup has no digest of this state yet; the cluster records one every 10 seconds, or less often for a large state, so try again",
+    );
   } else if (!isEqual) {
     const others = reports.flatMap(([node, each]) => (each === digest ? [] : node)).join(" and ");
     problems.push(

@@ -67,6 +67,8 @@ interface Position {
   folder: string | undefined;
   filesInFolder: number;
   snapshot: { readonly slot: number; readonly atMs: number } | undefined;
+  /** The slot of a state that the node has from a snapshot, without the log before it. */
+  unloggedSlot: number;
   bytesSinceSnapshot: number;
   /** All that was applied before this time is in the log, and all before that time can be restored. */
   loggedAtMs: number;
@@ -157,7 +159,7 @@ export class BackupWriter {
     // A new leader may still be catching up. Or the target has the log of a copy of this cluster.
     else if (report.slot < after) return false;
     // The node has restored a snapshot, and applied nothing since.
-    else if (report.snapshotSlot > Math.max(after, position.snapshot?.slot ?? 0)) position.snapshot = undefined;
+    else if (report.snapshotSlot > after) position.unloggedSlot = report.snapshotSlot;
     const hasMore = records !== undefined && records.last.slot < report.slot;
     position.loggedAtMs = hasMore ? records.last.atMs : nowMs;
     if (isRestorable(position)) position.restorableAtMs = position.loggedAtMs;
@@ -181,10 +183,10 @@ export class BackupWriter {
   async #readPosition(): Promise<Position> {
     const archive = this.#openArchive();
     const newest = await archive.newestLog();
-    const snapshot = (await archive.snapshots()).findLast(({ isComplete }) => isComplete);
+    const snapshot = await archive.newestSnapshot();
     const position = {
       ...{ archive, newest, folder: undefined, filesInFolder: 0, bytesSinceSnapshot: 0, loggedAtMs: 0, tidiedAtMs: 0 },
-      snapshot,
+      ...{ snapshot, unloggedSlot: 0 },
     };
     const restorable = isRestorable(position) ? newest?.last : snapshot;
     return { ...position, restorableAtMs: restorable?.atMs ?? this.#writesSinceMs ?? Date.now() };
@@ -212,7 +214,8 @@ export class BackupWriter {
     const position = this.#position;
     if (position === undefined || !this.#leads) return;
     const canWrite = position.loggedAtMs > 0 && !this.#failures.has("back up its log");
-    if (canWrite && performance.now() >= this.#nextSnapshotAt && this.#isSnapshotDue(position))
+    const isDue = this.#failures.has("back up a snapshot") || this.#isSnapshotDue(position);
+    if (canWrite && isDue && performance.now() >= this.#nextSnapshotAt)
       await this.#attempt("back up a snapshot", () => this.#writeSnapshot(position, stop), stop);
     const waitMs = this.#failures.has("remove old files of the backup") ? tidyAgainMs : tidyMs;
     if (stop.aborted || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
@@ -230,10 +233,16 @@ export class BackupWriter {
 
   async #writeSnapshot(position: Position, stop: AbortSignal): Promise<void> {
     const { snapshots, tail } = this.#source;
+    const [known, since] = [position.snapshot?.slot, performance.now()];
+    this.#nextSnapshotAt = since + fileMs;
+    // An earlier leader may have finished one meanwhile.
+    position.snapshot = await position.archive.newestSnapshot();
+    if (position.snapshot?.slot !== known) position.bytesSinceSnapshot = 0;
+    if (!this.#isSnapshotDue(position)) return;
     const bytesBefore = position.bytesSinceSnapshot;
-    const since = performance.now();
+    const beganAt = performance.now();
     await snapshots.makeSnapshot().finally(() => {
-      this.#nextSnapshotAt = since + Math.max(fileMs, (performance.now() - since) / snapshotShare);
+      this.#nextSnapshotAt = since + Math.max(fileMs, (performance.now() - beganAt) / snapshotShare);
     });
     const file = openNewestSnapshot(snapshots.folder);
     if (file === undefined) return;
@@ -257,8 +266,7 @@ export class BackupWriter {
 
   /** Also notices if somebody has emptied the target. */
   async #tidy(position: Position): Promise<void> {
-    const newest = (await position.archive.snapshots()).findLast(({ isComplete }) => isComplete);
-    if (newest === undefined || newest.slot < (position.snapshot?.slot ?? 0)) position.snapshot = undefined;
+    position.snapshot = await position.archive.newestSnapshot();
     await removeOldFiles(position.archive, Date.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
   }
 
@@ -268,8 +276,8 @@ export class BackupWriter {
 }
 
 /** Whether the log continues the newest snapshot without a gap. */
-function isRestorable({ snapshot, newest }: Pick<Position, "snapshot" | "newest">): boolean {
-  return snapshot !== undefined && snapshot.slot + 1 >= (newest?.since ?? 0);
+function isRestorable({ snapshot, newest, unloggedSlot }: Omit<Position, "restorableAtMs">): boolean {
+  return snapshot !== undefined && snapshot.slot >= Math.max(unloggedSlot, (newest?.since ?? 0) - 1);
 }
 
 /** Writes the backup until the scope closes. */
