@@ -50,7 +50,7 @@ class ControlPlane {
   }
 
   /** As with kubeadm, the list of a member names only those that joined before it. */
-  start(member: number, peer = this.urlsOf(member).peer): void {
+  start(member: number, peer = this.urlsOf(member).peer, further = {}): void {
     const { local, client, metrics } = this.urlsOf(member);
     const listed = Array.from({ length: member }, (_, index) => `cp${index + 1}=${this.urlsOf(index + 1).peer}`);
     const file = (name: string): string => this.members.path(name);
@@ -71,6 +71,7 @@ class ControlPlane {
       },
       ...{ "client-cert-auth": true, "peer-client-cert-auth": true, "snapshot-count": 10_000 },
       ...{ "feature-gates": "InitialCorruptCheck=true", "watch-progress-notify-interval": "5s" },
+      ...further,
     };
     void this.members.start(
       `cp${member}`,
@@ -111,7 +112,7 @@ class ControlPlane {
   }
 }
 
-test("kubeadm grows a cluster with a learner; members are then wiped, moved and removed", { timeout }, async () => {
+test("kubeadm grows a cluster with a learner; members are wiped, moved, removed and lost", { timeout }, async () => {
   const plane = new ControlPlane(await freePorts(15));
   const { members } = plane;
   const [first, second, third] = [plane.urlsOf(1), plane.urlsOf(2), plane.urlsOf(3)];
@@ -181,6 +182,23 @@ test("kubeadm grows a cluster with a learner; members are then wiped, moved and 
   await members.stop("cp3");
   expect(await plane.list(2)).toEqual([listed[0], [learner, "started", "cp2", second.moved, second.client, "false"]]);
   await eventually(() => plane.ctl(2, "put city Graz"));
+
+  await members.stop("cp1");
+  const force = async (): Promise<void> => {
+    await members.stop("cp2");
+    plane.start(2, second.moved, { "force-new-cluster": true });
+  };
+  await force();
+  await plane.votes(2, 1);
+  expect(await plane.ctl(2, "get city")).toBe("city\nGraz\n");
+  plane.start(1);
+  await eventually(() => expect(members.logs.get("cp1")).toContain("recovered without this peer"));
+  await plane.ctl(2, `member add cp1 --peer-urls=${first.peer}`);
+  await plane.votes(1, 2);
+  await force();
+  await plane.votes(2, 2);
+  expect(members.logs.get("cp2")).toContain("--force-new-cluster is ignored");
+  expect((await plane.list(2)).map(([, , name]) => name)).toEqual(["cp1", "cp2"]);
 });
 
 test("the settings of Milvus start one member, whose metrics count its calls", { timeout }, async () => {

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster } from "../src/internal.ts";
+import { replaces } from "../src/peers/peer-state.ts";
 import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
 import { newFolder } from "./folders.ts";
 
@@ -94,6 +95,17 @@ test("a damaged segment is named, and the later ones are still taken", async () 
 test("a survivor without the beginning of the state is refused", async () => {
   const node = await nodeWith(1, [{ kind: "Trim", slot: 5, memberships: unchanged }, accept(6, 1, "f")]);
   await expect(plan(node)).rejects.toThrow("neither a snapshot nor the beginning of the log");
+});
+
+test("of two peers that begin with copies of one recovered folder, exactly one gives way", () => {
+  const founder = (name: string, generation: number) => [{ name, token: "t", recovered: { cluster, generation } }];
+  expect(replaces(founder("a", 7), founder("b", 7))).not.toBe(replaces(founder("b", 7), founder("a", 7)));
+  expect(replaces(founder("a", 7), founder("a", 7))).toBe(false);
+  expect([replaces(founder("a", 8), founder("b", 7)), replaces(founder("b", 7), founder("a", 8))]).toEqual([
+    true,
+    false,
+  ]);
+  expect(replaces(founder("a", 8), [{ name: "a", token: "of another cluster" }])).toBe(false);
 });
 
 test("a recovery that was interrupted between two nodes can be repeated, and each generation is later", async () => {

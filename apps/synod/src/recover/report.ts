@@ -46,7 +46,7 @@ function showUnconfirmed({ confirmed, last, unconfirmed }: Findings): readonly s
   );
   const what = changes.length > 0 ? ", with these changes of keys:" : unconfirmed ? ", which change no key" : "";
   return [
-    `kept, but perhaps never acknowledged: the commands in slots ${confirmed.slot + 1} to ${last.slot}${what}`,
+    `kept, but perhaps never acknowledged: the commands after slot ${confirmed.slot}${what}`,
     ...listed(changes).map((change) => `  ${change}`),
   ];
 }

@@ -60,6 +60,15 @@ export function lineageOf(founders: readonly Founder[]): NonNullable<Founder["re
   return founders[0]?.recovered ?? { cluster: clusterOf(founders), generation: 0 };
 }
 
+/** Whether the cluster with these founders has taken the place of another one, by a recovery. */
+export function replaces(founders: readonly Founder[], others: readonly Founder[]): boolean {
+  const [own, other] = [lineageOf(founders), lineageOf(others)];
+  if (own.cluster !== other.cluster) return false;
+  if (own.generation !== other.generation) return own.generation > other.generation;
+  // A recovered folder was copied to several peers, and each has named itself as the founder. Only one may stay.
+  return (founders[0]?.name ?? "") > (others[0]?.name ?? "");
+}
+
 /** Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster. */
 export function clusterOf(founders: readonly Founder[]): string {
   const hex = createHash("sha256")

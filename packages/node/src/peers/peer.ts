@@ -20,7 +20,7 @@ import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { isDamage, PeerFolder } from "./peer-folder.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf, viewOf, withCluster } from "./peer-node.ts";
-import { clusterOf, lineageOf, type PeerAnswer } from "./peer-state.ts";
+import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
 import { askAll, listenForPeers, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
@@ -191,10 +191,8 @@ export class Peer implements AsyncDisposable {
     const { founders } = this.#folder.record;
     if (founders === undefined) return;
     if (founders[0]?.name === "") this.#folder.keep({ name, founders: [{ ...founders[0], name }] });
-    const own = lineageOf(founders);
-    const others = answers.flatMap((each) => (each.founders ? [lineageOf(each.founders)] : []));
-    const hasLater = others.some(({ cluster, generation }) => cluster === own.cluster && generation > own.generation);
-    if (!hasLater && !this.#folder.isReplaced) return;
+    const own = this.#folder.record.founders ?? founders;
+    if (!answers.some((each) => replaces(each.founders ?? [], own)) && !this.#folder.isReplaced) return;
     await this.#listen();
     this.#announcements?.lose();
     this.#tell(

@@ -8,13 +8,14 @@ import { attempt } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/parts";
 import { encodeMembership, majority, membershipOf, unchanged } from "@synod/protocol";
 import { firstMemberships, type Configuration } from "@synod/protocol/multi";
-import { lockFolder } from "@synod/storage";
+import { lockFolder, writeWholeFile } from "@synod/storage";
 import { showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import type { Backup } from "../backup/backup-file.ts";
 import { writeFirstState } from "../backup/first-state.ts";
 import { keepsMemberships } from "../backup/memberships.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
@@ -80,6 +81,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
       writeGeneration(path, { generation, former });
       if (revoked.size > 0) writeRevokedFile(path, [...revoked.values()]);
       if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation });
+      else writePlaces(path, target.nodes);
     });
     // An interruption is noticed here.
     yield* Effect.yieldNow;
@@ -99,6 +101,12 @@ const lockAndRead = Effect.fnUntraced(function* (data: string) {
   const found = yield* Effect.forEach(paths, (path) => Effect.orElseSucceed(readNodeFolder(path), () => undefined));
   return found.filter((each): each is NodeFolder => each !== undefined);
 });
+
+/** Clients learn the addresses from the nodes, and the configuration of a node that joined later lacks its own. */
+function writePlaces(folder: string, members: readonly NodeConfig[]): void {
+  const places = Object.fromEntries(members.map(({ node, advertise }) => [node, showPlace(advertise)]));
+  writeWholeFile(join(folder, "places.json"), `${JSON.stringify(places)}\n`);
+}
 
 function addressesOf(target: Target): readonly string[] {
   if ("peer" in target) return (target.peer.peers ?? []).map(showPlace);

@@ -52,11 +52,19 @@ export interface Recovery {
   readonly former: readonly string[];
 }
 
-export const planRecovery = Effect.fnUntraced(function* (
-  target: Target,
-  { from = [], dropsRemoved = false, onProgress = () => undefined }: RecoveryOptions = {},
-): Effect.fn.Return<Recovery, NodeError, Scope.Scope> {
+export function planRecovery(target: Target, options: RecoveryOptions = {}): Effect.Effect<Recovery, NodeError> {
   const warnings: string[] = [];
+  // Damaged files are often the reason why nothing can be recovered.
+  return Effect.mapError(examine(target, options, warnings), (failure) =>
+    warnings.length === 0 ? failure : refuse([...warnings, failure.message].join("; ")),
+  );
+}
+
+const examine = Effect.fnUntraced(function* (
+  target: Target,
+  { from = [], dropsRemoved = false, onProgress = () => undefined }: RecoveryOptions,
+  warnings: string[],
+): Effect.fn.Return<Recovery, NodeError, Scope.Scope> {
   const warn = (warning: string): void => void warnings.push(warning);
   const named = from.map((folder) => resolve(folder));
   const folders = yield* findSurvivors(named.length > 0 ? named : foldersOf(target), named.length > 0, warn);

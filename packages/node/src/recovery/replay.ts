@@ -83,7 +83,7 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
     replica.apply(slot, isMembershipValue(value) ? noOp : value, () => undefined);
   }
   if (replica.halted !== undefined)
-    throw new Error(`${replica.halted.message}; name the modules of the machines with --machines, as for the nodes`);
+    throw new Error(`${replica.halted.message}; name the code that the nodes ran, with --machines or --machine-module`);
   confirmed ??= { slot: replica.appliedSlot, revision: revisionOf(replica) };
   return { replica, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
 }

@@ -1,0 +1,77 @@
+import { jsonCodec } from "@synod/client";
+import { freePorts, showPlace } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import { cpSync } from "node:fs";
+import { expect, test, vi } from "vitest";
+import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
+import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
+import { changed, patient, soon, startNode } from "./patience.ts";
+import { newThreeNodes, startAll } from "./three-nodes.ts";
+
+async function recover(target: Target, from: readonly string[] = []) {
+  const { backup, former, findings } = await Effect.runPromise(planRecovery(target, { from }));
+  await Effect.runPromise(writeNewCluster(backup, target, { former }));
+  return findings;
+}
+
+const machine = { url: new URL("../../cluster/test/machines.ts", import.meta.url).href, factory: "newCounter" };
+const quiet = { onNotice: () => undefined };
+
+test("a single survivor serves at once and grows, and a node that joined later can be the next survivor", async () => {
+  await using world = await newThreeNodes({ snapshotBytes: 2 ** 20 });
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  const largest = "x".repeat(1.5 * 2 ** 20);
+  await nodes[0]?.close();
+  await cluster.client().put("large", largest, patient);
+  await cluster.client().append("order", "1", patient);
+  for (const node of nodes) await node.close();
+
+  const third = world.configs[2] as NodeConfig;
+  await recover({ nodes: [third] });
+  const alone = await world.start(3);
+  await cluster.client().append("order", "2", patient);
+  const place = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
+  const fourth = { ...third, node: 4, joining: true, data: `${third.data}-4`, listen: place, advertise: place };
+  await Effect.runPromise(makeNodeFolder(fourth));
+  await using joined = await startNode(fourth, quiet);
+  await changed(() => cluster.replace(0, 4));
+  await changed(() => cluster.replace(3, 0));
+  await cluster.client().append("order", "3", patient);
+  await Promise.all([alone.close(), joined.close()]);
+
+  cpSync(fourth.data, `${fourth.data}-copy`, { recursive: true });
+  expect(await recover({ nodes: [fourth] })).toMatchObject({ isComplete: true, lostNodes: [] });
+  await using _again = await startNode(fourth, quiet);
+  expect(await cluster.client().get("order", patient)).toBe("123");
+  expect((await cluster.client().get("large", patient)) === largest).toBe(true);
+
+  // The old node reappears at an address that no new node calls. A client that reaches both uses the new one.
+  await cluster.client().append("order", "4", patient);
+  const elsewhere = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
+  const copy = { ...fourth, data: `${fourth.data}-copy`, listen: elsewhere, advertise: elsewhere };
+  await using _old = await startNode(copy, quiet);
+  await using both = await world.connect([showPlace(elsewhere), showPlace(place)]);
+  const client = both.client();
+  await vi.waitFor(async () => expect(await client.get("order", patient)).toBe("1234"), soon);
+  await client.append("order", "5", patient);
+  expect(await cluster.client().get("order", patient)).toBe("12345");
+});
+
+test("a cluster with a witness and a state machine of its own is recovered from one of its two machines", async () => {
+  await using world = await newThreeNodes({ protocol: "cheap", machine });
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  const add = (count: number) => cluster.machineClient(jsonCodec<number, number>()).command(count, patient);
+  await add(5);
+  for (const node of nodes) await node.close();
+  const [first, second, witness] = world.configs as [NodeConfig, NodeConfig, NodeConfig];
+  cpSync(second.data, `${second.data}-copy`, { recursive: true });
+  await expect(recover({ nodes: [first] })).rejects.toThrow("needs 3 nodes, among them the witness 3");
+  await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("neither a snapshot");
+  await recover({ nodes: [first, second, witness] }, [`${second.data}-copy`]);
+  const [one] = await Promise.all([1, 2, 3].map((node) => world.start(node)));
+  expect(await add(2)).toBe(7);
+  await one?.close();
+  expect(await add(1)).toBe(8);
+});
