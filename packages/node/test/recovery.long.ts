@@ -22,8 +22,8 @@ test("a single survivor serves at once and grows, and a node that joined later c
   const nodes = await startAll(world);
   await using cluster = await world.connect();
   const largest = "x".repeat(1.5 * 2 ** 20);
-  await nodes[0]?.close();
   await cluster.client().put("large", largest, patient);
+  await nodes[0]?.close();
   await cluster.client().append("order", "1", patient);
   for (const node of nodes) await node.close();
 
@@ -68,7 +68,7 @@ test("a cluster with a witness and a state machine of its own is recovered from 
   const [first, second, witness] = world.configs as [NodeConfig, NodeConfig, NodeConfig];
   cpSync(second.data, `${second.data}-copy`, { recursive: true });
   await expect(recover({ nodes: [first] })).rejects.toThrow("needs 3 nodes, among them the witness 3");
-  await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("neither a snapshot");
+  await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("has no state");
   await recover({ nodes: [first, second, witness] }, [`${second.data}-copy`]);
   const [one] = await Promise.all([1, 2, 3].map((node) => world.start(node)));
   expect(await add(2)).toBe(7);

@@ -172,9 +172,11 @@ function listedIn(read: Reader, name: string, own: Urls, hasData: boolean): Read
   const twice = shown.find((each, index) => shown.indexOf(each) !== index);
   if (twice !== undefined) read.fault("initial-cluster", `${twice} is listed twice`);
   if (listed.size > maxAcceptors) read.fault("initial-cluster", `expected at most ${maxAcceptors} members`);
-  if (!hasData && listed.get(name)?.some((url) => showPlace(url) === showPlace(own[0])) !== true)
+  const isListed = listed.get(name)?.some((url) => showPlace(url) === showPlace(own[0])) === true;
+  if (!hasData && !isListed)
     read.fault("initial-cluster", `expected ${name}=${own[0].text}, as in --name and --initial-advertise-peer-urls`);
-  return listed;
+  // A member that has moved is the first of a recovered cluster under its present address.
+  return isListed ? listed : listed.set(name, own);
 }
 
 function addressesOf(read: Reader): EtcdSettings["addresses"] {
