@@ -146,7 +146,8 @@ const reach = Effect.fnUntraced(function* (node: Node, keys: TlsKeys | undefined
       connectBeside(local, { endpoints, tls: keys ?? "plain" }).catch(() => undefined),
     );
     if (cluster !== undefined) return cluster;
-    yield* Effect.sleep(pause);
+    // A node that a recovery has replaced never accepts clients, and must still be able to stop.
+    yield* Effect.interruptible(Effect.sleep(pause));
   }
 });
 
