@@ -57,7 +57,7 @@ export class Cancelled extends Data.TaggedError("Cancelled")<{
 /** The replicas have forgotten this client's session, so they do not know whether the command has already run. */
 export class SessionExpired extends Data.TaggedError("SessionExpired") {
   override get message(): string {
-    return "session expired: the replicas have forgotten this client, because too many others were more active; close clients that you no longer need; this command may have taken effect, and later ones use a new session";
+    return "session expired: the replicas have forgotten this client, because the cluster was recovered, or too many others were more active (then close clients that you no longer need); this command may have taken effect, and later ones use a new session";
   }
 }
 

@@ -25,12 +25,19 @@ test("a single survivor serves at once and grows, and a node that joined later c
   await cluster.client().put("large", largest, patient);
   await nodes[0]?.close();
   await cluster.client().append("order", "1", patient);
-  for (const node of nodes) await node.close();
 
-  const third = world.configs[2] as NodeConfig;
+  const [first, , third] = world.configs as [NodeConfig, NodeConfig, NodeConfig];
+  await expect(recover({ nodes: [third] })).rejects.toThrow("in use by");
+  await nodes[2]?.close();
+  await expect(recover({ nodes: [third] })).rejects.toThrow("the old cluster still runs node 2");
+  await nodes[1]?.close();
   await recover({ nodes: [third] });
   const alone = await world.start(3);
   await cluster.client().append("order", "2", patient);
+  const lost = await world.start(1);
+  await vi.waitFor(() => expect(world.notices.join()).toContain("recovered without this node"), soon);
+  await lost.close();
+  await expect(startNode(first, quiet)).rejects.toThrow("recovered without this node");
   const place = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
   const fourth = { ...third, node: 4, joining: true, data: `${third.data}-4`, listen: place, advertise: place };
   await Effect.runPromise(makeNodeFolder(fourth));

@@ -87,7 +87,9 @@ const examine = Effect.fnUntraced(function* (
   const plan = yield* planOf(protocol, nodes, marker.quorums);
   const witnesses = plan.nodes.filter(({ roles }) => !roles.includes("learner")).map(({ node }) => node);
   if (folders.every(({ node }) => witnesses.includes(node)))
-    return yield* refuse(`${path} belongs to a witness, which has no state; name another survivor, or restore a backup`);
+    return yield* refuse(
+      `${path} belongs to a witness, which has no state; name another survivor, or restore a backup`,
+    );
   const survivors = yield* Effect.forEach(folders, (folder) =>
     attempt(folder.path, () => (onProgress(`reading the log in ${folder.path}`), readSurvivor(folder, plan, warn))),
   );
