@@ -3,6 +3,10 @@ export class RevokedOfNode {
   readonly #followers = new Set<(keys: readonly string[]) => void>();
   #keys: readonly string[] = [];
 
+  get keys(): readonly string[] {
+    return this.#keys;
+  }
+
   readonly set = (keys: readonly string[]): void => {
     this.#keys = keys;
     for (const follower of this.#followers) follower(keys);

@@ -12,7 +12,7 @@ import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
-import { locate, makeNodeFolder, Node, observationOf, type NodeOptions } from "../node.ts";
+import { locate, makeNodeFolder, Node, observationOf, revokedOf, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
@@ -150,10 +150,15 @@ export class Peer implements AsyncDisposable {
     if (this.#isLost && this.#node !== undefined) await this.#listen();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
     const listed = this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
-    const asked = await askAll(listed, this.#keys.keys, {
-      isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
-      announced: this.#node && this.#announcements && listed.map(showPlace),
-    });
+    const asked = await askAll(
+      listed,
+      this.#keys.keys,
+      {
+        isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
+        announced: this.#node && this.#announcements && listed.map(showPlace),
+      },
+      this.#node && revokedOf(this.#node).keys,
+    );
     const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
     if (this.#node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;

@@ -36,16 +36,20 @@ export interface Question {
   readonly announced?: readonly string[] | undefined;
 }
 
+/** @param revoked keys whose holders are not asked, because their answers decide who is a member */
 export async function askAll(
   peers: readonly Place[],
   tls: TlsKeys | undefined,
   question: Question,
+  revoked: readonly string[] = [],
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
     const hosts = await addressesOf(entry.host).catch(errorMessage);
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
-    return Promise.all(places.map(async (place) => ({ entry, place, answer: await ask(place, tls, question) })));
+    return Promise.all(
+      places.map(async (place) => ({ entry, place, answer: await ask(place, tls, question, revoked) })),
+    );
   };
   return (await Promise.all(peers.map(askEntry))).flat();
 }
@@ -57,7 +61,12 @@ async function addressesOf(host: string): Promise<readonly string[]> {
   return [...new Set(all.filter((each) => each.family === family).map(({ address }) => address))];
 }
 
-async function ask(place: Place, tls: TlsKeys | undefined, question: Question): Promise<PeerAnswer | string> {
+async function ask(
+  place: Place,
+  tls: TlsKeys | undefined,
+  question: Question,
+  revoked: readonly string[],
+): Promise<PeerAnswer | string> {
   const { promise, resolve } = Promise.withResolvers<PeerAnswer | string>();
   const transport: NetworkTransport = new NetworkTransport({
     endpoint: addressOf("client", drawClientNumbers(Math.random)),
@@ -78,6 +87,7 @@ async function ask(place: Place, tls: TlsKeys | undefined, question: Question): 
     },
   });
   const timer = setTimeout(resolve, answerMs, "it does not answer");
+  transport.revoke(revoked);
   transport.dial(place);
   try {
     return await promise;
