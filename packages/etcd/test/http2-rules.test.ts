@@ -10,7 +10,7 @@ import { PutRequest } from "../src/messages/kv.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { serveHttp2 } from "../src/server/http.ts";
-import { Listener } from "../src/server/listener.ts";
+import { Listener, type Verdict } from "../src/server/listener.ts";
 import { firstOf, stream, unary } from "../src/server/method.ts";
 import { block, fedConnection, post, preface } from "./fed-connection.ts";
 
@@ -185,5 +185,30 @@ test("more than 128 pipelined requests close the connection, and all their calls
   socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n".repeat(200));
   await once(socket, "close");
   expect(await Promise.all(closings)).toHaveLength(128);
+  await listener.close();
+});
+
+test("a connection that drains still takes the calls that are on their way", async () => {
+  let verdict: Verdict = "keep";
+  const judge = { handshaking: () => undefined, verdictOn: () => verdict };
+  const { promise: arrived, resolve: onStream } = Promise.withResolvers<Http2Stream>();
+  const listener = await Listener.open({ ...listening, judge, onStream, onRequest: (_, response) => response.end() });
+  const [grpc, http] = [connect(listener.port, "127.0.0.1"), connect(listener.port, "127.0.0.1")];
+  const get = async (): Promise<string> => (
+    http.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n"),
+    String(await once(http, "data"))
+  );
+  const goAway = frame(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none));
+  const isTold = new Promise((resolve) => grpc.on("data", (bytes: Buffer) => bytes.includes(goAway) && resolve(true)));
+  grpc.write(Buffer.concat([Buffer.from(preface), settingsFrame([])]));
+  await Promise.all([once(grpc, "data"), get()]);
+
+  verdict = "drain";
+  listener.review();
+  grpc.write(whole);
+  expect(await get()).toMatch(/^HTTP\/1.1 200 [^]*connection: close/);
+  expect((await arrived).header(":path")).toBe("/");
+  expect(await isTold).toBe(true);
+  grpc.destroy();
   await listener.close();
 });

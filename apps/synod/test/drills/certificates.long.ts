@@ -1,6 +1,7 @@
 import { connect, type RemoteCluster } from "@synod/client";
 import { keysFromSecret } from "@synod/node";
-import type { TlsKeys } from "@synod/transports/network";
+import { endpointOfNode, identityOf, NetworkTransport, showPlace, type TlsKeys } from "@synod/transports/network";
+import { X509Certificate } from "node:crypto";
 import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runHere } from "../run-here.ts";
@@ -61,6 +62,22 @@ async function expectRefused(drill: Drill, tls: TlsKeys, indexes: readonly numbe
   for (const index of indexes) expect(await watchAt(drill.etcdAddressOf(index), tls)).toBeUndefined();
 }
 
+/** A node that is told of its revocation stops serving, so a mock with the keys of node 2 stands for one that continues. */
+async function expectServerRefused(drill: Drill, tls: ReturnType<typeof keysIn>): Promise<void> {
+  const about = { cluster: identityOf(new X509Certificate(tls.certificate))?.cluster, protocol: "multi", access: {} };
+  let hangUps = 0;
+  const mock = new NetworkTransport({
+    ...{ endpoint: endpointOfNode(2), instance: "mock", tls },
+    gate: { introduce: () => about, admit: () => ({ about }), recognise: () => undefined },
+    events: { closed: () => (hangUps += 1) },
+  });
+  onTestFinished(() => mock.close());
+  const endpoints = [drill.addressOf(0), showPlace(await mock.listen({ host: "127.0.0.1", port: 0 }))];
+  await using client = await connect({ endpoints, tls: keysIn(drill.path("D/client")), deadlineMs });
+  await vi.waitFor(() => expect(hangUps).toBeGreaterThan(0), patiently);
+  await expect(client.ask(2, "status")).rejects.toThrow("not connected");
+}
+
 test(
   "a revoked key is refused by all nodes, after restarts, without a majority, and after a restore",
   { timeout },
@@ -92,6 +109,7 @@ test(
     expect(await certificate(drill, "revoke D/node2/key.pem")).toContain("is revoked on node 1, 3");
     await expectNodeOut("key was revoked");
     await expectRefused(drill, keysIn(drill.path("D/client")), [1], "give it a new key");
+    await expectServerRefused(drill, node2);
     await load.advance();
     await certificate(drill, "renew D/node2 --new-key");
     await vi.waitFor(async () => expect(await certificate(drill, "list")).toContain("node 2: key"), patiently);

@@ -182,18 +182,21 @@ export class Http2Connection implements StreamConnection {
 
   /** Closes the connection after all complete requests were answered. The client uses another one for new requests. */
   async leave(): Promise<void> {
-    this.goAway();
+    // A second frame must not name a later stream than the first.
+    if (!this.#isLeaving) this.write(frame(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none)));
+    this.#isLeaving = true;
     const awaited = [...this.#streams.values()].filter(({ isAwaited }) => isAwaited);
     await Promise.all(awaited.map(({ signal }) => once(signal, "abort")));
     this.#flush();
     this.socket.destroySoon();
   }
 
-  /** Tells the client to use another connection for new calls. Those that are already on their way are refused, and it repeats them. */
-  goAway(): void {
-    if (this.#isLeaving) return;
-    this.#isLeaving = true;
-    this.write(frame(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none)));
+  /**
+   * Tells the client to use another connection for new calls. Those that are already on their way are still served (RFC 9113, section
+   * 6.8), because gRPC repeats a refused call only once, and its next connection may be ending too.
+   */
+  announceEnd(): void {
+    if (!this.#isLeaving) this.write(frame(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none)));
   }
 
   #flush(): void {

@@ -47,8 +47,8 @@ const silentMs = 60_000;
 /** How long a server that closes waits for the answers to calls, in milliseconds. */
 const graceMs = 2000;
 
-/** A connection that drains ends its watches after the first time, and all other calls after the second, in milliseconds. */
-const [drainMs, maxDrainMs] = [1000, 4000];
+/** A connection that drains takes calls for the first time, and closes when they are answered or after the second, in milliseconds. */
+const [drainMs, maxDrainMs] = [2000, 10_000];
 
 /** It is high because many clients may be behind one proxy. */
 const defaultMaxConnections = 10_000;
@@ -183,7 +183,7 @@ export class Listener {
   /** The socket stays open for a while, because a call that the client sends just then would fail on a closed one. */
   #drain(socket: Socket): void {
     this.#draining.add(socket);
-    this.#connections.get(socket)?.goAway();
+    this.#connections.get(socket)?.announceEnd();
     setTimeout(() => void this.#connections.get(socket)?.leave(), drainMs).unref();
     setTimeout(() => socket.destroy(), maxDrainMs).unref();
   }
