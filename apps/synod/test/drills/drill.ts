@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, vi } from "vitest";
 import { program } from "../program.ts";
 
-export const all = [0, 1, 2];
+export const all: readonly number[] = [0, 1, 2];
 export const patiently = { timeout: 120_000, interval: 100 };
 
 /** The lines of the `sh` blocks under a heading of the page, up to the next heading. */
