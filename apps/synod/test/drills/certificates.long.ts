@@ -29,7 +29,12 @@ async function certificate(drill: Drill, line: string): Promise<string> {
   return `${stdout}${stderr}`;
 }
 
-async function connectAs(drill: Drill, tls: TlsKeys, indexes = all, limitMs = deadlineMs): Promise<RemoteCluster> {
+async function connectAs(
+  drill: Drill,
+  tls: TlsKeys,
+  indexes: readonly number[] = all,
+  limitMs = deadlineMs,
+): Promise<RemoteCluster> {
   const cluster = await connect({
     endpoints: indexes.map((index) => drill.addressOf(index)),
     tls,
@@ -40,7 +45,11 @@ async function connectAs(drill: Drill, tls: TlsKeys, indexes = all, limitMs = de
 }
 
 /** A connection of each protocol to each process. The result waits until all are closed, and new ones are refused. */
-async function openAll(drill: Drill, tls: TlsKeys, indexes = all): Promise<(why: string) => Promise<void>> {
+async function openAll(
+  drill: Drill,
+  tls: TlsKeys,
+  indexes: readonly number[] = all,
+): Promise<(why: string) => Promise<void>> {
   const cluster = await connectAs(drill, tls);
   const watches = await Promise.all(indexes.map((index) => watchAt(drill.etcdAddressOf(index), tls)));
   expect(watches).toEqual(indexes.map(() => ({ isClosed: false })));
