@@ -89,6 +89,9 @@ interface Arrival<Message> {
   readonly message: Message;
 }
 
+/** Removing files blocks the thread, so a long log loses about this many bytes in each tick. */
+const trimBytes = 4 * 1024 * 1024;
+
 export class Driver<Message, Entry extends Message, Delivery> {
   readonly #options: DriverOptions<Message, Entry, Delivery>;
   /** A segment of this size is full. */
@@ -114,6 +117,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
   /** Whether records were appended since the last sync began. */
   #unsynced = false;
   #trimThrough = 0;
+  /** The position of a durable trim that has more segments to remove, or 0. */
+  #trimming = 0;
   #stopped = false;
   #settling = false;
 
@@ -158,7 +163,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
 
   /** The number of the next ticks that `pass` may pass at once. */
   get quietTicks(): number {
-    return this.#stopped ? Infinity : (this.#options.role.quietTicks ?? 0);
+    if (this.#stopped) return Infinity;
+    return this.#trimming > 0 ? 0 : (this.#options.role.quietTicks ?? 0);
   }
 
   get isAwaiting(): boolean {
@@ -173,6 +179,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
 
   tick(): void {
     this.turn(this.#tick);
+    if (this.#trimming > 0 && !this.#stopped) this.#trim(this.#trimming);
     if (!this.#stopped) this.#options.ticked?.();
   }
 
@@ -302,9 +309,16 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #release(): void {
     if (this.#waitingNext.length > 0) this.#leave(this.#waitingNext);
     if (this.#trimThrough === 0) return;
+    this.#trim(Math.max(this.#trimThrough, this.#trimming));
+    this.#trimThrough = 0;
+  }
+
+  #trim(position: number): void {
+    const { log } = this.#options;
+    const before = log.sizeBytes;
     try {
-      this.#options.log.trim(this.#trimThrough);
-      this.#trimThrough = 0;
+      log.trim(position, trimBytes);
+      this.#trimming = before - log.sizeBytes >= trimBytes ? position : 0;
     } catch (failure) {
       this.#fail(failure);
     }

@@ -248,3 +248,16 @@ test("the role gets its entries back in order", () => {
   expect(stage.driver.recover()).toMatchObject({ records: 2 });
   expect(stage.role.restored).toEqual(["a@1", "b@2"]);
 });
+
+test("a long log is trimmed over several ticks, which the role does not sleep through", () => {
+  const stage = new Stage();
+  Object.assign(stage.role, { quietTicks: 100 });
+  stage.olderBytes = 10 * 1024 * 1024;
+  stage.turn(vote("trim"), (out) => (out.trimThrough = 7));
+  const left = [0, 1, 2].map(() => {
+    const seen = [stage.olderBytes / 1024 / 1024, stage.driver.quietTicks];
+    stage.driver.tick();
+    return seen;
+  });
+  expect(left.join(" ")).toBe("6,0 2,0 0,100");
+});

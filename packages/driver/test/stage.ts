@@ -83,6 +83,8 @@ export class Stage {
   /** How often the receiver of the results has heard that time has passed. */
   calls = 0;
   /** What fails from now on. */
+  /** The size of the segments that a trim may remove. */
+  olderBytes = 0;
   failing: "append" | "sync" | "rotate" | "trim" | undefined;
   #syncs: ((failure?: StorageError) => void)[] = [];
   #segmentBytes = 0;
@@ -93,6 +95,7 @@ export class Stage {
       this.events.push(`${action} ${what}`);
     };
     const segmentSize = (): number => this.#segmentBytes;
+    const olderSize = (): number => this.olderBytes;
     const log: Log = {
       recover: (visit) => {
         for (const record of records) visit(new TextEncoder().encode(record));
@@ -110,12 +113,17 @@ export class Stage {
       get segmentBytes() {
         return segmentSize();
       },
-      sizeBytes: 0,
+      get sizeBytes() {
+        return olderSize();
+      },
       rotate: (checkpoint) => {
         attempt("rotate", checkpoint.map((record) => new TextDecoder().decode(record)).join());
         this.#segmentBytes = checkpoint.reduce((bytes, record) => bytes + record.length, 0);
       },
-      trim: (position) => attempt("trim", String(position)),
+      trim: (position, enoughBytes = Infinity) => {
+        attempt("trim", String(position));
+        this.olderBytes = Math.max(0, this.olderBytes - enoughBytes);
+      },
       close: () => undefined,
     };
     if (inParts) {

@@ -120,13 +120,14 @@ export class FileLog implements Log {
     }
   }
 
-  trim(position: number): void {
+  trim(position: number, enoughBytes = Infinity): void {
     this.#usable();
+    const before = this.#olderBytes;
     try {
       // Removes one segment at a time and waits until that is durable. Otherwise a crash could undo the removal of an
       // earlier segment but not of a later one, which would leave a gap.
       for (let oldest = this.#older[0]; oldest !== undefined; oldest = this.#older[0]) {
-        if (oldest.maxPosition > position) return;
+        if (oldest.maxPosition > position || before - this.#olderBytes >= enoughBytes) return;
         this.#segments.dropFirst(oldest.number);
         this.#older.shift();
         this.#olderBytes -= oldest.sizeBytes;

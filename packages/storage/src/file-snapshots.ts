@@ -166,6 +166,12 @@ export function snapshotTime(folder: string, slot: number): number | undefined {
   return statSync(join(folder, snapshotName(slot)), { throwIfNoEntry: false })?.mtimeMs;
 }
 
+/**
+ * A snapshot is synced whenever this many bytes were written. While one long sync at the end ran, the syncs of the log on the
+ * same disk would wait.
+ */
+const unsyncedBytes = 16 * 1024 * 1024;
+
 /** A snapshot file that is being written, block by block. */
 class BlockFile {
   readonly #file: OpenFile;
@@ -174,6 +180,10 @@ class BlockFile {
   #filled = blockHeaderBytes;
   #blocks = 0;
   #sizeBytes = 0;
+  /** The size when the last sync began. */
+  #syncedBytes = 0;
+  /** Runs after the present sync; undefined without one. Syncs must not overlap, or only one may hear of a lost write. */
+  #afterSync: (() => void) | undefined;
   #failure: StorageError | undefined;
 
   constructor(file: OpenFile, slot: number) {
@@ -191,10 +201,15 @@ class BlockFile {
       from += count;
       if (this.#filled === this.#block.length) this.#write();
     }
+    if (this.#afterSync === undefined && this.#sizeBytes - this.#syncedBytes >= unsyncedBytes) this.#syncPart();
   }
 
   /** Writes the last block and the header, syncs the file and closes it. */
   finish(done: (failure?: StorageError) => void): void {
+    if (this.#afterSync !== undefined) {
+      this.#afterSync = () => this.finish(done);
+      return;
+    }
     try {
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#filled > blockHeaderBytes) this.#write();
@@ -212,6 +227,17 @@ class BlockFile {
 
   close(): void {
     this.#file.close();
+  }
+
+  #syncPart(): void {
+    this.#syncedBytes = this.#sizeBytes;
+    this.#afterSync = () => undefined;
+    this.#file.sync((failure) => {
+      const next = this.#afterSync;
+      this.#afterSync = undefined;
+      this.#failure ??= failure;
+      next?.();
+    });
   }
 
   #write(): void {

@@ -69,9 +69,10 @@ export interface Log {
    * Removes older segments, beginning with the oldest, until a segment contains a record with a position above
    * `position`. Never removes the current segment.
    *
+   * @param enoughBytes the log may stop when it has removed this many bytes
    * @throws StorageError when the log has failed, or this call fails
    */
-  trim(position: number): void;
+  trim(position: number, enoughBytes?: number): void;
   /** Closes the log. Appended records that were not synced may or may not survive. */
   close(): void;
 }

@@ -46,7 +46,8 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
     list: (folder) => attempt(folder, "list", () => list(folder)),
     createFolder: (folder) => attempt(folder, "create", () => createFolder(resolve(folder))),
     rename: (from, to) => attempt(from, "rename", () => fs.renameSync(from, to)),
-    remove: (path) => attempt(path, "remove", () => fs.unlinkSync(path)),
+    remove: (path) =>
+      attempt(path, "remove", () => (settings.sync === "later" ? removeLater(path) : fs.unlinkSync(path))),
     syncFolder: (folder) => attempt(folder, "sync", () => syncFolder(folder)),
   };
 }
@@ -149,6 +150,17 @@ export function closeFile(descriptor: number): void {
     // After these two errors, the descriptor does not belong to this file, and closing it again could close another
     // one. After any other error, the file is closed all the same.
     if (errorCode(cause) === undefined || errorCode(cause) === "EBADF") throw cause;
+  }
+}
+
+/** The name is gone at once. The system frees the blocks when the last descriptor closes, which takes long for a large file. */
+function removeLater(path: string): void {
+  const descriptor = fs.openSync(path, "r");
+  try {
+    fs.unlinkSync(path);
+  } finally {
+    // As in `closeFile`, a failure has no consequences.
+    fs.close(descriptor, () => undefined);
   }
 }
 

@@ -327,3 +327,13 @@ test("a log does not rotate during a sync, because only that sync may learn of i
   expect(done).toBe(true);
   expect(() => log.rotate([])).not.toThrow();
 });
+
+test("a trim stops when it has removed enough", () => {
+  const { log, files } = logOf([]);
+  for (const position of [1, 2, 3]) {
+    log.append(record(`record ${position}`), position);
+    log.rotate([]);
+  }
+  log.trim(3, 1);
+  expect(recovered(files.crash({ piece: () => 0, name: () => false })).records).toEqual(["record 2", "record 3"]);
+});

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { FileSnapshots, type StorageError } from "@synod/storage";
+import { FileSnapshots, StorageError } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
 
 const path = join("data", "0000000000000007.snapshot");
@@ -168,4 +168,20 @@ test("a snapshot that is abandoned during its commit does not come back", () => 
   expect(failure).toMatchObject({ reason: "io" });
   expect(store.latest()).toBeUndefined();
   expect(files.list("data")).toEqual([]);
+});
+
+test("a large snapshot is synced in parts, one at a time, and a failed part fails it", () => {
+  const files = new FaultyFiles();
+  const syncs: ((failure?: StorageError) => void)[] = [];
+  const open = files.open.bind(files);
+  files.open = (...given) => Object.assign(open(...given), { sync: (done: () => void) => void syncs.push(done) });
+  const store = new FileSnapshots("data", files);
+  const writer = store.begin(7);
+  for (let part = 0; part < 2; part++) writer.append(new Uint8Array(16 * 1024 * 1024));
+  const reports: unknown[] = [];
+  writer.commit((failure) => reports.push(failure));
+  expect([syncs.length, reports]).toEqual([1, []]);
+  const lost = new StorageError("io", "data", "a write was lost");
+  syncs[0]?.(lost);
+  expect([syncs.length, reports, store.latest()]).toEqual([1, [lost], undefined]);
 });
