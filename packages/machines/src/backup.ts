@@ -11,7 +11,7 @@ import { revokedKeys } from "./revoked-keys.ts";
 
 /**
  * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
- * they are increased by the same amount, and earlier ones count as compacted.
+ * they continue at that slot, and earlier ones count as compacted.
  *
  * @param slot the new slot; by default, the slot of the backup
  * @param isCurrent whether the store of an earlier release becomes current, as it does in a new cluster

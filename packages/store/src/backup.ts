@@ -51,7 +51,7 @@ export function* restoredParts(
   machine.restore(restOf(reader));
   if (isCurrent)
     store.apply(new ByteReader(Uint8Array.of(commandKind.upgrade)), new ByteWriter(), Math.max(1, slotOfBackup));
-  store.passOverRevisions(newSlot - slotOfBackup);
+  store.passOverRevisions(newSlot, newSlot - slotOfBackup);
   yield* replicaParts(machine, newSlot, noSessions, machine.snapshot()[Symbol.iterator]());
   return undefined;
 }

@@ -70,14 +70,17 @@ export class KeyValueMachine implements StateMachine {
   }
 
   /**
-   * Increases the revision of the store and its next lease id by this number, if it has revisions. A cluster that was
-   * restored from a backup needs this.
+   * Continues the revisions and lease ids of a restored store at its new slot, which comes from the clock. They grow at other
+   * rates than slots, so if they kept their distance from the slot, a second restore to another time could lower them.
+   *
+   * @param skippedSlots how far the new slot is after that of the backup
    */
-  passOverRevisions(count: number): void {
+  passOverRevisions(slot: number, skippedSlots: number): void {
     if (this.#store instanceof PlainStore) return;
     const { revisions } = this.#store.contents;
-    revisions.passOver(count);
-    revisions.leases.renewals += count;
+    const stepFrom = (number: number): number => (skippedSlots > 0 && number < slot ? slot - number : skippedSlots);
+    revisions.passOver(stepFrom(revisions.current));
+    revisions.leases.renewals += stepFrom(revisions.leases.renewals);
   }
 }
 

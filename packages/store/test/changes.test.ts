@@ -244,7 +244,7 @@ test("a restored store reuses no revision, and knows no revision that came after
     // The sessions of the old cluster keep their numbers to themselves, too.
     host.session = slot + 1;
     host.write(put("x/1", "c"));
-    const next = 3 + passedOver + 1;
+    const next = slot + 1;
     expect(host.changes(5, { slot: next, index: 0 })[0]?.changes).toEqual([`${next} x/1=c`]);
   }
 });

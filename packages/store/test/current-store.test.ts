@@ -212,8 +212,30 @@ test("an import into a store with data goes above both, and keeps the order of c
 test("a restored store grants no lease id that the original may have granted", () => {
   const store = new Store();
   store.grant();
-  store.machine.passOverRevisions(1e15);
+  store.machine.passOverRevisions(1e15, 1e15 - 1);
   expect(store.grant().id).toBeGreaterThan(10n ** 15n);
+});
+
+test("a second restore continues above the first, whichever times of the backup they take", () => {
+  const restored = (restoredSlot: number, { slot, writes }: { readonly slot: number; readonly writes: number }) => {
+    const store = new Store();
+    for (let count = 0; count < writes; count++) store.put("key", 1);
+    store.machine.passOverRevisions(restoredSlot, restoredSlot - slot);
+    return { revision: store.status().revision, lease: store.grant().id };
+  };
+  // Many writes may share a slot, and many slots may have no write.
+  const points = [
+    { slot: 1, writes: 1 },
+    { slot: 2, writes: 8 },
+    { slot: 1000, writes: 1 },
+  ];
+  const seconds = points.map((point) => restored(1e15 + 2, point));
+  for (const first of points.map((point) => restored(1e15, point))) {
+    for (const second of seconds) {
+      expect(second.revision).toBeGreaterThan(first.revision);
+      expect(second.lease).toBeGreaterThan(first.lease);
+    }
+  }
 });
 
 test("an import adds nothing to a revision that is complete, also after another client has written", () => {

@@ -240,8 +240,7 @@ test("a cluster restored from a backup uses no revision that the old cluster may
   const restored = new Node();
   const slot = node.replica.appliedSlot + laterSlots;
   restored.replica.restore(withoutSessions(backup, "kv/1", slot), slot);
-  const passedOver = slot - (node.replica.appliedSlot - 2);
-  expect(restored.revision).toBe(revision + passedOver);
+  expect(restored.revision).toBe(slot);
   expect(restored.keys()).toEqual(["a", "b"]);
   const past = (query: ByteWriter): void => encodeRange(query, { key: bytes("a"), revision: revision + 1 });
   expect(() => restored.ask(past, readRangePage)).toThrow(/compacted/);
