@@ -15,3 +15,4 @@ export { requireKnown, type Known } from "./base/known-options.ts";
 export { JobClients } from "./jobs/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";
+export { membersIn } from "./status.ts";

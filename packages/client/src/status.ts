@@ -59,3 +59,11 @@ function leaderOf(reports: readonly RoleReport[]): number {
 function inOrder(one: RoleState, other: RoleState): number {
   return one.node - other.node || nodeRoles.indexOf(one.role) - nodeRoles.indexOf(other.role);
 }
+
+/** The newest members that a role reports; undefined in protocols that cannot change them. */
+export function membersIn(roles: readonly RoleState[]): readonly number[] | undefined {
+  const statuses = roles.flatMap(({ report }) => (report?.status["members"] ? [report.status] : []));
+  const ageOf = ({ membership, view }: RoleReport["status"]): number => Number(membership ?? view ?? 0);
+  const [newest] = statuses.sort((one, other) => ageOf(other) - ageOf(one));
+  return newest && String(newest["members"]).split(",").map(Number);
+}

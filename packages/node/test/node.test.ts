@@ -32,6 +32,16 @@ test("three nodes serve clients, continue without one, and bring it up to date w
   expect(await client.get("city", patient)).toBe("Vienna!!");
 });
 
+test("a store of an earlier release gets revisions without the nodes that were removed", async () => {
+  await using world = await newThreeNodes();
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  await cluster.remove(3, patient);
+  await nodes[2]?.close();
+  const range = { key: Buffer.from("city") };
+  await vi.waitFor(async () => expect(await cluster.client().range(range, patient)).toMatchObject({ count: 0 }), soon);
+});
+
 /** A node of a release without revisions, which therefore does not report that it supports them. */
 async function answerAsBefore({ text }: { readonly text: string }): Promise<string> {
   const { id } = Object(JSON.parse(text));

@@ -1,6 +1,7 @@
 /** Asks the nodes of a running cluster which certificates they show, trust and refuse. */
 import type { NodeCertificates } from "@synod/actors";
 import type { RemoteCluster } from "@synod/client";
+import { membersIn } from "@synod/client/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
 import { certificatesIn } from "@synod/transports/network/internal";
@@ -43,7 +44,7 @@ export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) 
 });
 
 export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {
-  const members = yield* attempt(() => membersOf(cluster));
+  const members = membersIn((yield* attempt(() => cluster.status())).roles) ?? [...cluster.nodes.keys()];
   const nodes = [...new Set([...members, ...cluster.nodes.keys()])].sort((one, other) => one - other);
   const answers = yield* Effect.promise(() => Promise.all(nodes.map((node) => reportOf(cluster, node))));
   const reports = answers.filter((answer) => typeof answer !== "string");
@@ -75,16 +76,6 @@ export function holderOf(certificate: X509Certificate): string {
   if (identity !== undefined) return "node" in identity ? `node ${identity.node}` : `client ${identity.client}`;
   const [, name = "a holder without a name"] = /^CN=(.+)$/m.exec(certificate.subject) ?? [];
   return name.replaceAll(/[^ -~]/g, "?").slice(0, 100);
-}
-
-/** The newest members that a node knows. In protocols that cannot change them, all nodes are members. */
-async function membersOf(cluster: RemoteCluster): Promise<readonly number[]> {
-  const statuses = (await cluster.status()).roles.flatMap(({ report }) =>
-    report?.status["members"] ? [report.status] : [],
-  );
-  const ageOf = ({ membership, view }: (typeof statuses)[number]): number => Number(membership ?? view ?? 0);
-  const [newest] = statuses.sort((one, other) => ageOf(other) - ageOf(one));
-  return newest === undefined ? [...cluster.nodes.keys()] : String(newest["members"]).split(",").map(Number);
 }
 
 /** Resolves with the reason if there is no report. */

@@ -21,7 +21,7 @@ import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
 import { MessageMemory } from "../messages/message-memory.ts";
 import { MulticastClient, requireMember } from "../messages/multicast.ts";
-import { clusterStatusOf, type ClusterStatus, type RoleState } from "../status.ts";
+import { clusterStatusOf, membersIn, type ClusterStatus, type RoleState } from "../status.ts";
 import { takeBackup } from "./backup.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
 import { whileCopying, type JoiningOptions } from "./joining.ts";
@@ -257,11 +257,13 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /**
-   * Rejects unless all nodes report an ability. An earlier release would refuse the commands that need it, and its state
-   * would differ.
+   * Rejects unless all members report an ability. An earlier release would refuse the commands that need it, and its state
+   * would differ. Nodes that have left stay known, and need not answer.
    */
   async #requireOfAll(ability: string): Promise<void> {
-    for (const node of this.#network.nodes) {
+    const { nodes } = this.#network;
+    const members = membersIn((await this.status()).roles) ?? nodes;
+    for (const node of new Set([...members, ...this.#network.reachable])) {
       const { abilities } = Object(await this.ask(node, "status"));
       if (Array.isArray(abilities) && abilities.includes(ability)) continue;
       throw new StoreError("noRevisions", 0, `node ${node} runs an earlier release`);
