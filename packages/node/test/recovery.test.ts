@@ -83,13 +83,31 @@ test("a damaged segment is named, and the later ones are still taken", async () 
     .map((name) => join(logOf(node), name))
     .find((path) => readFileSync(path).includes("lost"));
   writeFileSync(file ?? "", readFileSync(file ?? "", "latin1").replace("lost", "LOST"), "latin1");
-  const { findings } = await plan(node, await nodeWith(2));
+  const { findings } = await plan(node, await nodeWith(2, [accept(1, 1, "a")]));
   expect(findings).toMatchObject({
     isComplete: false,
     gaps: [[2, 2]],
     warnings: [expect.stringContaining(file ?? "")],
   });
   expect(findings.unconfirmed?.map(({ key }) => key)).toEqual(["a", "c"]);
+});
+
+test("folders in which no node has run are no quorum", async () => {
+  const { findings } = await plan(await nodeWith(1), await nodeWith(2), await nodeWith(3, [accept(1, 1, "a")]));
+  expect(findings).toMatchObject({ isComplete: false, lostNodes: [1, 2] });
+  expect(findings.warnings).toEqual([1, 2].map((node) => expect.stringContaining(`if node ${node} ran on a copy`)));
+});
+
+test("survivors from before an earlier recovery lack the writes since then", async () => {
+  const nodes = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2, [accept(1, 1, "a")])] as const;
+  const { backup, target, findings } = await plan(...nodes);
+  expect(findings).toMatchObject({ isComplete: true, isOutdated: false });
+  const latestGeneration = backup.restoredSlot + 1;
+  const { folders, generation } = await Effect.runPromise(writeNewCluster(backup, target, { latestGeneration }));
+  expect(generation).toBeGreaterThan(latestGeneration);
+  const again = await Effect.runPromise(planRecovery(target, { from: folders.flatMap(({ kept }) => kept ?? []) }));
+  expect(again.findings).toMatchObject({ isComplete: false, isOutdated: true });
+  expect((await plan(...nodes)).findings).toMatchObject({ isComplete: false, isOutdated: false, lostNodes: [1, 2] });
 });
 
 test("a survivor without the beginning of the state is refused", async () => {

@@ -25,12 +25,18 @@ function showPoint({ slot, revision }: Findings["confirmed"]): string {
   return revision === undefined ? `slot ${slot}` : `revision ${revision} (slot ${slot})`;
 }
 
-function showMissing({ isComplete, lostNodes, confirmed, gaps, skippedRequests }: Findings): readonly string[] {
+function showMissing(findings: Findings): readonly string[] {
+  const { isComplete, isOutdated, lostNodes, confirmed, gaps, skippedRequests } = findings;
   if (isComplete) return ["no acknowledged write is missing, because each had reached one of these nodes"];
   const where = lostNodes.length === 0 ? "were in damaged files" : `reached only node ${lostNodes.join(" and node ")}`;
   const ranges = gaps.map(([from, through]) => (from === through ? `${from}` : `${from} to ${through}`));
   return [
-    `may be missing: writes after ${showPoint(confirmed)} that ${where}`,
+    ...(isOutdated
+      ? ["missing: all writes since the last recovery or restore, because these survivors are from before it"]
+      : []),
+    ...(isOutdated && lostNodes.length === 0
+      ? []
+      : [`may be missing: writes after ${showPoint(confirmed)} that ${where}`]),
     ...(gaps.length === 0
       ? []
       : [

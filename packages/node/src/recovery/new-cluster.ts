@@ -20,12 +20,14 @@ import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
 import { nodeAt } from "./former-nodes.ts";
-import { nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
+import { readNodeFoldersIn } from "./node-folders.ts";
 import { foldersOf, keysOf, settingsOf, type Target } from "./target.ts";
 
 export interface NewClusterOptions {
   /** Further addresses of old nodes. The new cluster stops nodes that reappear there. */
   readonly former?: readonly string[];
+  /** The latest generation that is known from elsewhere than the data folders, which may be lost. */
+  readonly latestGeneration?: number;
   /** By default, nothing is written while a node of the old cluster runs. */
   readonly mayReplaceRunning?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -45,7 +47,7 @@ const maxFormer = 32;
 export const writeNewCluster = Effect.fnUntraced(function* (
   backup: Backup,
   target: Target,
-  { former: told = [], mayReplaceRunning = false, onProgress }: NewClusterOptions = {},
+  { former: told = [], latestGeneration = 0, mayReplaceRunning = false, onProgress }: NewClusterOptions = {},
 ) {
   const isPeer = "peer" in target;
   const nodes = isPeer ? [{ node: 1, data: target.peer.data }] : target.nodes;
@@ -62,7 +64,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   const former = [...new Set(known)].filter((each) => !each.includes(".invalid:")).slice(0, maxFormer);
   if (!mayReplaceRunning) yield* requireStopped(target, cluster, former);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
-  const latest = Math.max(0, ...old.map((each) => each.generation));
+  const latest = Math.max(latestGeneration, ...old.map((each) => each.generation));
   const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
@@ -97,9 +99,8 @@ const lockAndRead = Effect.fnUntraced(function* (data: string) {
     attempt(data, () => lockFolder(data)),
     (lock) => Effect.sync(() => lock.release()),
   );
-  const paths = yield* attempt(data, () => (finishSwap(data), nodeFoldersIn(data)));
-  const found = yield* Effect.forEach(paths, (path) => Effect.orElseSucceed(readNodeFolder(path), () => undefined));
-  return found.filter((each): each is NodeFolder => each !== undefined);
+  yield* attempt(data, () => finishSwap(data));
+  return yield* readNodeFoldersIn(data);
 });
 
 /** Clients learn the addresses from the nodes, and the configuration of a node that joined later lacks its own. */

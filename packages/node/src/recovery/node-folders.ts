@@ -13,6 +13,8 @@ export interface NodeFolder {
   readonly marker: Marker;
   readonly node: number;
   readonly generation: number;
+  /** Whether the node has heard of a later generation. */
+  readonly isReplaced: boolean;
   /** The addresses of the nodes that it has known, also in earlier generations. */
   readonly addresses: readonly string[];
   readonly revoked: readonly RevokedKey[];
@@ -33,10 +35,17 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
   const node = marker?.node;
   if (marker === undefined || node === undefined || marker.unfinished === true) return undefined;
   return yield* attempt(path, (): NodeFolder => {
-    const { generation = 0, former = [] } = readGeneration(path) ?? {};
+    const { generation = 0, former = [], isReplaced = false } = readGeneration(path) ?? {};
     const places = Object.values<unknown>(Object(readJson(readIfThere(join(path, "places.json")))));
     const addresses = [...places, ...former].filter((each) => readPlace(each) !== undefined).map(String);
     const revoked = readRevokedKeys(readJson(readIfThere(join(path, revokedFile))));
-    return { path, marker, node, generation: generation === "open" ? 0 : generation, addresses, revoked };
+    return { path, marker, node, generation: generation === "open" ? 0 : generation, isReplaced, addresses, revoked };
   });
+});
+
+/** The node folders in a data folder. A damaged one is left out. */
+export const readNodeFoldersIn = Effect.fnUntraced(function* (data: string) {
+  const paths = yield* attempt(data, () => nodeFoldersIn(data));
+  const found = yield* Effect.forEach(paths, (path) => Effect.orElseSucceed(readNodeFolder(path), () => undefined));
+  return found.filter((each): each is NodeFolder => each !== undefined);
 });

@@ -12,6 +12,7 @@ import type * as Scope from "effect/Scope";
 import { resolve } from "node:path";
 import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
 import type { NodeError } from "../node.ts";
+import { readNodeFoldersIn } from "./node-folders.ts";
 import { loadMachine, replay, revisionOf, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
 import { foldersOf, settingsOf, type Target } from "./target.ts";
@@ -31,6 +32,8 @@ export interface Findings extends Pick<Replayed, "confirmed" | "gaps" | "skipped
   readonly lostNodes: readonly number[];
   /** Whether every acknowledged write had reached one of the survivors. */
   readonly isComplete: boolean;
+  /** Whether the cluster was recovered or restored after the survivors last ran. */
+  readonly isOutdated: boolean;
   /** The end of the recovered state, with the time of its last write that has one, in milliseconds since 1970. */
   readonly last: { readonly slot: number; readonly revision: number | undefined; readonly atMs: number | undefined };
   /** The changes of keys after `confirmed`; undefined if the store has no history of them. */
@@ -68,7 +71,7 @@ const examine = Effect.fnUntraced(function* (
   const warn = (warning: string): void => void warnings.push(warning);
   const named = from.map((folder) => resolve(folder));
   const folders = yield* findSurvivors(named.length > 0 ? named : foldersOf(target), named.length > 0, warn);
-  const [{ path, marker }] = folders;
+  const [{ path, marker, generation }] = folders;
   const { cluster, protocol, nodes } = marker;
   const { machine: own, machines } = settingsOf(target);
   const { name, version } = yield* loadMachineIdentity(own ?? keyValueModule);
@@ -101,17 +104,24 @@ const examine = Effect.fnUntraced(function* (
     catch: (cause) => new ConfigurationError({ message: `${path}: ${errorMessage(cause)}`, cause }),
   });
   const { membership } = memberships.latest;
-  const whole = survivors.filter(({ isDamaged }) => !isDamaged).map(({ node }) => node);
+  const voters = survivors.filter(({ hasRun }) => hasRun);
+  const whole = voters.filter(({ isDamaged }) => !isDamaged).map(({ node }) => node);
+  const replaced = (yield* Effect.forEach(foldersOf(target), readNodeFoldersIn)).flat();
+  const isOutdated =
+    folders.some(({ isReplaced }) => isReplaced) ||
+    replaced.some((each) => each.marker.cluster === cluster && each.generation > generation);
   const periods = memberships.periodsFrom(losses.confirmed.slot + 1).map((period) => period.membership);
   const slot = replica.appliedSlot;
   const marks = replica.machine instanceof StoreWithMachines ? replica.machine.marks : undefined;
   return {
     findings: {
-      ...{ cluster, ...losses, warnings },
+      ...{ cluster, ...losses, isOutdated, warnings },
       survivors: survivors.map((each) => ({ node: each.node, folder: each.path, lastSlot: each.log.log.highest })),
-      lostNodes: membership.members.filter((member) => !survivors.some(({ node }) => node === member)),
+      lostNodes: membership.members.filter((member) => !voters.some(({ node }) => node === member)),
       isComplete:
-        losses.gaps.length === 0 && periods.every((each) => isPhase1Quorum(each.quorums, membersAmong(each, whole))),
+        !isOutdated &&
+        losses.gaps.length === 0 &&
+        periods.every((each) => isPhase1Quorum(each.quorums, membersAmong(each, whole))),
       last: { slot, revision: revisionOf(replica), atMs: marks?.at(-1)?.atMs },
       unconfirmed: changesAfter(replica, losses.confirmed.revision),
     },

@@ -4,7 +4,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";
-import { errorMessage, lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { errorMessage, isThere, lockFolder, salvageLog, StorageError } from "@synod/storage";
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
@@ -14,6 +14,8 @@ import { nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.t
 export interface Survivor extends NodeFolder {
   readonly log: SurvivingLog;
   readonly isDamaged: boolean;
+  /** False for a folder as `synod init` or a recovery wrote it. Its node may have run on a copy. */
+  readonly hasRun: boolean;
   /** The folder of its snapshots. */
   readonly snapshots: string;
 }
@@ -71,18 +73,26 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
   const codec = newCodec<AnyMessage>(layout);
   const log = new SurvivingLog();
   let isDamaged = false;
+  // Earlier releases record no starts.
+  let hasRun = isThere(join(folder.path, `node-${folder.node}`, "starts.json"));
   salvageLog(
     join(acceptor.folder, "log"),
     acceptor.owner,
-    (record) => log.restore(asEntry(codec.decode(new ByteReader(record)) as Message)),
+    (record) => {
+      const entry = asEntry(codec.decode(new ByteReader(record)) as Message);
+      hasRun ||= entry.kind !== "Trim";
+      log.restore(entry);
+    },
     ({ message }) => {
       isDamaged = true;
       log.lose();
       warn(`a part of a log is lost: ${message}`);
     },
   );
+  if (!hasRun) warn(`no node has run in ${folder.path}; if node ${folder.node} ran on a copy, name that with --from`);
   return {
     ...folder,
+    hasRun,
     log,
     isDamaged,
     snapshots: join(roleFolder(cluster, folder.node, "learner").folder, "snapshots"),
