@@ -32,7 +32,7 @@ export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
   const client = cluster.client();
   const spans = async () => spansOf(await (await openArchive(backup)).catalog());
   return {
-    ...{ node, start, cluster, client, notices, spans, backup },
+    ...{ dir, node, start, cluster, client, notices, spans, backup },
     /** Resolves with the present revision, when that can be restored. */
     async backedUp(): Promise<number> {
       const revision = (await client.revision()) - 1;

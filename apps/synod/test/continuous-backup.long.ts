@@ -1,4 +1,4 @@
-import { globSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
@@ -48,6 +48,10 @@ test(
     expect(await restored({ revision: before + 2 }, ...keys)).toEqual(["Vienna", "1", "2"]);
     expect(await restored({}, ...keys)).toEqual([undefined, "1", "2"]);
     await expect(restored({ revision: end + 1 })).rejects.toThrow(`the backup ends before revision ${end + 1}`);
+    // The clock of the machine that restores is behind all later writes.
+    const clock = vi.spyOn(Date, "now").mockReturnValue(beforeMs);
+    const early = await restored({ atMs: beforeMs }, ...keys).finally(() => clock.mockRestore());
+    expect(early).toEqual(["Vienna", undefined, undefined]);
     await expect(restored({ atMs: 1 })).rejects.toThrow("the backup begins later");
     expect((await backup("list")).stdout).toMatch(new RegExp(`^cluster .*\n  from .* to .* \\(revision ${end}\\)\n$`));
     expect(filesOf("*/*/*.{log,part}").filter((path) => readFileSync(path).includes("Vienna"))).toEqual([]);
@@ -129,4 +133,17 @@ test("a target that fails is reported, and the backup continues afterwards", { t
   await world.backedUp();
   expect(await world.spans()).toHaveLength(2);
   expect(await restored({}, "state")).toEqual(["restarted"]);
+
+  // The operator names the wrong backup.
+  const other = await backedUpNode({ backup: join(newFolder(), "backup") });
+  const config = join(other.dir, "client", "synod.yaml");
+  const prefix = ["restore-prefix", "state", "--revision", String(buffered), "--from", target, "--config", config];
+  expect((await runHere([...prefix, "--yes"])).stderr).toContain("has the backup of another cluster");
+  expect(await runHere([...prefix, "--yes", "--source", world.cluster.name])).toMatchObject({ code: 0 });
+  expect(await other.client.get("state")).toBe("buffered");
+  mkdirSync(join(target, `${world.cluster.name}.17`));
+  const whole = ["backup", "restore", "--backup", target, "--source", world.cluster.name, "--dir", other.dir];
+  const { stdout } = await runHere([...whole, "--dry-run"]);
+  expect(stdout).toContain(`its writes since then are in --source ${world.cluster.name}.17`);
+  expect(stdout).toContain(`the nodes belong to ${other.cluster.name}`);
 });

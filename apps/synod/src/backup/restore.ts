@@ -4,12 +4,13 @@ import {
   BackupError,
   foldersOf,
   openArchive,
+  openArchives,
   readBackup,
   replay,
   spansOf,
   writeNewCluster,
 } from "@synod/node/internal";
-import type { Span, Target } from "@synod/node/internal";
+import type { Archive, Span, Target } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
@@ -62,18 +63,24 @@ export const restoreCommand = Command.make(
     const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
-    const found = yield* working(async (work) => {
+    const { latestGeneration, ...found } = yield* working(async (work) => {
       const archive = await openArchive(backup, Option.getOrUndefined(given.source));
+      const all = await openArchives(backup);
       const catalog = await archive.catalog();
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
       if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
       const { point, problems } = replayed;
-      return { source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems };
+      return {
+        ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
+        warnings: doubtsAbout(archive, all, target),
+        latestGeneration: Math.max(...all.map(({ generation }) => generation)),
+      };
     });
     yield* tell([...showFound(found), ...(target === undefined ? [] : showPlan(target))]);
-    const made = target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target);
+    const made =
+      target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, latestGeneration);
     if (given.isDryRun) yield* tell(["nothing was written, because of --dry-run"]);
     else if (target !== undefined && made !== undefined) yield* tell([...showKept(made), showNext(target)]);
     else yield* tell([`wrote ${output}`, `next: npx synod init --snapshot ${output}`]);
@@ -109,10 +116,22 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
   return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
 }
 
-function writeFolders(file: string, target: Target) {
+/** Signs that the operator has named the wrong backup. */
+function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target | undefined): readonly string[] {
+  const doubts = all
+    .filter(({ cluster, generation }) => cluster === archive.cluster && generation > archive.generation)
+    .map(
+      ({ name }) => `the cluster was restored or recovered later, and its writes since then are in --source ${name}`,
+    );
+  const cluster = target !== undefined && "nodes" in target ? target.nodes[0].cluster : archive.cluster;
+  if (cluster === archive.cluster) return doubts;
+  return [...doubts, `this is the backup of the cluster ${archive.cluster}, and the nodes belong to ${cluster}`];
+}
+
+function writeFolders(file: string, target: Target, latestGeneration: number) {
   return showing((onProgress) =>
     readBackup(file).pipe(
-      Effect.flatMap((backup) => writeNewCluster(backup, target, { onProgress })),
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, onProgress })),
       Effect.scoped,
       Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
     ),
@@ -124,12 +143,14 @@ interface Found {
   readonly point: Span["to"];
   readonly end: Span["to"];
   readonly problems: readonly string[];
+  readonly warnings: readonly string[];
 }
 
-function showFound({ source, point, end, problems }: Found): readonly string[] {
+function showFound({ source, point, end, problems, warnings }: Found): readonly string[] {
   const isEnd = point.slot >= end.slot && point.revision >= end.revision;
   return [
-    ...problems.map((problem) => `warning: ${problem}; other files were used in its place`),
+    ...problems.map((problem) => `warning: ${problem}; the restored state does not need it`),
+    ...warnings.map((warning) => `warning: ${warning}`),
     `the restored state is that of ${showPoint(point)}, from ${source}`,
     isEnd
       ? "lost: all later writes, if there were any; this is the end of the backup"

@@ -1,7 +1,7 @@
 /** The keys of a prefix as of a time or a revision, from a continuous backup. */
 import { pagesOf } from "@synod/client/internal";
 import type { KeyRange, KeyRecord } from "@synod/machines";
-import { openArchive, readingVariables, replay } from "@synod/node/internal";
+import { BackupError, openArchive, readingVariables, replay } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
@@ -27,11 +27,12 @@ export interface AskedBackup {
   readonly settings: Parameters<typeof configOf>[0];
 }
 
-/** Undefined without `--from`. */
+/** Undefined without `--from`. @param cluster the name of the running cluster */
 export const fromBackup = Effect.fnUntraced(function* (
   { from, source: name, settings }: AskedBackup,
   range: KeyRange,
   goal: Point,
+  cluster: string,
 ): Effect.fn.Return<Records | undefined, ProgramError> {
   if (Option.isNone(from)) {
     const [given] = Object.entries({ ...settings, source: name }).filter(([, flag]) => Option.isSome(flag));
@@ -39,9 +40,14 @@ export const fromBackup = Effect.fnUntraced(function* (
     return undefined;
   }
   const { backup, ...code } = yield* configOf({ ...settings, backup: from }, undefined);
-  const { store, point, about, problems } = yield* working(async (work) =>
-    replay(await openArchive(backup, Option.getOrUndefined(name)), { ...code, ...work, goal }),
-  );
+  const { store, point, about, problems } = yield* working(async (work) => {
+    const archive = await openArchive(backup, Option.getOrUndefined(name));
+    if (Option.isSome(name) || archive.cluster === cluster) return replay(archive, { ...code, ...work, goal });
+    // The restore would delete all keys of the prefix that the other cluster lacks.
+    throw new BackupError(
+      `${backup.target} has the backup of another cluster than ${cluster}; to use it anyway, add --source ${archive.name}`,
+    );
+  });
   if (store?.revisions === undefined) {
     return yield* new ProgramError({ message: `${backup.target} has no store with revisions at that point` });
   }

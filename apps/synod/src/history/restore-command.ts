@@ -56,7 +56,8 @@ interface Restore {
 const restorePrefix = Effect.fnUntraced(function* (asked: Asked) {
   const restore = yield* open(asked);
   const saved = yield* attempt(() => savedPlan(restore));
-  const backedUp = saved ? undefined : yield* fromBackup(asked, keyRangeOf({ prefix: restore.prefix }), restore.point);
+  const range = keyRangeOf({ prefix: restore.prefix });
+  const backedUp = saved ? undefined : yield* fromBackup(asked, range, restore.point, restore.cluster.name);
   const plan = saved ?? (yield* attempt(() => explained(restore.cluster, newPlan(restore, backedUp))));
   restore.show("");
   const report = (text: string, outcome?: Outcome) =>

@@ -63,6 +63,11 @@ export class Archive {
     return this.name.replace(/\.\d+$/, "");
   }
 
+  /** The slot at which its cluster was restored or recovered; 0 if it never was. */
+  get generation(): number {
+    return Number(this.name.slice(this.cluster.length + 1));
+  }
+
   show(name = ""): string {
     return this.#target.show(name === "" ? this.name : this.#path(name));
   }

@@ -121,6 +121,8 @@ class Replay {
   readonly #store: ReplayedStore | undefined;
   readonly #problems: string[];
   readonly #nowMs = Date.now();
+  /** The last slot of the last file that ends before the time of the goal. */
+  readonly #earlySlot: number;
   /** The latest time of all that was applied. */
   #atMs: number;
 
@@ -137,6 +139,8 @@ class Replay {
     this.#begun = begun;
     this.#store = machine instanceof ReplayedStore ? machine : undefined;
     this.#problems = begun.problems;
+    this.#earlySlot =
+      catalog.logs.findLast(({ last }) => last.atMs <= (options.goal?.atMs ?? Infinity))?.last.slot ?? 0;
     this.#atMs = begun.snapshot.atMs;
   }
 
@@ -190,8 +194,9 @@ class Replay {
     const { replica } = this.#begun;
     for (const { slot, atMs, value } of recordsOf(log.first, records)) {
       if (slot <= replica.appliedSlot) continue;
-      // The time of a clock that was far ahead must not hide all later slots.
-      if (atMs > goalMs && atMs <= this.#nowMs) return true;
+      // The time of a node's clock that was far ahead must not hide later slots that are early enough. If there are
+      // none, it may as well be this machine's clock that is behind.
+      if (atMs > goalMs && (atMs <= this.#nowMs || slot > this.#earlySlot)) return true;
       // A change of members is no entry for a replica, which skips it.
       replica.apply(slot, value, () => undefined);
       if (atMs <= this.#nowMs) this.#atMs = Math.max(this.#atMs, atMs);
