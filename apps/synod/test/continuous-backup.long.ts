@@ -71,6 +71,10 @@ test(
     expect(await without()).toContain("is encrypted; name its secret with --backup-key-file");
     expect(await without("--backup-key-file", keyFile)).toContain("name the modules of the nodes with --machines");
 
+    expect((await backup("restore", "--output", keyFile)).stderr).toContain(`${keyFile} exists, and is not a backup`);
+    for (const data of [world.dir, join(world.dir, "node1")])
+      expect((await backup("restore", "--data", data)).stderr).toContain(`${data} does not belong to a peer`);
+
     const lost = filesOf(`log/*/*-r${before + 3}-*.log`)[0] ?? expect.unreachable();
     const expectOffer = async (what: string): Promise<void> => {
       const { code, stderr } = await backup("restore", "--output", output);

@@ -16,10 +16,11 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
+import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
-import { ProgramError } from "@synod/cli/failure";
+import { ProgramError, readInput } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { showing } from "../recover/command.ts";
@@ -57,6 +58,7 @@ export const restoreCommand = Command.make(
     const output = Option.getOrUndefined(given.output);
     if (goal.atMs !== undefined && goal.revision !== undefined)
       return yield* new ProgramError({ message: "expected --time or --revision, got both" });
+    if (output !== undefined) yield* requireReplaceable(output);
     const tell = (lines: readonly string[]) => (given.json ? Effect.void : print(lines.join("\n")));
     const target = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
     const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, target));
@@ -102,6 +104,14 @@ export const restoreCommand = Command.make(
     },
   ]),
 );
+
+/** A slip must not destroy another file, such as the key of the backup. */
+const requireReplaceable = Effect.fnUntraced(function* (path: string) {
+  const found = yield* readInput(path, () => statSync(path, { throwIfNoEntry: false }));
+  if (found?.isFile() !== true || found.size === 0) return;
+  const message = `${path} exists, and is not a backup that could be replaced; name another file with --output`;
+  yield* Effect.mapError(Effect.scoped(readBackup(path)), () => new ProgramError({ message }));
+});
 
 async function makeFolder(path: string): Promise<string> {
   await mkdir(path, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {

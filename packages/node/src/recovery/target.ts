@@ -53,8 +53,8 @@ export const loadTarget = Effect.fnUntraced(function* ({
     const { sound, faults } = check(nodeFields, settings);
     const { data, machine, machines, tls } = draftOf(sound, settings);
     yield* failWithAll(data === undefined ? faults : misspelt);
-    if (isThere(join(data ?? "", "cluster.json")))
-      return yield* refuse(`${data} does not belong to a peer; name the configuration of its node with --config`);
+    if (["cluster.json", "node.yaml", "node1"].some((name) => isThere(join(data ?? "", name))))
+      return yield* refuse(`${data} does not belong to a peer; name nodes from synod init with --dir or --config`);
     return { peer: { data: data ?? "", machine, machines, ...(tls && { tls }) } };
   }
   const first = yield* loadNodeConfig(sources);
