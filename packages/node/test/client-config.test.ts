@@ -62,7 +62,10 @@ test.each([
     'synod.yaml:1: endpoints: expected HOST:PORT of some nodes, such as 10.0.0.1:4400,10.0.0.2:4400; got "a:1,b"',
   ],
   [`endpoints:\n  - a:1\n  - http://b:1\n${tls}`, "synod.yaml:3: endpoints.1: expected HOST:PORT"],
-  [endpoints, "synod.yaml: tls: missing; expected authority, certificate and key, or plain"],
+  [
+    endpoints,
+    "synod.yaml: tls: missing; expected authority, certificate and key (or --secret-file for peers), or plain",
+  ],
   [
     `${endpoints}\ntls: { authority: authority.pem }`,
     "synod.yaml:2: tls.certificate: missing; expected the file of the client's certificate, or a token",

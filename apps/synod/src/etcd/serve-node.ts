@@ -63,8 +63,7 @@ export const serveNode = Effect.fnUntraced(function* (
   const secured = (): TlsOptions | undefined => shown && { ...tls, ...tlsOptionsOf(shown) };
   const cluster = yield* Effect.acquireRelease(reach(node, own), (reached) => Effect.promise(() => reached.close()));
   const source = sourceOf(cluster, node, peer, maxLearners);
-  while (peer !== undefined && !(yield* Effect.promise(() => mayServe(node, source))))
-    yield* Effect.sleep(joiningPause);
+  while (!(yield* Effect.promise(() => mayServe(node, source)))) yield* Effect.sleep(joiningPause);
   const probes = new Probes(cluster);
   const clients = yield* Effect.acquireRelease(
     Effect.sync(() => new ClientJudge(node, own, shown)),
@@ -126,13 +125,16 @@ function sourceOf(cluster: RemoteCluster, node: Node, peer?: PeerOfNode, maxLear
 }
 
 /**
- * A new node could pass calls on before it votes. But `etcdctl endpoint health` would then call it healthy, and an operator
+ * A new or returned node could pass calls on before it votes. But `etcdctl endpoint health` would then call it healthy, and an operator
  * would stop the next member, which the majority still needs. Only a learner must answer earlier, to be promoted.
  */
 async function mayServe(node: Node, source: ClusterSource): Promise<boolean> {
+  const { isPeer, protocol } = node.config;
+  if (isPeer !== true && protocol !== "cheap") return true;
   const seen = await observationOf(node);
-  if (hasJoined(seen)) return true;
-  const { commitPoint = 0 } = statusOf(seen, "proposer");
+  const { leader, commitPoint = 0 } = statusOf(seen, "proposer");
+  // With a witness, only a leader can tell a machine that it was removed while it was down.
+  if (hasJoined(seen)) return isPeer === true || leader !== 0;
   // Before the first heartbeat it knows only the first members, and may take itself for a learner.
   return commitPoint !== 0 && (await source.view()).isLearner === true;
 }

@@ -43,7 +43,7 @@ const clientFields = {
       key: Schema.optional(text("expected the file of the certificate's key")),
       crl: Schema.optional(text("expected the file with the lists of revoked certificates")),
     }),
-    "authority, certificate and key",
+    "authority, certificate and key (or --secret-file for peers)",
   ),
   token: Schema.optional(text("expected the secret of a token")),
 } as const;

@@ -41,7 +41,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   return undefined;
 }
 
-/** Whether the node of a peer is a member that the others can rely on. This needs no leader. */
+/** Whether the node is a member that the others can rely on. This needs no leader. */
 export function hasJoined(seen: Observation): boolean {
   return "members" in statusOf(seen, "proposer") && standingIn(seen) === "member";
 }

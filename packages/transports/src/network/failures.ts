@@ -28,7 +28,8 @@ const certificates: Words = {
 /** @param code Node's code for the problem */
 export function describeCertificate(code: string): string {
   return (
-    certificates[code] ?? `a certificate signed by another authority (${code}): does it belong to another cluster?`
+    certificates[code] ??
+    `a certificate signed by another authority (${code}): does it belong to another cluster, or have another secret?`
   );
 }
 
