@@ -15,6 +15,14 @@ export const minSecretLength = 16;
  * @throws RangeError if a secret is too short, or is not text
  */
 export function keysFromSecret(secrets: string | Uint8Array, hosts: readonly string[] = []): TlsKeys & CertifiedKey {
+  const [first, ...others] = readSecrets(secrets);
+  const signer = authorityFrom(first);
+  const authority = [signer, ...others.map(authorityFrom)].map(({ certificate }) => certificate).join("");
+  return { authority, ...newPeerCertificate(signer, ["localhost", ...hosts]) };
+}
+
+/** Checks the secrets without the slow derivation of their keys. @throws RangeError */
+export function readSecrets(secrets: string | Uint8Array): readonly [string, ...string[]] {
   const text = typeof secrets === "string" ? secrets : decodeText(secrets);
   // Such a text would give other keys than the file gives to the peers.
   if (text.includes("\0"))
@@ -31,9 +39,7 @@ export function keysFromSecret(secrets: string | Uint8Array, hosts: readonly str
       `expected a secret of at least ${minSecretLength} characters; make one with: openssl rand -base64 32`,
     );
   }
-  const signer = authorityFrom(first);
-  const authority = [signer, ...others.map(authorityFrom)].map(({ certificate }) => certificate).join("");
-  return { authority, ...newPeerCertificate(signer, ["localhost", ...hosts]) };
+  return [first, ...others];
 }
 
 function authorityFrom(secret: string): CertifiedKey {

@@ -7,7 +7,7 @@ import * as Schema from "effect/Schema";
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { checkCertificateFiles } from "../certificates/certificate-files.ts";
-import { keysFromSecret } from "../certificates/secret.ts";
+import { readSecrets } from "../certificates/secret.ts";
 import { defaultPort } from "../peers/own-place.ts";
 import { conflictsOf } from "./conflicts.ts";
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
@@ -127,7 +127,7 @@ function* keyConflicts(tls: PeerConfig["tls"] | undefined, hasBoth: boolean): Ge
     return;
   }
   try {
-    keysFromSecret("secret" in tls ? tls.secret : readTextFile(tls.secretFile));
+    readSecrets("secret" in tls ? tls.secret : readTextFile(tls.secretFile));
   } catch (cause) {
     yield "secret" in tls ? [["secret"], showCause(cause)] : [["secretFile"], `${tls.secretFile}: ${showCause(cause)}`];
   }
