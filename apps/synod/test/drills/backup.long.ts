@@ -56,7 +56,9 @@ test(
     });
     expect(said).toContain("lost: all later writes");
     await load.expectIn(load.cluster, lostMs - 5000);
-    expect(await load.cluster.clientOf(account).pay(2, { deadlineMs })).toBe(7);
+    // The first write of a session from before the restore may fail.
+    await using cluster = await drill.connect();
+    expect(await cluster.clientOf(account).pay(2, { deadlineMs })).toBe(7);
 
     // The restored cluster has a backup of its own.
     await load.advance();
