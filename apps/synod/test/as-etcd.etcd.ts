@@ -4,7 +4,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { EtcdMembers, eventually, main, run } from "./etcd-members.ts";
+import { EtcdMembers, eventually, run } from "./etcd-members.ts";
+import { program } from "./program.ts";
 
 const timeout = 600_000;
 
@@ -268,9 +269,7 @@ test("on the data of etcd, it prints commands that import it", { timeout }, asyn
   expect(await members.start("refused", flags)).toBe(1);
   const [move = "", copy = ""] = members.logs.get("refused")?.match(/^ +\S.*$/gm) ?? [];
   const shell = (line: string) =>
-    run("sh", ["-c", `synod() { "$NODE" --conditions=@synod/source "$MAIN" "$@"; }; ${line}`], {
-      env: { ...process.env, NODE: process.execPath, MAIN: main },
-    });
+    run("sh", ["-c", `synod() { "${[process.execPath, ...program()].join('" "')}" "$@"; }; ${line}`]);
   await shell(move);
   void members.start("synod", flags);
   await eventually(() => members.etcdctl(url, "endpoint health"));

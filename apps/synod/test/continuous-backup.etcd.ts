@@ -15,7 +15,7 @@ const [accessKey, secretKey] = ["tester", "a-secret-of-the-test"];
 
 /** Returns a function that ends the server. */
 async function serve(folder: string, port: number): Promise<() => Promise<void>> {
-  const flags = ["--addr", `127.0.0.1:${port}`, "--auth-key", `${accessKey},${secretKey}`, "--dir-cache-time", "0s"];
+  const flags = ["--addr", `127.0.0.1:${port}`, "--auth-key", `${accessKey},${secretKey}`, "--dir-cache-time", "1s"];
   const own = ["--config", join(newFolder(), "rclone.conf"), "--cache-dir", newFolder()];
   const server = spawn("rclone", ["serve", "s3", folder, ...flags, ...own], { stdio: "ignore" });
   await once(server, "spawn");
@@ -68,7 +68,8 @@ test(
 
     const part = globSync(join(folder, "**/000001.part")).sort().at(-1) ?? expect.unreachable();
     rmSync(part);
-    expect((await backup("verify")).stderr).toContain(`s3://${relative(folder, part)} is missing`);
+    const missing = `s3://${relative(folder, part)} is missing`;
+    await vi.waitFor(async () => expect((await backup("verify")).stderr).toContain(missing), patiently);
     const other = await runHere(["backup", "list", "--backup", "s3://other", "--backup-endpoint", endpoint]);
     expect(other.stderr).toContain("there is no such bucket");
     vi.stubEnv("AWS_SECRET_ACCESS_KEY", "another secret");

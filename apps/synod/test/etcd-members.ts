@@ -4,12 +4,11 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { onTestFinished, vi } from "vitest";
+import { program } from "./program.ts";
 
 export const run = promisify(execFile);
-export const main = fileURLToPath(new URL("../src/main.ts", import.meta.url));
 export const eventually = <Result>(check: () => Result | Promise<Result>): Promise<Result> =>
   vi.waitFor(check, { timeout: 120_000, interval: 500 });
 
@@ -19,7 +18,7 @@ export class EtcdMembers {
   readonly #running = new Map<string, ChildProcess>();
 
   constructor() {
-    symlinkSync(main, this.path("etcd"));
+    symlinkSync(program().at(-1) ?? "", this.path("etcd"));
     onTestFinished(async ({ task }) => {
       await Promise.all([...this.#running.keys()].map((name) => this.stop(name)));
       if (task.result?.state === "fail") console.error([...this.logs].map((log) => log.join(":\n")).join("\n"));
@@ -33,7 +32,7 @@ export class EtcdMembers {
 
   /** Resolves with the exit code. */
   async start(name: string, flags: readonly string[], variables = {}): Promise<unknown> {
-    const child = spawn(process.execPath, ["--conditions=@synod/source", this.path("etcd"), ...flags], {
+    const child = spawn(process.execPath, [...program().slice(0, -1), this.path("etcd"), ...flags], {
       env: { ...process.env, ...variables },
       stdio: ["ignore", "ignore", "pipe"],
     });
