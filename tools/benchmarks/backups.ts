@@ -1,32 +1,30 @@
-/**
- * Writes the section about backups in docs/benchmarks.md: what a continuous backup costs three nodes, and the time and
- * memory of each step for a large store. The arguments are the size of the store in MB, and the seconds of each load.
- */
+/** What a continuous backup costs three nodes, and the time and memory of each step for a large store. */
 import { connect, type KeyValueClient } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
-import { grouped, writeFigures } from "./figures.ts";
-import { root } from "./workspace.ts";
+import { table } from "./page.ts";
+import { synod as program } from "./programs.ts";
+import { inTurns, rounded, showProgress, withSpread } from "./series.ts";
 
-const [megabytes = 1000, loadSeconds = 15] = process.argv.slice(2).map(Number);
-const keys = megabytes * 1000;
+const keys = 1_000_000;
+const loadSeconds = 12;
 const value = randomBytes(1000);
 const deadlineMs = 600_000;
-const folder = mkdtempSync(join(tmpdir(), "synod-backup-benchmark-"));
-const program = join(root, "apps/synod/bin/synod.js");
+const folder = join(tmpdir(), `synod-backup-benchmark-${process.pid}`);
 const backupFlags = ["--backup", "backup", "--backup-key-file", "key"];
 /** Makes a command report its peak memory, in KiB. */
 const peakProbe = "data:text/javascript,process.on('exit',()=>console.error(process.resourceUsage().maxRSS))";
 
 async function synod(...words: readonly string[]): Promise<{ seconds: number; peakBytes: number }> {
+  showProgress(`synod ${words.join(" ")}`);
   const since = performance.now();
   const { stderr } = await promisify(execFile)(process.execPath, ["--import", peakProbe, program, ...words], {
     cwd: folder,
@@ -81,7 +79,7 @@ async function put(
   const caller = async (): Promise<void> => {
     for (let key = next(count); key !== undefined; key = next(count)) {
       count += 1;
-      await client.put(key, bytes);
+      await client.put(key, bytes, { deadlineMs });
     }
   };
   await Promise.all(Array.from({ length: 256 }, caller));
@@ -99,11 +97,13 @@ async function throughput({ client }: Running): Promise<number> {
   return load(loadSeconds);
 }
 
-const median = (values: number[]): number => values.toSorted((one, other) => one - other)[values.length >> 1] ?? NaN;
-const row = (step: string, { seconds, peakBytes }: { seconds: number; peakBytes: number }): string =>
-  `| ${step} | ${seconds.toFixed(1)} | ${grouped(Math.round(peakBytes / 1e6))} | ${(peakBytes / 1e6 / megabytes).toFixed(2)} |`;
+const row = (step: string, { seconds, peakBytes }: { seconds: number; peakBytes: number }): readonly string[] => [
+  step,
+  seconds.toFixed(0),
+  rounded(peakBytes / 1e6),
+];
 
-try {
+async function measure(): Promise<readonly string[]> {
   writeFileSync(join(folder, "key"), randomBytes(32).toString("base64"));
   const hosts = (await freePorts(3)).flatMap((port, index) => ["--host", `${index + 1}=127.0.0.1:${port}`]);
   await synod("init", "--dir", "D", ...hosts);
@@ -113,48 +113,53 @@ try {
     await synod("snapshot", "single", "--config", "D/client/synod.yaml");
     rmSync(join(folder, "single"));
   });
-  const [without, withBackup]: [number[], number[]] = [[], []];
-  let first: { seconds: number; peakBytes: number } | undefined;
-  let plainBytes: number | undefined;
-  // In turns, so that a change of the machine's speed affects both.
-  for (let round = 0; round < 3; round++) {
-    rmSync(join(folder, "backup"), { recursive: true, force: true });
-    await withNodes([], async (running) => {
-      await running.client.count();
-      plainBytes ??= running.peakBytes();
-      without.push(await throughput(running));
+  const [without = [], withBackup = []] = await inTurns([false, true], (hasBackup) => {
+    if (hasBackup) rmSync(join(folder, "backup"), { recursive: true, force: true });
+    const since = performance.now();
+    return withNodes(hasBackup ? backupFlags : [], async (running) => {
+      await (hasBackup ? running.logged("has backed up a snapshot") : running.client.count("", { deadlineMs }));
+      const start = { seconds: (performance.now() - since) / 1000, peakBytes: running.peakBytes() };
+      return { ...start, rate: await throughput(running) };
     });
-    await withNodes(backupFlags, async (running) => {
-      const since = performance.now();
-      await running.logged("has backed up a snapshot");
-      first ??= { seconds: (performance.now() - since) / 1000, peakBytes: running.peakBytes() };
-      withBackup.push(await throughput(running));
-      // Verifying needs a comparison after the snapshot, and large states are compared about once a minute.
-      for (let left = round === 2 ? 20 : 0; left > 0; left--) {
-        const [verified] = await Promise.allSettled([synod("backup", "verify", ...backupFlags)]);
-        left = verified.status === "fulfilled" ? 0 : await setTimeout(10_000, left);
-      }
-    });
-  }
-  const verified = await synod("backup", "verify", ...backupFlags);
+  });
+  const verified = await withNodes(backupFlags, untilVerified);
   for (const node of [1, 2, 3]) rmSync(join(folder, `D/node${node}/data`), { recursive: true });
   const restored = await synod("backup", "restore", "--dir", "D", ...backupFlags);
-  const count = await withNodes([], ({ client }) => client.count("key/"));
-  if (count !== keys || first === undefined) throw new Error(`the restored cluster has ${count} of ${keys} keys`);
-  const rates = (values: number[]): string => values.map((each) => grouped(Math.round(each))).join(", ");
-  const lines = [
-    `| a store of ${grouped(megabytes)} MB | seconds | peak memory, MB | times the store |`,
-    "| --- | ---: | ---: | ---: |",
-    row("the first snapshot in the backup; memory of the largest node", first),
-    row("`synod backup verify`", verified),
-    row("`synod backup restore` to three data folders", restored),
+  const count = await withNodes([], ({ client }) => client.count("key/", { deadlineMs }));
+  const [[plain], [first]] = [without, withBackup];
+  if (count !== keys || !plain || !first) throw new Error(`the restored cluster has ${count} of ${keys} keys`);
+  const [before, after] = [without, withBackup].map((runs) => withSpread(runs.map(({ rate }) => rate)));
+  return [
+    ...table(
+      ["a store of 1,000 MB", "seconds", "peak memory, MB"],
+      [
+        row("a node starts without a backup", plain),
+        row("a node starts, and backs up its first snapshot", first),
+        row("`synod backup verify`", verified),
+        row("`synod backup restore` to three data folders", restored),
+      ],
+    ),
     "",
-    `Without a backup, the largest node had ${grouped(Math.round((plainBytes ?? NaN) / 1e6))} MB after its start.`,
-    `Puts of 100 bytes in a second: ${rates(without)} without the backup, and ${rates(withBackup)} with it.`,
-    `The median with it is ${Math.round((100 * median(withBackup)) / median(without))} % of that without.`,
+    `Puts of 100 bytes per second: ${before} without the backup, and ${after} with it.`,
   ];
-  console.log(lines.join("\n"));
-  writeFigures("backup-benchmark.ts", lines);
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+}
+
+/** Verifying needs a comparison after the snapshot, and large states are compared about once a minute. */
+async function untilVerified(): ReturnType<typeof synod> {
+  for (const until = Date.now() + deadlineMs; ; await setTimeout(10_000)) {
+    try {
+      return await synod("backup", "verify", ...backupFlags);
+    } catch (failure) {
+      if (Date.now() > until) throw failure;
+    }
+  }
+}
+
+export async function backups(): Promise<readonly string[]> {
+  mkdirSync(folder);
+  try {
+    return await measure();
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }

@@ -13,8 +13,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { mustRun } from "./command.ts";
-import { grouped } from "./figures.ts";
+import { mustRun } from "../command.ts";
+import { rounded } from "./series.ts";
 
 /** The calls of a queue that are measured. `work` returns when this many jobs are completed and the server has confirmed it. */
 interface Contender {
@@ -119,7 +119,7 @@ async function compare(folder: string, rounds: number): Promise<void> {
     const medians = [1, 0].flatMap((phase) =>
       runs.map((each) => each.map((run) => run[phase] ?? 0).toSorted((one, other) => one - other)[rounds >> 1] ?? 0),
     );
-    console.log(`| ${[concurrency, ...medians.map((median) => grouped(Math.round(median)))].join(" | ")} |`);
+    console.log(`| ${[concurrency, ...medians.map((median) => rounded(Math.round(median)))].join(" | ")} |`);
   }
   for (const each of contenders) await each.close();
 }

@@ -1,0 +1,89 @@
+/** Synod and etcd under the loads of etcd's own program `benchmark`. */
+import { setTimeout } from "node:timers/promises";
+import { barChart } from "./chart.ts";
+import { table, writePicture } from "./page.ts";
+import { buildEtcd } from "./programs.ts";
+import { inTurns, median, showProgress, withSpread } from "./series.ts";
+import { stores, withServers, type Servers, type Store } from "./servers.ts";
+
+type Load = readonly [label: string, connections: number, clients: number, calls: number, words: string];
+
+const puts = (keys: number): string => `put --key-size=8 --sequential-keys --key-space-size=${keys} --val-size=256`;
+const warmUp: Load = ["warm-up", 1, 1, 2000, puts(2000)];
+/** In this order, because the list reads what the puts have written. */
+const loads: readonly Load[] = [
+  ["put, 1,000 clients on 100 connections", 100, 1000, 60_000, puts(60_000)],
+  ["put, 1 client", 1, 1, 2000, puts(2000)],
+  ["put, 256 clients on 3 connections", 3, 256, 40_000, puts(40_000)],
+  ["put of 8 KiB, 64 clients", 8, 64, 8000, "put --key-size=16 --key-space-size=1000 --val-size=8192"],
+  ["linearizable read, 1 client", 1, 1, 3000, "range foo --consistency=l"],
+  ["linearizable read, 1,000 clients", 100, 1000, 60_000, "range foo --consistency=l"],
+  ["serializable read, 1 client", 1, 1, 5000, "range foo --consistency=s"],
+  ["serializable read, 1,000 clients", 100, 1000, 60_000, "range foo --consistency=s"],
+  ["list of 500 keys, 8 clients", 4, 8, 1000, "range \x01 \uffff --limit=500 --consistency=l"],
+  [
+    "transaction of 4 puts, 64 clients",
+    8,
+    64,
+    10_000,
+    "txn-put --key-size=16 --key-space-size=10000 --txn-ops=4 --val-size=256",
+  ],
+  ["keep-alive, 64 clients", 8, 64, 30_000, "lease-keepalive"],
+  ["put with 100 watchers", 2, 2, 1000, "watch-latency --put-rate=200 --streams=10 --watchers-per-stream=10"],
+];
+const idleSeconds = 10;
+
+/** The calls for each second of the servers' processor time. */
+async function measure(servers: Servers, [, connections, clients, calls, words]: Load): Promise<number> {
+  const total = words.startsWith("watch") ? "--put-total" : "--total";
+  const before = servers.seconds();
+  await servers.load([`--conns=${connections}`, `--clients=${clients}`, ...words.split(" "), `${total}=${calls}`]);
+  return calls / (servers.seconds() - before);
+}
+
+function series(store: Store) {
+  return withServers(store, async (servers) => {
+    showProgress(`${store}: idle`);
+    await setTimeout(500 * idleSeconds);
+    const before = servers.seconds();
+    await setTimeout(1000 * idleSeconds);
+    const idlePercent = (100 * (servers.seconds() - before)) / idleSeconds;
+    await measure(servers, warmUp);
+    const rates: number[] = [];
+    for (const load of loads) {
+      showProgress(`${store}: ${load[0]}`);
+      rates.push(await measure(servers, load));
+    }
+    return { idlePercent, rates, megabytes: servers.megabytes() };
+  });
+}
+
+export async function etcdLoads(): Promise<readonly string[]> {
+  const etcd = `etcd ${buildEtcd()}`;
+  const results = await inTurns(stores, series);
+  const rows = loads.map(([label], index) => {
+    const [own = [], theirs = []] = results.map((runs) => runs.map(({ rates }) => rates[index] ?? NaN));
+    return { label, own, theirs, value: median(own) / median(theirs) };
+  });
+  const bars = rows
+    .map((row) => ({ ...row, isMarked: row.value < 1 }))
+    .toSorted((one, other) => other.value - one.value);
+  const slower = bars.filter(({ isMarked }) => isMarked).map(({ label }) => label);
+  const title = `Calls per core-second, relative to ${etcd} (the line)`;
+  const ofBoth = (figure: "idlePercent" | "megabytes") =>
+    results.map((runs) => withSpread(runs.map((run) => run[figure])));
+  return [
+    writePicture("etcd", title, barChart(title, bars, 1)),
+    "",
+    ...table(
+      ["calls per core-second", "Synod", etcd, "ratio"],
+      [
+        ...rows.map(({ label, own, theirs, value }) => [label, withSpread(own), withSpread(theirs), value.toFixed(2)]),
+        ["_memory of a node after these loads, MB_", ...ofBoth("megabytes"), ""],
+        ["_three idle nodes, % of a core_", ...ofBoth("idlePercent"), ""],
+      ],
+    ),
+    "",
+    slower.length === 0 ? "Synod is slower in none of these loads." : `**Synod is slower in:** ${slower.join("; ")}.`,
+  ];
+}

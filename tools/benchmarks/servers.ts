@@ -1,0 +1,91 @@
+/** Three durable nodes of Synod or members of etcd, as processes that serve etcd's protocol without TLS. */
+import { freePorts } from "@synod/transports/network";
+import { execFile } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { promisify } from "node:util";
+import { serverSeconds } from "../../packages/test-tools/src/bench/networked/contender.ts";
+import { Server } from "../../packages/test-tools/src/bench/networked/processes.ts";
+import { synod } from "./programs.ts";
+
+export const stores = ["Synod", "etcd"] as const;
+export type Store = (typeof stores)[number];
+
+export interface Servers {
+  readonly endpoints: readonly string[];
+  /** The processor time of all three. */
+  readonly seconds: () => number;
+  /** The resident memory of the largest. */
+  readonly megabytes: () => number;
+  /** Runs etcd's program `benchmark`. Rejects if a call fails. */
+  readonly load: (words: readonly string[]) => Promise<void>;
+}
+
+const run = promisify(execFile);
+const startMs = 60_000;
+const quotaBytes = 4 * 2 ** 30;
+
+export async function withServers<Result>(store: Store, use: (servers: Servers) => Promise<Result>): Promise<Result> {
+  const folder = mkdtempSync(join(tmpdir(), "synod-benchmark-"));
+  const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
+  const [endpoints, peers] = [places.slice(0, 3), places.slice(3)];
+  const servers = store === "etcd" ? etcdMembers(folder, endpoints, peers) : await synodNodes(folder, endpoints, peers);
+  try {
+    await Promise.all(servers.map((server) => server.start()));
+    for (const endpoint of endpoints) await untilHealthy(endpoint);
+    return await use({
+      endpoints,
+      seconds: () => serverSeconds({ servers }) ?? NaN,
+      megabytes: () => Math.max(...servers.map(megabytesOf)),
+      load: async (words) => {
+        const { stdout } = await run("benchmark", [`--endpoints=${endpoints.join()}`, ...words], {
+          maxBuffer: 2 ** 26,
+        });
+        const failed = /Error distribution[^]*/.exec(stdout)?.[0];
+        if (failed !== undefined) throw new Error(`${store} has failed calls of ${words.join(" ")}:\n${failed}`);
+      },
+    });
+  } finally {
+    await Promise.all(servers.map((server) => server.end("SIGKILL")));
+    rmSync(folder, { recursive: true });
+  }
+}
+
+async function synodNodes(folder: string, endpoints: readonly string[], peers: readonly string[]): Promise<Server[]> {
+  const hosts = peers.flatMap((peer, index) => ["--host", `${index + 1}=${peer}`]);
+  await run(process.execPath, [synod, "init", "--dir", join(folder, "nodes"), ...hosts]);
+  return endpoints.map(
+    (endpoint, index) =>
+      new Server(process.execPath, [
+        ...[synod, "node", "--config", join(folder, "nodes", `node${index + 1}`, "node.yaml")],
+        ...["--etcd", endpoint, "--etcd-tls", "plain", "--observe", "127.0.0.1:0", `--quota-bytes=${quotaBytes}`],
+      ]),
+  );
+}
+
+function etcdMembers(folder: string, endpoints: readonly string[], peers: readonly string[]): Server[] {
+  const initial = peers.map((peer, index) => `member${index}=http://${peer}`).join();
+  return endpoints.map(
+    (endpoint, index) =>
+      new Server("etcd", [
+        ...[`--name=member${index}`, `--data-dir=${join(folder, String(index))}`, `--initial-cluster=${initial}`],
+        ...["listen-client-urls", "advertise-client-urls"].map((flag) => `--${flag}=http://${endpoint}`),
+        ...["listen-peer-urls", "initial-advertise-peer-urls"].map((flag) => `--${flag}=http://${peers[index]}`),
+        ...["--log-level=error", `--quota-backend-bytes=${quotaBytes}`],
+      ]),
+  );
+}
+
+async function untilHealthy(endpoint: string): Promise<void> {
+  for (const until = Date.now() + startMs; ; await setTimeout(200)) {
+    const health = await fetch(`http://${endpoint}/health`).then((answer) => answer.text(), String);
+    if (health.includes("true")) return;
+    if (Date.now() > until) throw new Error(`${endpoint} has not started: ${health}`);
+  }
+}
+
+function megabytesOf({ pid }: Server): number {
+  return (1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1])) / 1e6;
+}
