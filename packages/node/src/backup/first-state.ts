@@ -36,7 +36,7 @@ export interface FirstState {
   readonly memberships?: Uint8Array;
   /** The folder with the snapshot of another node of the new cluster. Copying it is faster than converting the backup again. */
   readonly sameAs?: string | undefined;
-  /** Receives the size of what is written so far. */
+  /** Called with the number of bytes that have been written so far. */
   readonly onProgress?: (sizeBytes: number) => void;
 }
 
