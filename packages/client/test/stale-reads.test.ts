@@ -4,8 +4,8 @@
 import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol";
 import { encodeGet, readValue } from "@synod/machines";
 import { describe, expect, test } from "vitest";
+import { forwarded } from "../src/base/forwarded.ts";
 import type { Connection, QueryOptions } from "../src/index.ts";
-import { forwarded } from "../src/key-value/forwarded.ts";
 import { StoreClient } from "../src/key-value/store.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
@@ -92,6 +92,25 @@ test("a forwarded list is linearizable at the client's replica, which is not bla
   void get({ staleMs: Infinity });
   cluster.turn();
   expect(asked.at(-1)).toMatchObject({ to: addressOf("learner", 2), message: { staleMs: anyAgeMs } });
+});
+
+test("a server's read goes to its replica, but to the leader on the leader's node, and for a while after a late answer", async () => {
+  const atLeader = newCluster(1);
+  void atLeader.get(forwarded({}));
+  expect(atLeader.cluster.turn()).toMatchObject([{ message: { kind: "Read" } }]);
+
+  const { cluster, asked, get } = newCluster(2);
+  const readAndAnswer = (): void => {
+    void get(forwarded({}));
+    cluster.answer(...cluster.choose(...cluster.turn()));
+  };
+  readAndAnswer();
+  cluster.answer(...cluster.choose(...cluster.wait(300)));
+  readAndAnswer();
+  expect([asked.length, cluster.session.outstanding]).toEqual([1, 0]);
+  cluster.wait(10_000);
+  readAndAnswer();
+  expect(asked).toHaveLength(2);
 });
 
 test("if the protocol does not support older answers, the read is linearizable", () => {

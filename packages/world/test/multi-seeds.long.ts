@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
 import { simulationOf } from "../src/simulate.ts";
 import { runSeeds } from "./seeds.ts";
+import { separateNodes } from "./separate-nodes.ts";
 
 /** Common enough for so few seeds. The rarest ones of the protocol's `situations` take more seeds. */
 const situations: readonly string[] = [
@@ -23,7 +24,7 @@ test("100 seeds of multi break no rule, and reach all expected situations", { ti
   runSeeds("multi", 100, situations);
 });
 
-test("20 further seeds with the thrifty leader of separate nodes break no rule", { timeout }, () => {
-  const thrifty = simulationOf(newMultiProtocol({ configuration: (usual) => ({ ...usual, isThrifty: true }) }));
+test("20 further seeds of separate nodes, with a thrifty leader and reads at followers, break no rule", { timeout }, () => {
+  const thrifty = simulationOf(newMultiProtocol(separateNodes));
   for (let seed = 101; seed <= 120; seed++) expect(thrifty.run({ seed }).violation, `seed ${seed}`).toBeUndefined();
 });

@@ -38,7 +38,7 @@ import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
-import { isForwarded } from "./forwarded.ts";
+import { isForwarded } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
@@ -342,9 +342,7 @@ export class StoreClient {
     return (request, mayBeBehind) => {
       const encode = (query: ByteWriter): void => encodeRange(query, request);
       const asking = mayBeBehind ? options : { ...options, staleMs: 0 };
-      if (!isForwarded(options)) return this.#ask(encode, readRangePage, asking);
-      const mayBeLarge = request.countOnly !== true && request.limit !== 1;
-      return this.#ask(encode, viewRangePage, { ...asking, asksReplica: mayBeLarge });
+      return this.#ask(encode, isForwarded(options) ? viewRangePage : readRangePage, asking);
     };
   }
 

@@ -6,6 +6,7 @@ import { QueryWriter } from "@synod/machines";
 import { anyAgeMs } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { QueryOptions } from "../base/admission.ts";
+import { isForwarded } from "../base/forwarded.ts";
 import { Intake, type Batch, type ErrorOf, type IntakeRules, type Waiting } from "./intake.ts";
 
 /**
@@ -21,8 +22,6 @@ export interface Asking extends QueryOptions {
    * it.
    */
   readonly isPatient?: boolean;
-  /** The client's replica answers even a linearizable query, after it has asked the leader for the read index. */
-  readonly asksReplica?: boolean;
 }
 
 /**
@@ -72,7 +71,7 @@ export class Queries {
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
     const intake = staleMs < 1 ? this.#linearizable : this.#stale;
     const batch = intake.submit(encode, decode, resolve, reject, options);
-    if (staleMs < 1 && options?.asksReplica !== true) return;
+    if (staleMs < 1 && !isForwarded(options)) return;
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
   }
 

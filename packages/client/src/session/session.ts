@@ -247,6 +247,7 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #sendQueries(batch: Batch, now: number): void {
     stamp(batch, ++this.#tickets, now);
+    if (batch.staleMs === 0 && !this.#target.prefersReplica(now)) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
     if (batch.sequence === 0) batch.sequence = batch.ticket;
     this.#sent.reads.set(batch.sequence, batch);
@@ -275,8 +276,10 @@ export class Session implements HostedActor<ServiceMessage> {
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = late.some((each) => !isAwaited(each));
-    // A linearizable read also needs a majority, so it says nothing about the replica.
-    if (unanswered.some((each) => this.#asksReplica(each) && each.staleMs !== 0)) this.#target.replicaUnanswered(now);
+    const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
+    // A linearizable read also needs a majority, so the replica may still answer the others.
+    if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
+    else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);
     const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner);
     for (const each of registering) this.#register(each, now);

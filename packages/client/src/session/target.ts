@@ -32,6 +32,7 @@ export class Target {
   #replicaNode: number;
   readonly #namedReplica: number;
   #returnsAt = 0;
+  #isBehindUntil = 0;
   #distrusted: Distrusted | undefined;
 
   /**
@@ -87,6 +88,18 @@ export class Target {
     const nodes = this.#reachable;
     if (!nodes.includes(this.#replicaNode)) this.#replicaNode = this.#any(nodes, this.#learnerNode);
     return this.#replicaNode;
+  }
+
+  /** Whether a linearizable read that may go to the replica should go there, and not to the leader. */
+  prefersReplica(now: number): boolean {
+    const node = this.#replicaNode;
+    const leads = node === nodeOf(this.proposer) && node === this.#learnerNode;
+    return node === this.#namedReplica && !leads && now >= this.#isBehindUntil;
+  }
+
+  /** The replica did not answer a linearizable read in time. */
+  replicaIsBehind(now: number): void {
+    this.#isBehindUntil = now + returnMs;
   }
 
   /** The replica that was asked did not answer. */

@@ -16,7 +16,7 @@ import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import { Grant } from "./lease.ts";
 import { leasing } from "./leasing.ts";
-import type { Accept, Entry, Heartbeat, Message, Prepare, Probe, Slot, Trim } from "./messages.ts";
+import type { Accept, Entry, Heartbeat, Message, Prepare, Probe, ReadIndex, Slot, Trim } from "./messages.ts";
 import { isPlausible } from "./plausible.ts";
 import { Sources } from "./sources.ts";
 
@@ -93,6 +93,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
         return this.#accept(from, message, out);
       case "Heartbeat":
         return this.#heartbeat(from, message, out);
+      case "ReadIndex":
+        return this.#passOn(from, message, out);
       case "Probe":
         return this.#probe(from, message, out);
       case "CatchUp":
@@ -314,6 +316,18 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     }
     const answer: Message = { kind: "HeartbeatAck", ballot, round, chosenThrough, missingThrough };
     out.send.push({ to: from, message: answer, mayWait: true });
+  }
+
+  /** Confirms a read by passing it on, as an answer to a heartbeat would: see `read-indexes.ts`. */
+  #passOn(from: Address, message: ReadIndex, out: Output): void {
+    const { ballot, commitPoint: slot, node, query } = message;
+    if (ballot < this.#promised) return;
+    if (node !== this.#node) {
+      if (from === this.#ownProposer) out.send.push({ to: addressOf("acceptor", node), message });
+      return;
+    }
+    this.#hearCommit(from, ballot, slot, out);
+    out.send.push({ to: this.#ownLearner, message: { kind: "ReadAt", slot, client: this.#ownLearner, query } });
   }
 
   /** An auxiliary stores only votes, so it lacks nothing. */

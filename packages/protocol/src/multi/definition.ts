@@ -57,7 +57,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
       case "acceptor":
         return new Acceptor(configuration, node, clock);
       case "learner":
-        return new Learner(configuration, node, { clock, random });
+        return new Learner({ ...configuration, isThrifty }, node, { clock, random });
       default:
         return noSuchRole(role);
     }

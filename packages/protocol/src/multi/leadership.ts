@@ -26,7 +26,8 @@ import { HeartbeatTimer } from "./heartbeat-timer.ts";
 import type { Grants } from "./lease.ts";
 import type { Heartbeat, HeartbeatAck, Message, Promised, Read, Reconfigure, Slot } from "./messages.ts";
 import { sendAgain, sendToOthers } from "./proposals.ts";
-import { answer, PendingReads } from "./reads.ts";
+import { ReadIndexes, wantsIndex } from "./read-indexes.ts";
+import { answer, PendingReads, type PendingRead } from "./reads.ts";
 import { relieve, type Roster } from "./roster.ts";
 import { Succession } from "./succession.ts";
 import { Agenda, Window } from "./window.ts";
@@ -42,6 +43,7 @@ export class Leadership {
   readonly window: Window;
   readonly #agenda: Agenda;
   readonly reads: PendingReads;
+  readonly #indexes: ReadIndexes;
   readonly attendance: Attendance;
   readonly #roster: Roster;
   readonly #handover: Handover;
@@ -82,6 +84,7 @@ export class Leadership {
     this.window = new Window(configuration.limits, chosenThrough);
     this.#governing = memberships.periodsFrom(chosenThrough + 1).map(({ membership }) => membership);
     this.reads = new PendingReads(this.#governing, grants, configuration.wakesFew);
+    this.#indexes = new ReadIndexes(ballot, node);
     this.#agenda = new Agenda(preparation, configuration.limits.windowSlots);
     this.#announced = chosenThrough;
     this.attendance = new Attendance(configuration.timing, members, preparation.answered, chosenThrough);
@@ -153,9 +156,11 @@ export class Leadership {
     if (this.reads.isHeld && !isHeld) this.reads.confirmedBy(this.#governing, this.#lastFilled);
     this.reads.isHeld = isHeld;
     if (this.reads.waiting.length > 0) {
-      for (const read of this.reads.leased()) answer(read, out);
+      for (const read of this.reads.confirmedOnTheWay(this.#node)) this.#indexes.add(read);
+      for (const read of this.reads.leased()) this.#answer(read, out);
       if (this.reads.wantsRound) this.#audience.asks(this.#heartbeat(), out, this.reads.confirmers);
     }
+    if (!this.#indexes.isEmpty) this.#indexes.flush(this.window.commitPoint, out);
     // Accepts contain the commit point. If none follows, clients that wait at other nodes need not wait for the next tick.
     if (this.reads.readersTicks <= 0 || this.window.size > 0 || this.#announced === this.window.commitPoint) return;
     if (this.reads.toldReaders === this.window.commitPoint) return;
@@ -241,7 +246,12 @@ export class Leadership {
       out.send.push({ to: addressOf("learner", node), message: { kind: "CatchUp", from: missingThrough } });
     }
     if (this.#handover.asks(node, answered, this.memberships.latest, this.#roster.awaits)) this.asksAgain(node, out);
-    for (const read of this.reads.answered(node, round)) answer(read, out);
+    for (const read of this.reads.answered(node, round)) this.#answer(read, out);
+  }
+
+  #answer(read: PendingRead, out: Output): void {
+    if (wantsIndex(read)) this.#indexes.add(read);
+    else answer(read, out);
   }
 
   /** Asks an acceptor to promise this ballot again. The answer waits for its disk, which is its only purpose. */

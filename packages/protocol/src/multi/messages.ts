@@ -26,6 +26,7 @@
  *
  *     that may be old        client   -> learner      : StaleRead         answered at once if the learner has recently
  *                            learner  -> leader       : Read              asked the leader; see stale-reads.ts
+ *                            leader   -> acceptors x2 : ReadIndex         one after the other; see read-indexes.ts
  *
  *     a learner behind       learner  -> acceptor     : CatchUp           from the log
  *                            acceptor -> learner      : Chosen
@@ -162,6 +163,17 @@ export interface ReadAt {
   readonly query: Uint8Array;
 }
 
+/** The leader's answer to the question of a learner. It becomes a `ReadAt` when it has passed the acceptor of that learner's node. */
+export interface ReadIndex {
+  readonly kind: "ReadIndex";
+  readonly ballot: Ballot;
+  /** All slots up to this one are chosen, and the read must see no later one. */
+  readonly commitPoint: Slot;
+  /** The node of the learner. */
+  readonly node: number;
+  readonly query: Uint8Array;
+}
+
 export type Message =
   | Request
   | Response
@@ -188,7 +200,8 @@ export type Message =
   | ReconfigurationMessage
   | StaleRead
   | ClockReading
-  | Learned;
+  | Learned
+  | ReadIndex;
 
 /**
  * What goes to stable storage: a promise, as a Prepare whose `from` is the first slot that the acceptor does not know
@@ -219,4 +232,5 @@ export const layout = layouts<Message>({
   StaleRead: { sequence: "integer", staleMs: "integer", query: "bytes" },
   ClockReading: { ballot: "integer", round: "integer", shown: "integer" },
   Learned: { slot: "integer", value: "bytes" },
+  ReadIndex: { ballot: "integer", commitPoint: "integer", node: "integer", query: "bytes" },
 });

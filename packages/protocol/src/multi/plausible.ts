@@ -51,6 +51,8 @@ export function isPlausible({ identities, limits }: Configuration, from: Address
       return message.query.length <= limits.valueBytes;
     case "ReadAt":
       return isAddress(message.client) && message.query.length <= limits.valueBytes;
+    case "ReadIndex":
+      return isNumber(message.ballot) && message.commitPoint <= mostNumber && isNode(identities, message.node);
     default:
       return true;
   }

@@ -14,13 +14,10 @@ import { membersAmong, withMember, type Membership } from "../reconfiguration/me
 import type { Output } from "./delivery.ts";
 import type { Grants } from "./lease.ts";
 import type { Read, Slot } from "./messages.ts";
+import { wantsIndex, type IndexedRead } from "./read-indexes.ts";
 import { questions, waitingTicks } from "./stale-reads.ts";
 
-export interface PendingRead {
-  readonly client: Address;
-  readonly read: Read;
-  /** The state must have applied this slot. */
-  readonly slot: Slot;
+export interface PendingRead extends IndexedRead {
   /** The heartbeat round whose answers confirm the read. */
   readonly round: number;
 }
@@ -78,7 +75,7 @@ export class PendingReads {
   add(client: Address, read: Read, slot: Slot): void {
     this.waiting.push({ client, read, slot, round: this.#sent + 1 });
     if (roleOf(client) !== "learner") return;
-    if (read.sequence === questions.clientsWait) {
+    if ((read.sequence & questions.nobodyWaits) === 0) {
       this.readersTicks = waitingTicks;
       this.#readers.add(nodeOf(client));
     } else this.#readers.delete(nodeOf(client));
@@ -106,7 +103,7 @@ export class PendingReads {
     if (!this.#wakesFew) return undefined;
     for (let count = 1; count < this.#quickest.length; count++) {
       const nodes = this.#quickest.slice(0, count);
-      if (this.#memberships.every((each) => isPhase2Quorum(each.quorums, membersAmong(each, nodes)))) return nodes;
+      if (this.#areQuorum(nodes)) return nodes;
     }
     return undefined;
   }
@@ -125,9 +122,7 @@ export class PendingReads {
 
   /** Whether the leader has a lease now, because the grants of a phase 2 quorum have not ended. */
   get hasLease(): boolean {
-    if (this.#grants === undefined || this.isHeld) return false;
-    const { running } = this.#grants;
-    return this.#memberships.every((each) => isPhase2Quorum(each.quorums, membersAmong(each, running)));
+    return this.#grants !== undefined && !this.isHeld && this.#areQuorum(this.#grants.running);
   }
 
   /** Removes and returns the reads that can be answered under the lease, if there is one now. */
@@ -135,6 +130,22 @@ export class PendingReads {
     if (this.waiting.length === 0 || !this.hasLease) return [];
     this.#leasedReads += this.waiting.length;
     return this.waiting.splice(0);
+  }
+
+  /** Removes and returns the reads that the acceptors of the leader's node and of the asking one can confirm by themselves. */
+  confirmedOnTheWay(leader: number): readonly PendingRead[] {
+    if (this.isHeld || !this.waiting.some(wantsIndex)) return [];
+    const taken: PendingRead[] = [];
+    const others: PendingRead[] = [];
+    for (const read of this.waiting) {
+      (wantsIndex(read) && this.#areQuorum([leader, nodeOf(read.client)]) ? taken : others).push(read);
+    }
+    this.waiting = others;
+    return taken;
+  }
+
+  #areQuorum(nodes: Iterable<number>): boolean {
+    return this.#memberships.every((each) => isPhase2Quorum(each.quorums, membersAmong(each, nodes)));
   }
 
   /** The number of reads that were answered under the lease. */

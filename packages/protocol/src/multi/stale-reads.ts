@@ -45,9 +45,10 @@ interface Question {
 
 /**
  * The `sequence` of a learner's question tells the leader whether clients of the learner wait for writes: a read waits now, or a
- * write has recently answered one that waited. Earlier releases always send 0.
+ * write has recently answered one that waited. Earlier releases always send 0. `takesIndex` is added to ask for a `ReadIndex`, which
+ * brings the commit point for the reads that wait now.
  */
-export const questions = { clientsWait: 0, nobodyWaits: 1 } as const;
+export const questions = { clientsWait: 0, nobodyWaits: 1, takesIndex: 2 } as const;
 
 /** For how many ticks such clients are expected to wait for further writes. */
 export const waitingTicks = 500;
@@ -131,7 +132,8 @@ export class StaleReads {
     if (this.#question !== undefined || leader === 0) return;
     const { clock, random } = this.#aging;
     this.isWanted = false;
-    const mark = Uint8Array.from({ length: markBytes }, () => Math.floor(random() * 256));
+    const mark = new Uint8Array(markBytes);
+    for (let at = 0; at < markBytes; at++) mark[at] = 256 * random();
     this.#question = { mark, askedAt: clock(), ticks: 0 };
     this.#ask(this.#question, leader, out);
   }
@@ -155,9 +157,13 @@ export class StaleReads {
    * Sends the question. If it is repeated, it keeps the time of the first one, because any answer confirms at least
    * what was acknowledged by then.
    */
-  #ask({ mark: query }: Question, leader: number, out: Output): void {
-    this.#isLeaderTold = this.#waiting.length > 0 || this.#aging.clock() - this.#wokeAt < waitingTicks;
-    const sequence = this.#isLeaderTold ? questions.clientsWait : questions.nobodyWaits;
+  #ask({ mark: query, ticks }: Question, leader: number, out: Output): void {
+    // A repeated question does without the acceptor of this node, which may have stopped.
+    const takesIndex = this.#configuration.isThrifty === true && leader !== this.#node && ticks === 0;
+    const readsWait = this.#waiting.length > 0 && !takesIndex;
+    this.#isLeaderTold = readsWait || this.#aging.clock() - this.#wokeAt < waitingTicks;
+    const waits = this.#isLeaderTold ? questions.clientsWait : questions.nobodyWaits;
+    const sequence = waits | (takesIndex ? questions.takesIndex : 0);
     const message = { kind: "Read", sequence, learner: this.#node, query } as const;
     out.send.push({ to: addressOf("proposer", leader), message });
   }
