@@ -84,6 +84,9 @@ export interface DriverCounters {
 
 const defaultSegmentBytes = 16 * 1024 * 1024;
 
+/** While the disk is stalled, a segment may grow to this multiple of its size before it is replaced. */
+const overfull = 4;
+
 interface Arrival<Message> {
   readonly from: Address;
   readonly message: Message;
@@ -300,7 +303,9 @@ export class Driver<Message, Entry extends Message, Delivery> {
     this.#syncedBytes = this.#syncingBytes;
     this.#leave(this.#waiting);
     // A full segment is replaced even while messages wait, because under load some always do.
-    const isFull = this.#options.log.segmentBytes >= this.#fullBytes;
+    const { log } = this.#options;
+    const { segmentBytes } = log;
+    const isFull = segmentBytes >= this.#fullBytes && (segmentBytes >= overfull * this.#fullBytes || !log.isStalled);
     if (isFull && !this.#rotate()) return;
     if (this.#unsynced || this.#waitingNext.length > 0 || this.#trimThrough > 0) this.#sync();
   };

@@ -83,6 +83,13 @@ test("a full segment is replaced once everything is synced, and the new one begi
   expect(stage.turn(vote("b"))).toEqual(["append b@0", "sync", "send after b", "rotate checkpoint@0"]);
 });
 
+test("while the disk is stalled, a segment grows to four times its size before it is replaced", () => {
+  const stage = new Stage({ segmentBytes: 3 });
+  stage.isStalled = true;
+  const rotates = ["a", "b", "c", "d"].map((what) => stage.turn(vote(what)).includes("rotate checkpoint@0"));
+  expect(rotates).toEqual([false, false, false, true]);
+});
+
 test("a segment with a large checkpoint is full only when it has grown as much again", () => {
   const stage = new Stage({ segmentBytes: 2 });
   stage.turn(vote("a"));

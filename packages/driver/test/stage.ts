@@ -88,12 +88,14 @@ export class Stage {
   failing: "append" | "sync" | "rotate" | "trim" | undefined;
   #syncs: ((failure?: StorageError) => void)[] = [];
   #segmentBytes = 0;
+  isStalled = false;
 
   constructor({ later = false, records = [], segmentBytes = 1_000_000, inParts = false }: StageOptions = {}) {
     const attempt = (action: "append" | "rotate" | "trim", what: string): void => {
       if (this.failing === action) throw failure;
       this.events.push(`${action} ${what}`);
     };
+    const isStalled = (): boolean => this.isStalled;
     const segmentSize = (): number => this.#segmentBytes;
     const olderSize = (): number => this.olderBytes;
     const log: Log = {
@@ -109,6 +111,9 @@ export class Stage {
         this.events.push("sync");
         if (later) this.#syncs.push(done);
         else done(this.failing === "sync" ? failure : undefined);
+      },
+      get isStalled() {
+        return isStalled();
       },
       get segmentBytes() {
         return segmentSize();

@@ -60,6 +60,10 @@ export class FileLog implements Log {
     return this.#olderBytes + this.segmentBytes;
   }
 
+  get isStalled(): boolean {
+    return this.#writer?.file.isStalled === true;
+  }
+
   recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss): Recovery {
     if (this.#writer !== undefined || this.#failure !== undefined) throw new Error("the log is already open");
     const numbers = this.#segments.find();

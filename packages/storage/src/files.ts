@@ -23,6 +23,8 @@ export interface OpenFile {
    * the content of the disk is unknown, and the system may report the failure only once.
    */
   sync(done: (failure?: StorageError) => void): void;
+  /** Whether the last sync took so long that work which blocks the thread should wait for a better moment. */
+  readonly isStalled?: boolean;
   /** The same as `sync`, but returns when the sync is done. */
   syncNow(): void;
   /** Closes the file after the running syncs. Never throws. Data that was not synced may be lost. */

@@ -30,6 +30,8 @@ export interface Recovery {
 export type AcceptsLoss = (through: number | undefined) => boolean;
 
 export interface Log {
+  /** Whether the disk is very slow at the moment. `rotate` would then block the thread for several syncs. */
+  readonly isStalled?: boolean;
   /**
    * Visits every surviving record in the order of appending. Must be called once, before the first append. The visitor
    * may keep the record, because its bytes are never overwritten.

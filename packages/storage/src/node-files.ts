@@ -59,9 +59,12 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
   };
 }
 
-/** A sync that takes more milliseconds than this is slow. After a slow sync, this many syncs run in the background. */
-const quickMs = 2;
-const slowSyncs = 50;
+/**
+ * After a sync that takes more than `ms`, the next `syncs` run in the background. They are few after a `slow` one, because it may
+ * only have waited for a processor. A `stalled` one has waited for other work of the disk.
+ */
+const slow = { ms: 2, syncs: 3 };
+const stalled = { ms: 10, syncs: 50 };
 
 class NodeFile implements OpenFile {
   readonly path: string;
@@ -69,6 +72,7 @@ class NodeFile implements OpenFile {
   readonly #options: Required<NodeFilesOptions>;
   /** How many of the next syncs run in the background, because one was slow. */
   #slowSyncs = 0;
+  isStalled = false;
   #syncs = 0;
   #closing = false;
 
@@ -110,7 +114,10 @@ class NodeFile implements OpenFile {
     const since = performance.now();
     const over = (): void => {
       begun();
-      this.#slowSyncs = performance.now() - since > quickMs ? slowSyncs : Math.max(0, this.#slowSyncs - 1);
+      const tookMs = performance.now() - since;
+      this.isStalled = sync === "adaptive" && tookMs > stalled.ms;
+      const next = this.isStalled ? stalled.syncs : tookMs > slow.ms ? slow.syncs : 0;
+      this.#slowSyncs = Math.max(next, this.#slowSyncs - 1);
     };
     if (isBlocking) {
       let failure: StorageError | undefined;
