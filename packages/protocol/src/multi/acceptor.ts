@@ -126,7 +126,17 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     if (!this.#isAuxiliary) this.#keeper.pass(this.#log.commitPoint);
   }
 
-  flush(): void {}
+  /** An Accept that a thrifty leader has held back may arrive together with the commit point of its slot. Then it needs no vote. */
+  flush({ sendAfterPersist: waiting }: Output): void {
+    if (waiting.length === 0 || this.#configuration.isThrifty !== true) return;
+    const needed = waiting.filter(({ to, message }) => to === this.#ownProposer || !this.#isLate(message));
+    if (needed.length < waiting.length) waiting.splice(0, waiting.length, ...needed);
+  }
+
+  #isLate(message: Message): boolean {
+    if (message.kind !== "Accepted" || this.#configuration.learning === "every") return false;
+    return this.#log.isCommitted(message.ballot, message.slot);
+  }
 
   restore(entry: Entry): void {
     switch (entry.kind) {

@@ -55,7 +55,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
       case "proposer":
         return new Proposer({ ...configuration, isThrifty }, node, random, { clock });
       case "acceptor":
-        return new Acceptor(configuration, node, clock);
+        return new Acceptor({ ...configuration, isThrifty }, node, clock);
       case "learner":
         return new Learner({ ...configuration, isThrifty }, node, { clock, random });
       default:

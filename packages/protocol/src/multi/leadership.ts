@@ -418,9 +418,13 @@ export class Leadership {
     return sizeBytes > 0 && sizeBytes < collectedBytes && this.#mayDelay && this.window.isYoung;
   }
 
-  /** Whether the next slot will probably be chosen without a node, and none of its clients waits for writes. */
+  /**
+   * Whether the next slot will probably be chosen without a node, and the commit point is no news for its clients. If they wait for
+   * writes, the Accept leaves together with the next commit point.
+   */
   #isSpare(node: number): boolean {
-    return this.#mayDelay && this.window.wasChosenWithout(node) && !this.reads.hasReaders(node);
+    const hasNews = this.reads.hasReaders(node) && this.reads.toldReaders < this.window.commitPoint;
+    return this.#mayDelay && this.window.wasChosenWithout(node) && !hasNews;
   }
 
   readonly #accept = (slot: Slot, value: Value): Message => ({

@@ -112,6 +112,11 @@ export class AcceptorLog {
     this.#advance();
   }
 
+  /** Whether the leader of `ballot` itself has reported that a slot is chosen. */
+  isCommitted(ballot: Ballot, slot: Slot): boolean {
+    return ballot === this.#commit.ballot && slot <= this.#commit.through;
+  }
+
   /** Phase 1b: accepted proposals from `from` on that are not known to be chosen, as many as fit in an answer. */
   report(ballot: Ballot, from: Slot): Promised {
     const accepted: SlotProposal[] = [];

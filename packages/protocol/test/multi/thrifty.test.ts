@@ -1,10 +1,23 @@
 /** A thrifty leader delays messages, but never for longer than a tick. */
 import { expect, test } from "vitest";
 import { nodeOf } from "../../src/index.ts";
-import { configurationOf, type Proposer } from "../../src/multi/index.ts";
+import { Acceptor, configurationOf, type Proposer } from "../../src/multi/index.ts";
 import { questions } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";
-import { acceptor, client, flush, learner, sentKind, step, text, tick, value } from "./stage.ts";
+import {
+  accept,
+  acceptor,
+  client,
+  flush,
+  learner,
+  proposer,
+  sentKind,
+  step,
+  text,
+  tick,
+  turn,
+  value,
+} from "./stage.ts";
 
 const newLeader = (): Proposer => leadingProposer(configurationOf(3, { isThrifty: true }), 1).role;
 
@@ -44,7 +57,7 @@ test("a large request does not wait", () => {
   expect(sentKind(request(role, "b".repeat(256 * 1024)), "Accept")).toHaveLength(3);
 });
 
-test("only the Accept for a node whose vote was not needed may wait, unless its clients wait for writes", () => {
+test("only the Accept for a node whose vote was not needed may wait, unless it has a commit point that its clients wait for", () => {
   const role = newLeader();
   expect(mayWait(request(role, "a"))).toEqual([]);
   choose(role, 1, 1, 2, 3);
@@ -54,4 +67,17 @@ test("only the Accept for a node whose vote was not needed may wait, unless its 
   choose(role, 3, 1, 3);
   step(role, learner(2), { kind: "Read", sequence: questions.clientsWait, learner: 2, query: value("mark") });
   expect(mayWait(request(role, "d"))).toEqual([]);
+  choose(role, 4, 1, 3);
+  expect(flush(role).send[0]).toMatchObject({ to: acceptor(2), message: { kind: "Heartbeat", commitPoint: 4 } });
+  expect(mayWait(request(role, "e"))).toEqual([2]);
+});
+
+test("an acceptor stores a value that arrives with its commit point, but does not vote for it", () => {
+  const role = new Acceptor(configurationOf(3, { isThrifty: true }), 2);
+  const did = turn((out) => {
+    for (const message of [accept(1, 1, "a"), accept(1, 2, "b", 1)]) role.step(proposer(1), message, out);
+    role.flush(out);
+  });
+  expect(did.persist).toHaveLength(2);
+  expect(sentKind(did, "Accepted")).toEqual([{ kind: "Accepted", ballot: 1, slot: 2 }]);
 });
