@@ -63,6 +63,7 @@ export interface ActorContext {
   readonly damaged: (role: NodeRole, damage: StorageError) => void;
   /** Called for each slot that the state machine applies. */
   readonly applied?: ((slot: number, value: Uint8Array) => void) | undefined;
+  readonly pushes?: RoleContext["pushes"];
   /** Called when the state machine failed. The role continues as far as it can. */
   readonly machineFailed: (role: NodeRole, failure: MachineError) => void;
   /** Called when the members change. */
@@ -121,6 +122,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     refused: (refusal: SnapshotRefusal) => refused(role, refusal),
     damaged: findsDamage,
     ...(applied && { applied }),
+    pushes: context.pushes,
     machineFailed: (failure: MachineError) => machineFailed(role, failure),
     members,
     removed: (fromSlot: number) => removed(role, fromSlot),

@@ -11,7 +11,10 @@ import { remedyFor } from "./network/remedy.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 
 /** The parts of a thread that all its nodes use. */
-export type ThreadParts = Pick<ActorContext, "protocol" | "host" | "pulse" | "codec" | "applied" | "members" | "facts">;
+export type ThreadParts = Pick<
+  ActorContext,
+  "protocol" | "host" | "pulse" | "codec" | "applied" | "pushes" | "members" | "facts"
+>;
 
 const timeSource = { wallClock: Date.now, random: Math.random };
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */

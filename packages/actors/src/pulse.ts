@@ -15,7 +15,10 @@ import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 const apartMs = 15 * tickMilliseconds;
 const expectingMs = tickMilliseconds;
 
-/** A timer stays if it would wake the thread at most this much too early. A busy thread would otherwise replace it in most turns. */
+/**
+ * A timer stays if it would wake the thread at most this much too early, or is set for the next tick. A busy thread would otherwise
+ * replace it in most turns.
+ */
 const maxEarlyMs = 5 * tickMilliseconds;
 
 /** How a thread waits for frames. */
@@ -121,11 +124,13 @@ export class Pulse {
   /** A turn of a thread that stays in its event loop. */
   readonly #turn = (): void => {
     if (!this.#running) return;
-    this.#sleep.ends(performance.now());
+    const now = performance.now();
+    this.#sleep.ends(now);
     this.#runDue();
     const wakesAt = this.#sleep.begins();
     const earlyMs = wakesAt - this.#wakesAt;
-    if (this.#timer !== undefined && earlyMs >= 0 && earlyMs < maxEarlyMs) return;
+    const mayStay = earlyMs < maxEarlyMs || this.#wakesAt - now <= tickMilliseconds;
+    if (this.#timer !== undefined && earlyMs >= 0 && mayStay) return;
     clearTimeout(this.#timer);
     this.#wakesAt = wakesAt;
     this.#timer = setTimeout(

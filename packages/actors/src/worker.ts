@@ -13,6 +13,7 @@ import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "
 import { freshSnapshot } from "./fresh-snapshot.ts";
 import { MemberFacts } from "./member-facts.ts";
 import { localNodeOf } from "./network/local-node.ts";
+import { LocalReplica } from "./network/local-replica.ts";
 import type { NodeLink } from "./network/node-link.ts";
 import { serve, type Closable } from "./network/service.ts";
 import type { NodeNetwork } from "./network/settings.ts";
@@ -58,8 +59,10 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
   later: pulse.soon,
 });
 
+const replica = new LocalReplica();
 const parts: ThreadParts = {
   ...{ protocol, host, pulse, codec, facts },
+  pushes: link && replica.pushes,
   applied:
     applied &&
     ((slot, value) => {
@@ -176,7 +179,7 @@ const control: WorkerControl = {
   async accept(port, service) {
     if (service === undefined) link?.transport.accept(port);
     else if (link === undefined) throw new Error("only a node on a network has services");
-    else services.push(await serve(service, port, localNodeOf(settings.node, host, link, statusOf)));
+    else services.push(await serve(service, port, localNodeOf(settings.node, host, link, { statusOf, replica })));
   },
   renew(tls) {
     link?.renew(tls);

@@ -4,7 +4,7 @@ export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export type { StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
-export { continued } from "./key-value/changes.ts";
+export { continued, pushed } from "./key-value/changes.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
 export { pagesOf } from "./key-value/local-pages.ts";
 export { forwarded } from "./base/forwarded.ts";

@@ -26,6 +26,9 @@ import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Backing } from "./role-actor.ts";
 import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
+/** `Replica.answerNow`; undefined also while the state is in doubt, and after the replica has stopped. */
+type DirectQuery = (query: Uint8Array) => Uint8Array | undefined;
+
 export interface ReplicationOptions<Message, Entry> extends WritingOptions<Message, Entry> {
   readonly snapshots: SnapshotStore;
   readonly send: (to: Address, message: Response | SnapshotPart) => void;
@@ -41,6 +44,8 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly snapshotPartBytes?: number;
   /** Called for each applied slot. */
   readonly applied?: (slot: number, value: Uint8Array) => void;
+  /** Called after each applied slot, for clients in this thread. Returns whether one of them waited for a write of that slot. */
+  readonly pushes?: (query: DirectQuery) => boolean;
   /** The first members, if members can change. Snapshots then contain the current members. */
   readonly memberships?: Memberships;
   /** Called with the members when they change. */
@@ -79,6 +84,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   #incoming: Incoming | undefined;
   #snapshotsInstalled = 0;
   #snapshotsRefused = 0;
+  #isClosed = false;
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
@@ -115,6 +121,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   /** Abandons a snapshot that is being written, and closes the store. Nothing must be delivered afterwards. */
   close(): void {
+    this.#isClosed = true;
     this.#writing.giveUp();
     this.#comparisons?.close();
     this.#snapshots.close();
@@ -139,6 +146,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))
           this.#incoming = undefined;
         if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
+        if (this.#options.pushes?.(this.#query) === true) this.#options.learner.woke?.();
         this.#writing.whenDue();
         return;
       }
@@ -221,6 +229,9 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   get #membershipBytes(): Uint8Array {
     return this.#memberships?.bytes ?? unchanged;
   }
+
+  readonly #query: DirectQuery = (query) =>
+    this.#isClosed || this.#comparisons?.doubt !== undefined ? undefined : this.#options.replica.answerNow(query);
 
   readonly #respond = (client: Address, reply: Uint8Array, hasWaited?: boolean): void => {
     if (hasWaited === true) this.#options.learner.woke?.();

@@ -135,6 +135,22 @@ export class Replica {
     if (reply !== undefined) respond(client, reply);
   }
 
+  /** Answers one query at once, even if it asks to wait; undefined if the machine refuses it. The next call overwrites the answer. */
+  answerNow(query: Uint8Array): Uint8Array | undefined {
+    if (this.#halted !== undefined) return undefined;
+    this.#recent.begin(undefined);
+    this.#replies.clear();
+    this.#command.reset(query);
+    try {
+      this.#machine.query(this.#command, this.#replies, this.#recent);
+    } catch {
+      // The caller gets the reason if it asks in the usual way.
+      this.#counters.refused += 1;
+      return undefined;
+    }
+    return this.#replies.view();
+  }
+
   /**
    * The commands that are due, as a log entry for the leader to propose; undefined if there are none.
    *

@@ -2,6 +2,7 @@
 import type { Host } from "@synod/driver";
 import type { AnyMessage, NodeRole, RoleStatus } from "@synod/protocol";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
+import type { LocalReplica } from "./local-replica.ts";
 import type { NodeLink } from "./node-link.ts";
 
 export interface LocalNode {
@@ -12,17 +13,18 @@ export interface LocalNode {
   readonly host: Pick<Host<AnyMessage>, "attach" | "detach" | "send" | "wake">;
   /** Empty if the role does not run. */
   readonly statusOf: (role: NodeRole) => RoleStatus;
+  readonly replica: Pick<LocalReplica, "query" | "follow">;
 }
 
 export function localNodeOf(
   node: number,
   host: Host<AnyMessage>,
   { transport, traffic }: NodeLink,
-  statusOf: LocalNode["statusOf"],
+  roles: Pick<LocalNode, "statusOf" | "replica">,
 ): LocalNode {
   return {
     node,
-    statusOf,
+    ...roles,
     openPort() {
       const { port1, port2 } = new MessageChannel();
       transport.accept(port2);

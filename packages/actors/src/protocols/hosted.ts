@@ -24,6 +24,7 @@ import type { MachineError, StateMachine, TimeSource } from "@synod/machines/int
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
+import type { Pushes } from "../network/local-replica.ts";
 
 /** What the thread offers to a role and its replica. */
 export interface ActorContext {
@@ -59,6 +60,7 @@ export interface ActorContext {
    * same on all nodes.
    */
   readonly applied?: (slot: number, value: Uint8Array) => void;
+  readonly pushes?: Pushes | undefined;
   /**
    * Called when the state machine failed. The error says whether the role has stopped or continues without snapshots.
    */

@@ -24,6 +24,7 @@ export function replicationOf<Message, Entry>(
     refused,
     damaged,
     applied,
+    pushes,
     machineFailed,
     members,
     facts,
@@ -61,6 +62,7 @@ export function replicationOf<Message, Entry>(
       machineFailed,
       ...(members && { members }),
       ...(sameSlots && applied && { applied }),
+      ...(sameSlots && pushes && { pushes }),
       snapshotBytes,
       // While one node writes a snapshot, its log is slower. The others still form a quorum.
       ...(hasNetwork === true && { intervalFactor: 1 + 0.15 * ((node % 3) - 1) }),

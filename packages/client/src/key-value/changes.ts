@@ -20,7 +20,9 @@ import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { answerTo, eachOf, type Routine, type Telling } from "../base/routine.ts";
+import type { LocalReplica } from "../session/connection.ts";
 import type { Session } from "../session/session.ts";
+import { isComplete, PushedChanges } from "./pushed-changes.ts";
 import { keysOptions, type WithKeys } from "./requests.ts";
 
 export interface ChangesOptions extends KeyRange {
@@ -55,7 +57,18 @@ export function continued(options: ChangesOptions): ChangesOptions {
   return Object.assign({ [continuesKey]: true }, options);
 }
 
+const pushedKey = Symbol.for("synod.changes.pushed");
+
+/**
+ * Marks a watch that gets its changes from the replica in the client's thread, if there is one. That costs a query for each slot, so
+ * it suits only few watches. Their records have no `toJSON`.
+ */
+export function pushed(options: ChangesOptions): ChangesOptions {
+  return Object.assign({ [pushedKey]: true }, options);
+}
+
 export interface ChangesParts {
+  readonly localReplica?: LocalReplica | undefined;
   readonly session: Pick<Session, "submitQuery">;
   readonly now: () => number;
   /** Returns the revision of the store, once it has revisions. */
@@ -70,6 +83,8 @@ export function tellChanges(
 ): Telling<RevisionChanges> {
   return new Changes(options, parts).tell(signal);
 }
+
+type Asked = readonly [page: HistoryPage, isUrgent: boolean];
 
 export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   readonly #parts: ChangesParts;
@@ -95,7 +110,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<RevisionChanges, undefined, void> {
-    return leavable((signal) => this.#each(signal), this.#options.signal);
+    const isPushed = pushedKey in this.#options;
+    return leavable((signal) => (isPushed ? eachOf(this.tell(signal)) : this.#each(signal)), this.#options.signal);
   }
 
   async *#each(signal: AbortSignal): AsyncGenerator<RevisionChanges, void, void> {
@@ -110,7 +126,10 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {
     const { from = 0, progressMs = Infinity } = this.#options;
-    const { revision: currentRevision, now } = this.#parts;
+    const { revision: currentRevision, now, localReplica } = this.#parts;
+    const pushes = localReplica && pushedKey in this.#options ? new PushedChanges(localReplica) : undefined;
+    const endWait = (): void => pushes?.end();
+    if (pushes !== undefined) signal.addEventListener("abort", endWait);
     try {
       const revision = yield* currentRevision(signal);
       let place: ChangePlace = { slot: from === 0 ? revision + 1 : from, index: 0 };
@@ -118,13 +137,18 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;
       let toldAt = now();
       let isContinued = continuesKey in this.#options;
+      let isBusy = false;
       for (;;) {
-        const [page, isUrgent] = yield* this.#ask(place, isContinued, signal);
+        const mayPush: boolean = pushes !== undefined && isBusy && !this.#wantsProgress && !signal.aborted;
+        const own: HistoryPage | undefined = pushes && mayPush ? yield* this.#pushedBy(pushes, place) : undefined;
+        const [page, isUrgent]: Asked = own ? [own, false] : yield* this.#ask(place, isContinued, signal);
         isContinued = true;
-        for (const { revision: changed, ...change } of page.changes) {
+        // The further pages of many changes come by long poll, which lets other work run between them.
+        isBusy = page.changes.length > 0 && isComplete(page);
+        for (const { revision: changed, kind, record, previous } of page.changes) {
           if (last !== undefined && last.revision !== changed) yield last;
           if (last?.revision !== changed) last = { revision: changed, changes: [] };
-          last.changes.push(change);
+          last.changes.push(previous === undefined ? { kind, record } : { kind, record, previous });
         }
         place = page.next;
         if (last !== undefined && (place.slot !== last.revision || place.index === 0)) {
@@ -133,14 +157,26 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
           toldAt = now();
         }
         // After the last change: everything up to the store's revision is reported.
-        const isThere = place.index === 0 && place.slot > page.revision;
-        if (!isThere || !(isUrgent || (page.changes.length === 0 && now() - toldAt >= progressMs))) continue;
+        if (!isComplete(page) || !(isUrgent || (page.changes.length === 0 && now() - toldAt >= progressMs))) continue;
         if (isUrgent) this.#wantsProgress = false;
         toldAt = now();
         yield { revision: page.revision, changes: [] };
       }
     } catch (failure) {
       if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
+    } finally {
+      signal.removeEventListener("abort", endWait);
+      pushes?.close();
+    }
+  }
+
+  *#pushedBy(pushes: PushedChanges, from: ChangePlace): Routine<HistoryPage | undefined> {
+    const { key, end, previous, only } = this.#options;
+    this.#nudge = () => pushes.end();
+    try {
+      return yield* answerTo((resolve) => pushes.wait({ key, end, previous, only, from, isContinued: true }, resolve));
+    } finally {
+      this.#nudge = undefined;
     }
   }
 
@@ -148,11 +184,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
    * Returns the next changes, and whether the answer includes every acknowledged write. A query that may wait is answered when
    * there is a change. If progress is requested meanwhile, a second query is answered at once.
    */
-  *#ask(
-    place: ChangePlace,
-    isContinued: boolean,
-    signal: AbortSignal,
-  ): Routine<readonly [page: HistoryPage, isUrgent: boolean]> {
+  *#ask(place: ChangePlace, isContinued: boolean, signal: AbortSignal): Routine<Asked> {
     const { key, end, previous, only } = this.#options;
     const isUrgent = this.#wantsProgress;
     /** Ends the queries that still wait. */

@@ -213,9 +213,9 @@ export class StoreClient {
    */
   changes(options: WithKeys<ChangesOptions>): Changes {
     requireKnown("changes", options, changesOptions);
-    const { session, time } = this.#connection;
+    const { session, time, localReplica } = this.#connection;
     const revision = (signal: AbortSignal): Routine<number> => resultOf(this.#revision(signal));
-    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision });
+    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision, localReplica });
   }
 
   /**
@@ -259,10 +259,19 @@ export class StoreClient {
   }
 
   /** Renews a lease for its full time. Rejects with a StoreError if the lease does not exist. */
-  async renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
+  renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
+    const encode = (command: ByteWriter): void => encodeRenew(command, id);
+    if (!isForwarded(options) || !this.#connection.hasRevisions) return this.#checkedRenewal(encode, options);
+    return this.earlier.run(
+      (attempt) => this.#connection.session.command(encode, readLease, attempt),
+      options,
+      "revisions",
+    );
+  }
+
+  async #checkedRenewal(encode: (command: ByteWriter) => void, options?: WriteOptions): Promise<LeaseRecord> {
     requireKnown("renewLease", options, storeOptions);
-    const lease = await this.#command((command) => encodeRenew(command, id), readLease, options);
-    return isForwarded(options) ? lease : withJson(lease);
+    return withJson(await this.#command(encode, readLease, options));
   }
 
   /**

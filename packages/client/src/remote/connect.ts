@@ -297,12 +297,14 @@ export class RemoteCluster implements AsyncDisposable {
     learner,
     replica,
   }: { readonly learner?: number; readonly replica?: number | undefined } = {}): Connection {
+    const localReplica = this.#network.local?.replica;
     const { access } = this.#network;
     const commandRefusal = this.#writeRefusal;
     const { may } = this.#network.cluster;
     const administrationRefusal = may === "administer" ? undefined : new NotPermitted({ may });
     return this.#join(
-      (place) => new Connection({ access, commandRefusal, administrationRefusal, learner, replica, ...place }),
+      (place) =>
+        new Connection({ access, commandRefusal, administrationRefusal, learner, replica, localReplica, ...place }),
     );
   }
 

@@ -3,6 +3,7 @@ import type { Host, HostedActor } from "@synod/driver";
 import { nodeOf } from "@synod/protocol";
 import type { MessagePort } from "node:worker_threads";
 import type { ClientHost } from "../base/client-base.ts";
+import type { LocalReplica } from "../session/connection.ts";
 
 type Message = { readonly kind: string };
 
@@ -12,6 +13,7 @@ export interface LocalNode {
   readonly openPort: () => MessagePort;
   /** The host of its roles. */
   readonly host: Omit<ClientHost<Message>, "counters">;
+  readonly replica: LocalReplica;
 }
 
 /** A host for clients that take their turns between those of the local roles. @param remote has the paths to the other nodes */

@@ -59,6 +59,8 @@ interface Known {
   readonly may: Permission;
 }
 
+type Order = Pick<ClientNetwork, "nodes" | "reachable">;
+
 /**
  * After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is
  * the leader, and the status contains all of them.
@@ -85,6 +87,8 @@ export class ClientNetwork {
   readonly #transport: NetworkTransport;
   /** The addresses of the nodes. */
   readonly #nodes = new Map<number, string>();
+  /** Each read needs it, so it is kept until a node or a connection comes or goes. */
+  #order: Order | undefined;
   readonly #failures = new Map<string, string>();
   readonly #firstNumber = drawClientNumbers(Math.random);
   #known: Known | undefined;
@@ -110,11 +114,13 @@ export class ClientNetwork {
       portTo: (place) => settings.local && this.#portTo(place, settings.local),
       events: {
         opened: (endpoint) => {
+          this.#order = undefined;
           this.questions.arrived(nodeOf(endpoint));
           this.#pathChanged(endpoint, true);
           this.#changed();
         },
         closed: (endpoint) => {
+          this.#order = undefined;
           this.questions.left(nodeOf(endpoint));
           this.#pathChanged(endpoint, false);
           setTimeout(() => this.#seek(nodeOf(endpoint)), elsewhereMs).unref();
@@ -155,8 +161,7 @@ export class ClientNetwork {
 
   /** The known nodes, beginning with the connected ones. */
   get nodes(): readonly number[] {
-    const isAway = (node: number): number => (this.#isConnected(node) ? 0 : 1);
-    return [...this.#nodes.keys()].sort((one, other) => isAway(one) - isAway(other) || one - other);
+    return (this.#order ??= this.#sorted()).nodes;
   }
 
   /**
@@ -164,9 +169,18 @@ export class ClientNetwork {
    * known.
    */
   get reachable(): readonly number[] {
-    const { nodes } = this;
-    const connected = nodes.filter((node) => this.#isConnected(node));
-    return connected.length > 0 ? connected : nodes;
+    return (this.#order ??= this.#sorted()).reachable;
+  }
+
+  #sorted(): Order {
+    const all = [...this.#nodes.keys()].sort((one, other) => one - other);
+    const connected = all.filter((node) => this.#isConnected(node));
+    const nodes = [...connected, ...all.filter((node) => !this.#isConnected(node))];
+    return { nodes, reachable: connected.length > 0 ? connected : nodes };
+  }
+
+  get local(): LocalNode | undefined {
+    return this.#settings.local;
   }
 
   get addresses(): ReadonlyMap<number, string> {
@@ -355,6 +369,7 @@ export class ClientNetwork {
       const place = readPlace(address);
       if (!/^[1-9]\d{0,8}$/.test(node) || place === undefined) continue;
       this.#nodes.set(Number(node), showPlace(place));
+      this.#order = undefined;
       if (Number(node) !== present && !this.#isConnected(Number(node))) this.#dialNode(Number(node));
     }
   }

@@ -7,6 +7,14 @@ import { ClientBase, type ClientPlace } from "../base/client-base.ts";
 import { Session } from "./session.ts";
 import type { Time } from "../base/time.ts";
 
+/** A replica in the client's own thread. */
+export interface LocalReplica {
+  /** Answers a query from the present state; undefined if there is none that can be trusted. The next call overwrites the answer. */
+  query(query: Uint8Array): Uint8Array | undefined;
+  /** Calls `applied` after each slot, until the returned function is called. It returns whether its client waited for that slot. */
+  follow(applied: () => boolean): () => void;
+}
+
 export interface ConnectionOptions extends ClientPlace {
   /** How the protocol of the cluster is used. */
   readonly access: Access;
@@ -18,15 +26,18 @@ export interface ConnectionOptions extends ClientPlace {
   readonly learner?: number | undefined;
   /** The node that is asked first for reads that accept older answers; any by default. */
   readonly replica?: number | undefined;
+  readonly localReplica?: LocalReplica | undefined;
 }
 
 export class Connection extends ClientBase<ServiceMessage | StaleRead> {
   readonly session: Session;
+  readonly localReplica: LocalReplica | undefined;
   readonly #access: Access;
   readonly #administrationRefusal: NotPermitted | undefined;
 
   constructor({ access, commandRefusal, administrationRefusal, learner, replica, ...options }: ConnectionOptions) {
     super(options);
+    this.localReplica = options.localReplica;
     this.#access = access;
     this.#administrationRefusal = administrationRefusal;
     const askReplica = access.staleReads === true ? this.context.send : undefined;

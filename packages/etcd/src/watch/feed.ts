@@ -4,7 +4,7 @@
  * other keys cost nothing. A watch that cannot accept a change leaves, and later reads the missed changes from the
  * store.
  */
-import { continued } from "@synod/client/internal";
+import { continued, pushed } from "@synod/client/internal";
 import { setTimeout } from "node:timers/promises";
 import type { Backing } from "../services/backing.ts";
 import { grpcErrorOf } from "../services/asking.ts";
@@ -109,15 +109,8 @@ export class Feed {
     const ending = new AbortController();
     // Without previous values, the deletion of a large range costs only its keys.
     const hasPrevious = this.#followers.all().some(({ wantsPrevious }) => wantsPrevious === true);
-    const changes = this.#backing.store.changes(
-      continued({
-        ...range,
-        from: this.#position + 1,
-        previous: hasPrevious,
-        progressMs,
-        signal: ending.signal,
-      }),
-    );
+    const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
+    const changes = this.#backing.store.changes(pushed(continued(wanted)));
     if (this.#waiting.size > 0) changes.requestProgress();
     this.#subscription = { range, hasPrevious, changes, ending };
     return this.#subscription;

@@ -23,6 +23,8 @@ const superseded = 0xfffffffe;
 /** The memory that a change needs in addition to the key and value that it replaced. */
 const changeBytes = 64;
 
+const lastChanges = 8;
+
 const blockBits = 10;
 const blockChanges = 1 << blockBits;
 const blockMask = blockChanges - 1;
@@ -212,6 +214,8 @@ export class ChangesLog {
   /** The first change in memory after a revision. */
   after(revision: number): number {
     let [low, high] = [this.#oldest, this.#next];
+    // Watches that keep up ask for the last few changes.
+    if (high - low > lastChanges && this.revision(high - lastChanges) <= revision) low = high - lastChanges;
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       if (this.revision(middle) <= revision) low = middle + 1;

@@ -50,7 +50,9 @@ export class ChangesByKey {
 
   #allSince(change: number) {
     const next = Math.max(change, Math.min(this.#revisions.log.next, change + addedAtOnce));
-    return { changes: Array.from({ length: next - change }, (_, index) => change + index), next };
+    const changes: number[] = [];
+    for (let each = change; each < next; each++) changes.push(each);
+    return { changes, next };
   }
 
   #add(): void {

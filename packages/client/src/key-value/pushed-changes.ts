@@ -1,0 +1,92 @@
+/**
+ * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
+ * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
+ */
+import { encodeHistory, readHistory, StoreError, type HistoryPage, type HistoryRequest } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { setTimeout } from "node:timers";
+import type { LocalReplica } from "../session/connection.ts";
+
+/** After this many milliseconds without a change, a wait ends, because the replica may be cut off. */
+const quietMs = 1000;
+
+interface Waiting {
+  request: HistoryRequest;
+  /** The last answer, which had no changes. */
+  page: HistoryPage | undefined;
+  readonly done: (page: HistoryPage | undefined) => void;
+}
+
+export class PushedChanges {
+  readonly #replica: LocalReplica;
+  readonly #query = new ByteWriter();
+  readonly #reply = new ByteReader(new Uint8Array(0));
+  readonly #timer = setTimeout(() => this.end(), quietMs).unref();
+  readonly #unfollow: () => void;
+  #waiting: Waiting | undefined;
+  /** The last page, unless the replica has applied a slot since. */
+  #latest: HistoryPage | undefined;
+
+  constructor(replica: LocalReplica) {
+    this.#replica = replica;
+    this.#unfollow = replica.follow(this.#applied);
+  }
+
+  /** Calls back with the next changes. If none come, the page is empty, or undefined if the replica has not answered. */
+  wait(request: HistoryRequest, done: Waiting["done"]): void {
+    this.#waiting = { request, page: undefined, done };
+    this.#timer.refresh();
+    const latest = this.#latest;
+    const isThere = latest?.next === request.from && isComplete(latest);
+    if (!isThere) this.#ask(this.#waiting);
+  }
+
+  /** Ends the present wait. */
+  end(): void {
+    const waiting = this.#waiting;
+    this.#waiting = undefined;
+    waiting?.done(waiting.page);
+  }
+
+  close(): void {
+    this.#unfollow();
+    this.#timer.close();
+  }
+
+  readonly #applied = (): boolean => {
+    this.#latest = undefined;
+    return this.#waiting !== undefined && this.#ask(this.#waiting);
+  };
+
+  /** @returns whether there were changes */
+  #ask(waiting: Waiting): boolean {
+    const page = this.#read(waiting.request);
+    const hasChanges = page !== undefined && page.changes.length > 0;
+    this.#latest = page;
+    waiting.page = page ?? waiting.page;
+    if (page === undefined || hasChanges || !isComplete(page)) this.end();
+    else waiting.request = { ...waiting.request, from: page.next };
+    return hasChanges;
+  }
+
+  #read(request: HistoryRequest): HistoryPage | undefined {
+    this.#query.clear();
+    encodeHistory(this.#query, request);
+    const reply = this.#replica.query(this.#query.view());
+    if (reply === undefined) return undefined;
+    this.#reply.reset(reply);
+    try {
+      const page = readHistory(this.#reply);
+      return page.revision + 1 < request.from.slot ? undefined : page;
+    } catch (failure) {
+      // The long poll reports the refusal, unless another replica still has the changes.
+      if (failure instanceof StoreError) return undefined;
+      throw failure;
+    }
+  }
+}
+
+/** Whether a page reaches the store's revision. */
+export function isComplete({ next, revision }: HistoryPage): boolean {
+  return next.index === 0 && next.slot > revision;
+}
