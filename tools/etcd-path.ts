@@ -7,7 +7,7 @@ import { EtcdServer } from "@synod/etcd";
 import { setImmediate } from "node:timers/promises";
 import { PutRequest, RangeRequest } from "../packages/etcd/src/messages/kv.ts";
 import { WatchRequest } from "../packages/etcd/src/messages/watch.ts";
-import { encodeFrame } from "../packages/etcd/src/protobuf/binary.ts";
+import { encodeFrame } from "../packages/etcd/src/protobuf/encode.ts";
 import { RawClient } from "../packages/etcd/test/raw-client.ts";
 import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { callsOf, countCalls } from "./counted-calls.ts";

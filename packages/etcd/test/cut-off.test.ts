@@ -9,7 +9,7 @@ import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
 import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
-import { encodeFrame } from "../src/protobuf/binary.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import { answerOf, messagesOf, RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");

@@ -3,7 +3,7 @@ import { StoreError } from "@synod/client";
 import { expect, test, vi } from "vitest";
 import { PutRequest, PutResponse, RangeRequest, RangeStreamResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
-import { encodeFrame } from "../src/protobuf/binary.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import { History } from "../src/services/history.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";

@@ -11,7 +11,8 @@ import { Gateway } from "../src/server/gateway.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { serveHttp2 } from "../src/server/http.ts";
 import { Listener, type Verdict } from "../src/server/listener.ts";
-import { firstOf, stream, unary } from "../src/server/method.ts";
+import { stream, unary } from "../src/server/method.ts";
+import { firstOf } from "../src/server/requests.ts";
 import { block, fedConnection, post, preface } from "./fed-connection.ts";
 
 const { protocol, frameSize, flowControl, streamClosed, compression, refusedStream } = errorCodes;

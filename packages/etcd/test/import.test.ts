@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdStore } from "../src/index.ts";
 import { KeyValue } from "../src/messages/kv.ts";
-import { encode } from "../src/protobuf/binary.ts";
+import { encode } from "../src/protobuf/encode.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
 import { withChecksum } from "../src/snapshot/checksum.ts";
 import { pagesOf, readable } from "../src/snapshot/read-store.ts";

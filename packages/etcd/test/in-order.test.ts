@@ -1,6 +1,7 @@
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { answerInOrder } from "../src/server/in-order.ts";
+import { requestsOf } from "../src/server/requests.ts";
 
 function serve(send: (answer: number) => Promise<void> | undefined) {
   const running: PromiseWithResolvers<number>[] = [];
@@ -8,7 +9,7 @@ function serve(send: (answer: number) => Promise<void> | undefined) {
     yield* [0, 1, 2, 3, 4];
   }
   const handle = (request: number) => (running[request] = Promise.withResolvers()).promise;
-  return { running, served: answerInOrder(requests(), handle, send, 3) };
+  return { running, served: answerInOrder(requestsOf(requests()), handle, send, 3) };
 }
 
 test("a limited number of requests run together, and their answers keep the order", async () => {

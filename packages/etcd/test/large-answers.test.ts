@@ -1,7 +1,7 @@
 /** Large answers use the same memory one after the other, and very large ones are encoded in parts. */
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
-import { encodeFrame, encodeFrameIfShort } from "../src/protobuf/binary.ts";
+import { encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
 import { encodeFrameInParts } from "../src/protobuf/in-parts.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
 import { RawClient } from "./raw-client.ts";

@@ -25,7 +25,8 @@ import * as auth from "../src/messages/auth.ts";
 import * as kv from "../src/messages/kv.ts";
 import * as lease from "../src/messages/lease.ts";
 import * as watch from "../src/messages/watch.ts";
-import { decode, encode, encodeFrame, MalformedMessage } from "../src/protobuf/binary.ts";
+import { decode, MalformedMessage } from "../src/protobuf/decode.ts";
+import { encode, encodeFrame } from "../src/protobuf/encode.ts";
 import { fromJson, toJson } from "../src/protobuf/json.ts";
 import type { MessageType, NamedField } from "../src/protobuf/message.ts";
 import { Gateway } from "../src/server/gateway.ts";
@@ -83,9 +84,7 @@ const transactions = messages(TxnRequest);
 const echoed: MessageType = TxnRequest;
 const methods = [
   unary("/unary", ["/v3/unary"], echoed, echoed, (request) => Promise.resolve(request)),
-  stream("/stream", ["/v3/stream"], echoed, echoed, async (requests, send) => {
-    for await (const request of requests) await send(request);
-  }),
+  stream("/stream", ["/v3/stream"], echoed, echoed, (requests, send) => requests(send)),
 ];
 const byPath = new Map(methods.map((method) => [method.path, method]));
 const gateway = new Gateway(methods, new Map());

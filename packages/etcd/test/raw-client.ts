@@ -2,7 +2,8 @@
  * A gRPC client that can misbehave, because the test writes its frames.
  */
 import { connect, type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from "node:http2";
-import { encodeFrame, decode } from "../src/protobuf/binary.ts";
+import { decode } from "../src/protobuf/decode.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { MessageType } from "../src/protobuf/message.ts";
 
 export interface Answer {

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PutRequest, PutResponse, RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
-import { encodeFrame } from "../src/protobuf/binary.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 

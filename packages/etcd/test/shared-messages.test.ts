@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
-import { encode, shared } from "../src/protobuf/binary.ts";
+import { encode, shared } from "../src/protobuf/encode.ts";
 
 test("a shared part has the same bytes in each message, and a changed copy has its own", () => {
   const header = shared({ revision: 5 });

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
-import { encodeFrame } from "../src/protobuf/binary.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { Call } from "../src/server/method.ts";
+import { requestsOf } from "../src/server/requests.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
 import { Feed } from "../src/watch/feed.ts";
@@ -41,7 +42,7 @@ test("a stream creates its watches together, and answers in the order of the req
   const send = (answer: unknown): undefined => {
     if (answers.push(answer) === 3) hasAll.resolve();
   };
-  const serving = method.callJson(requests(), send, { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
   await hasAll.promise;
   expect(answers).toMatchObject([{ watch_id: "7" }, { watch_id: "3" }, { watch_id: "9" }]);
   closing.abort();

@@ -215,7 +215,7 @@ export class Http2Connection implements StreamConnection {
     const [first] = output;
     if (first === undefined || socket.destroyed) return;
     if (output.length === 1) socket.write(first);
-    else if (sizeBytes < output.length * (copiedBytes / 2)) socket.write(Buffer.concat(output, sizeBytes));
+    else if (sizeBytes < output.length * (copiedBytes / 2)) socket.write(joined(output, sizeBytes));
     else {
       // Long parts are not copied, because each new buffer brings the next garbage collection nearer.
       socket.cork();
@@ -449,4 +449,15 @@ export class Http2Connection implements StreamConnection {
     else if (stream.sendWindow > mostWindowBytes) this.reset(id, errorCodes.flowControl);
     else stream.proceed();
   }
+}
+
+/** `Buffer.concat` checks and wraps each part, which takes longer than copying a short one. */
+function joined(parts: readonly Uint8Array[], sizeBytes: number): Buffer {
+  const whole = Buffer.allocUnsafe(sizeBytes);
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
 }

@@ -189,6 +189,12 @@ export class Http2Stream {
     if (this.isClosed) return true;
     // An error has ended the answer, and waits for the client.
     if (this.#isWhole) return false;
+    const { connection } = this;
+    const fits = part.length > 0 && part.length <= Math.min(mostFrameBytes, this.sendWindow, connection.room);
+    if (fits && this.#waiting.length === 0) {
+      this.#writeData(0, part);
+      return true;
+    }
     this.#waiting.push(part);
     this.#queue(part.length);
     this.proceed();
@@ -227,15 +233,19 @@ export class Http2Stream {
       const sent = Math.min(next.length, mostFrameBytes, Math.max(0, this.sendWindow), connection.room);
       if (sent === 0 && (next.length > 0 || connection.isFull)) return connection.block(this);
       const isRest = sent === next.length;
-      connection.writeData(isRest ? isLast : 0, this.id, isRest ? next : next.subarray(0, sent));
-      connection.sendWindow -= sent;
-      this.sendWindow -= sent;
+      this.#writeData(isRest ? isLast : 0, isRest ? next : next.subarray(0, sent));
       this.#queue(-sent);
       if (isRest) this.#waiting.shift();
       else this.#waiting[0] = next.subarray(sent);
     }
     if (this.#isWhole) this.#finish();
     else this.#tellRoom();
+  }
+
+  #writeData(flag: number, content: Uint8Array): void {
+    this.connection.writeData(flag, this.id, content);
+    this.connection.sendWindow -= content.length;
+    this.sendWindow -= content.length;
   }
 
   /** A part of the request has arrived. `paddedBytes` includes its padding. */

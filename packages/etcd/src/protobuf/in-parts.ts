@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { stepBytes, stepCount } from "../in-steps.ts";
 import { putUint32 } from "../uint32.ts";
-import { encodeField, encodeFieldHead, encodeIfShort } from "./binary.ts";
+import { encodeField, encodeFieldHead, encodeIfShort } from "./encode.ts";
 import type { List, MessageType, NamedField } from "./message.ts";
 
 interface Encoded {

@@ -2,7 +2,7 @@
  * Converts messages to the JSON format of Protocol Buffers and back: bytes in base64, 64-bit numbers as strings, and no
  * fields with default values.
  */
-import { MalformedMessage, mostLevels } from "./binary.ts";
+import { MalformedMessage, mostLevels } from "./decode.ts";
 import { clamped, exact, type List, type MessageType, type NamedField } from "./message.ts";
 
 export function toJson<Written>(type: MessageType<unknown, Written>, message: Written): Record<string, unknown> {

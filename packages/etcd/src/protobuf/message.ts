@@ -1,5 +1,5 @@
 /**
- * Describes messages of Protocol Buffers as data. `binary.ts` reads and writes them as bytes, `json.ts` as JSON. The
+ * Describes messages of Protocol Buffers as data. `decode.ts` and `encode.ts` read and write them as bytes, `json.ts` as JSON. The
  * fields have the names of the public definitions, because JSON uses them, too.
  */
 

@@ -5,7 +5,8 @@ import type { SecureContextOptions } from "node:tls";
 import { codes, GrpcError } from "../errors.ts";
 import { AuthenticateRequest, AuthenticateResponse } from "../messages/auth.ts";
 import { Nothing, StatusResponse } from "../messages/cluster.ts";
-import { decode, encodeFrame } from "../protobuf/binary.ts";
+import { decode } from "../protobuf/decode.ts";
+import { encodeFrame } from "../protobuf/encode.ts";
 import type { MessageType } from "../protobuf/message.ts";
 
 export interface EtcdAddress {

@@ -1,8 +1,8 @@
 /** Counts the calls of gRPC, for metrics. */
 import { performance } from "node:perf_hooks";
 import { codes, GrpcError, nameOfCode } from "../errors.ts";
-import { mapped } from "./mapped.ts";
 import type { Call, Method } from "./method.ts";
+import { mapped } from "./requests.ts";
 
 export interface MethodCounts {
   readonly service: string;
@@ -80,7 +80,8 @@ export class CallCounts {
       return await run();
     } catch (failure) {
       // A client that leaves a stream is no failure of the server.
-      code = counts.type !== "unary" && call.signal.aborted ? "Canceled" : codeOf(failure);
+      code = codeOf(failure);
+      if (code !== "Canceled" && counts.type !== "unary" && call.signal.aborted) code = "Canceled";
       throw failure;
     } finally {
       this.#end(counts, since, code);

@@ -7,6 +7,7 @@ import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
 import { stepBytes, stepCount } from "../in-steps.ts";
 import { maxRequestValues, type Call, type Method, type StreamMethod } from "./method.ts";
 import { Received } from "./received.ts";
+import { requestsOf } from "./requests.ts";
 
 /** A request over HTTP/1.1 or HTTP/2. */
 export interface HttpRequest {
@@ -124,7 +125,7 @@ async function serveStream(method: StreamMethod, request: HttpRequest, answer: H
     return answer.write(`${JSON.stringify(document)}\n`);
   };
   try {
-    await method.callJson(documents(request), (result) => write({ result }), request.call);
+    await method.callJson(requestsOf(documents(request)), (result) => write({ result }), request.call);
     if (!hasBegun) answer.begin(200, json);
   } catch (failure) {
     const error = errorOf(failure);

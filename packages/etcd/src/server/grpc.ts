@@ -4,13 +4,13 @@
  */
 import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
-import { RequestBody } from "../http2/body.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
-import { releaseOf } from "../protobuf/binary.ts";
+import { releaseOf } from "../protobuf/encode.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
+import type { Requests, Take } from "./requests.ts";
 import type { Call, Method, Outcome, StreamMethod, UnaryMethod } from "./method.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
@@ -137,14 +137,15 @@ class UnaryRequest implements RequestReader, Outcome {
 }
 
 async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<void> {
-  const body = new RequestBody(stream);
+  const requests = new StreamRequests(stream);
+  stream.reader = requests;
   const send = (answer: Buffer): Promise<void> | undefined => {
     stream.begin(responseHeaders);
     return stream.write(answer) ? undefined : stream.room();
   };
   stream.beginCall();
   try {
-    await method.callBinary(messagesOf(body, stream), send, new StreamCall(stream));
+    await method.callBinary(requests.each, send, new StreamCall(stream));
     stream.begin(responseHeaders);
     stream.end(succeeded);
   } catch (failure) {
@@ -153,25 +154,82 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
   stream.endCall();
 }
 
-/** The messages of a request, as they arrive. */
-function messagesOf(body: RequestBody, stream: Http2Stream): AsyncIterable<Buffer> {
-  const received = new Received();
-  const next = async (): Promise<IteratorResult<Buffer, undefined>> => {
-    for (;;) {
-      stream.keep(received.bytes.length);
-      const length = lengthIn(received.bytes);
-      if (length > mostMessageBytes) throw tooLarge(length);
-      if (received.bytes.length >= headLength + length) {
-        return { done: false, value: contentOf(received.take(headLength + length), stream) };
+/** Passes on the messages of a stream as they arrive. The client may send more as they are taken. */
+class StreamRequests implements RequestReader {
+  readonly isStreaming = true;
+  readonly #stream: Http2Stream;
+  readonly #received = new Received();
+  /** The sizes of the parts that have arrived while no message could be taken. */
+  #untaken: number[] = [];
+  #taker: Taker | undefined;
+  #isPaused = true;
+
+  constructor(stream: Http2Stream) {
+    this.#stream = stream;
+  }
+
+  readonly each: Requests<Buffer> = (take) =>
+    new Promise((resolve, reject) => {
+      this.#taker = { take, resolve, reject };
+      this.#resume();
+    });
+
+  data(part: Buffer): void {
+    this.#received.add(part);
+    this.#untaken.push(part.length);
+    this.#pass();
+  }
+
+  end(): void {
+    this.#pass();
+  }
+
+  closed(): void {
+    this.#pass();
+  }
+
+  #resume(): void {
+    this.#isPaused = false;
+    this.#pass();
+  }
+
+  #pass(): void {
+    const [taker, stream] = [this.#taker, this.#stream];
+    if (taker === undefined || this.#isPaused) return;
+    // Taking a message may close the stream, which calls this again.
+    this.#isPaused = true;
+    try {
+      for (let message = this.#next(); message !== undefined; message = this.#next()) {
+        const taking = taker.take(message);
+        if (taking !== undefined) return void taking.then(() => this.#resume(), taker.reject);
       }
-      if (body.isOver) return { done: true, value: undefined };
-      const part = body.take();
-      if (part === undefined) await body.changed();
-      else received.add(part);
+    } catch (failure) {
+      return taker.reject(failure);
     }
-  };
-  return { [Symbol.asyncIterator]: () => ({ next }) };
+    if (stream.hasRequest) return taker.resolve();
+    if (stream.isClosed) return taker.reject(cancelled);
+    this.#isPaused = false;
+    for (const sizeBytes of this.#untaken.splice(0)) stream.taken(sizeBytes);
+    stream.keep(this.#received.bytes.length);
+  }
+
+  /** @throws GrpcError */
+  #next(): Buffer | undefined {
+    const length = lengthIn(this.#received.bytes);
+    if (length > mostMessageBytes) throw tooLarge(length);
+    if (this.#received.bytes.length < headLength + length) return undefined;
+    return contentOf(this.#received.take(headLength + length), this.#stream);
+  }
 }
+
+interface Taker {
+  readonly take: Take<Buffer>;
+  readonly resolve: () => void;
+  readonly reject: (failure: unknown) => void;
+}
+
+/** Go's client ends most streams in this way, and a new error for each would cost more than its call. */
+const cancelled = new GrpcError(codes.cancelled, "the request was cancelled");
 
 function lengthIn(frame: Buffer): number {
   return frame.length < headLength ? 0 : uint32At(frame, 1);

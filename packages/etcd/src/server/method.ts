@@ -3,19 +3,13 @@
  * and with JSON.
  */
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import {
-  decode,
-  encode,
-  encodeFrame,
-  encodeFrameIfShort,
-  MalformedMessage,
-  TooManyFields,
-} from "../protobuf/binary.ts";
+import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
+import { encode, encodeFrame, encodeFrameIfShort } from "../protobuf/encode.ts";
 import { encodeFrameInParts } from "../protobuf/in-parts.ts";
 import { fromJson, jsonPieces, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
-import { mapped } from "./mapped.ts";
 import type { Peer } from "./peer.ts";
+import { mapped, type Requests } from "./requests.ts";
 
 /** The properties of a call other than its messages. */
 export interface Call {
@@ -53,8 +47,8 @@ export interface StreamMethod {
   readonly kind: "stream";
   readonly path: string;
   readonly routes: readonly string[];
-  readonly callBinary: (requests: AsyncIterable<Buffer>, send: Send<Buffer>, call: Call) => Promise<void>;
-  readonly callJson: (requests: AsyncIterable<unknown>, send: Send<unknown>, call: Call) => Promise<void>;
+  readonly callBinary: (requests: Requests<Buffer>, send: Send<Buffer>, call: Call) => Promise<void>;
+  readonly callJson: (requests: Requests<unknown>, send: Send<unknown>, call: Call) => Promise<void>;
 }
 
 export type Method = UnaryMethod | StreamMethod;
@@ -100,7 +94,7 @@ export function stream<Request, Answer>(
   routes: readonly string[],
   requestType: MessageType<Request, unknown>,
   answerType: MessageType<unknown, Answer>,
-  handle: (requests: AsyncIterable<Request>, send: Send<Answer>, call: Call) => Promise<void>,
+  handle: (requests: Requests<Request>, send: Send<Answer>, call: Call) => Promise<void>,
 ): StreamMethod {
   return {
     kind: "stream",
@@ -145,12 +139,6 @@ export function after(wait: (call: Call) => Promise<void> | undefined, method: M
     },
     callJson: (request, call) => delayed(call, () => method.callJson(request, call)),
   };
-}
-
-/** The only request of a call whose answer is a stream. */
-export async function firstOf<Request>(requests: AsyncIterable<Request>): Promise<Request> {
-  for await (const request of requests) return request;
-  throw new GrpcError(codes.internal, "the call has no request");
 }
 
 function readBinary<Request>(type: MessageType<Request, unknown>, request: Buffer): Request {

@@ -2,7 +2,7 @@
 import type { Access } from "../auth/access.ts";
 import { etcdError } from "../errors.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
-import { shared } from "../protobuf/binary.ts";
+import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";

@@ -12,7 +12,8 @@ import {
   ResignResponse,
 } from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
-import { firstOf, stream, unary, type Call, type Method } from "../server/method.ts";
+import { stream, unary, type Call, type Method } from "../server/method.ts";
+import { firstOf } from "../server/requests.ts";
 import type { KeyRecord } from "../store.ts";
 import { asked, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";

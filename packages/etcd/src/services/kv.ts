@@ -18,7 +18,8 @@ import {
   type ResponseOp,
 } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
-import { firstOf, stream, unary, type Call, type Method } from "../server/method.ts";
+import { stream, unary, type Call, type Method } from "../server/method.ts";
+import { firstOf } from "../server/requests.ts";
 import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, TransactionReply } from "../store.ts";
 import { asked, forwardingOf, optionsOf, serializable, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";

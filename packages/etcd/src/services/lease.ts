@@ -63,7 +63,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseTimeToLiveResponse,
       async ({ ID: id, keys }, call) => {
         const store = await backing.storeFor(call);
-        const lease = await unlessGone(store.lease(id, { ...optionsOf(call), keys }));
+        const lease = await store.lease(id, { ...optionsOf(call), keys }).catch(throwUnlessGone);
         const header = await headerOf(lease, call);
         if (lease === undefined) return { header, ID: id, TTL: -1 };
         const { remainingSeconds, ttlSeconds, keys: held } = lease;
@@ -86,27 +86,27 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       ["/v3/lease/keepalive"],
       LeaseKeepAliveRequest,
       LeaseKeepAliveResponse,
-      async (requests, send, call) => {
+      (requests, send, call) => {
         const renew = async ({ ID: id }: Message<typeof LeaseKeepAliveRequest>) => {
           // For answers without a revision. The client must not see a later one than the last in which its lease existed.
           const before = backing.knownRevision || (await backing.revision(call));
-          // A missing lease does not end the stream, because the stream renews other leases, too.
-          const lease = await unlessGone(backing.withStore(call, (store) => store.renewLease(id, forwardingOf(call))));
+          let lease: LeaseRecord | undefined;
+          try {
+            lease = await backing.withStore(call, (store) => store.renewLease(id, forwardingOf(call)));
+          } catch (failure) {
+            // A missing lease does not end the stream, because the stream renews other leases, too.
+            throwUnlessGone(failure);
+          }
           return { header: backing.header(lease?.revision ?? before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
         };
-        await answerInOrder(requests, renew, send, maxRenewals);
+        return answerInOrder(requests, renew, send, maxRenewals);
       },
     ),
   ];
 }
 
-/** Undefined when the lease does not exist. */
-async function unlessGone(lease: Promise<LeaseRecord>): Promise<LeaseRecord | undefined> {
-  try {
-    return await lease;
-  } catch (failure) {
-    const error = grpcErrorOf(failure);
-    if (error.message === etcdError("leaseNotFound").message) return undefined;
-    throw error;
-  }
+/** @throws GrpcError unless the failure says that the lease does not exist */
+function throwUnlessGone(failure: unknown): undefined {
+  const error = grpcErrorOf(failure);
+  if (error.message !== etcdError("leaseNotFound").message) throw error;
 }

@@ -18,7 +18,7 @@ import {
   StatusResponse,
 } from "../messages/cluster.ts";
 import { KeyValue } from "../messages/kv.ts";
-import { encode } from "../protobuf/binary.ts";
+import { encode } from "../protobuf/encode.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { pagesOf } from "../snapshot/read-store.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";

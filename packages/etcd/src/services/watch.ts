@@ -3,11 +3,14 @@
  */
 import { clearInterval, setInterval } from "node:timers";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
+import type { ResponseHeader } from "../messages/kv.ts";
 import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from "../messages/watch.ts";
+import { shared } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
 import { stream, type Call, type Method, type Send } from "../server/method.ts";
 import type { Peer } from "../server/peer.ts";
+import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { bytesOf, compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
@@ -68,6 +71,8 @@ class WatchStream {
   /** Resolves when the watches that were requested until now are created. */
   #created: Promise<void> = Promise.resolve();
   #creating = 0;
+  /** The events of one revision have the same header. */
+  #eventHeader: Draft<typeof ResponseHeader> = {};
   #room: Promise<void> | undefined;
   #isProgressWanted = false;
   #isAnsweringProgress = false;
@@ -87,18 +92,18 @@ class WatchStream {
     return this.#failed.promise;
   }
 
-  async serve(requests: AsyncIterable<Message<typeof WatchRequest>>): Promise<void> {
-    for await (const { create_request, cancel_request, progress_request } of requests) {
+  async serve(requests: Requests<Message<typeof WatchRequest>>): Promise<void> {
+    await requests(async ({ create_request, cancel_request, progress_request }) => {
       if (create_request !== undefined) {
         this.#created = this.#createAfter(this.#created, create_request);
         this.#created.catch((failure: unknown) => this.#failed.reject(failure));
         if (this.#creating >= maxCreating) await this.#created;
-        continue;
+        return;
       }
       await this.#created;
       if (cancel_request !== undefined) await this.#cancel(cancel_request.watch_id);
       else if (progress_request !== undefined) void this.#answerProgress();
-    }
+    });
     await this.#created;
   }
 
@@ -235,7 +240,8 @@ class WatchStream {
     events: readonly Draft<typeof Event>[],
     revision: number,
   ): Promise<void> | undefined {
-    if (!request.fragment) return this.#answer({ header: this.#backing.header(revision), watch_id: id, events });
+    if (this.#eventHeader.revision !== revision) this.#eventHeader = shared(this.#backing.header(revision));
+    if (!request.fragment) return this.#answer({ header: this.#eventHeader, watch_id: id, events });
     const parts = fragments(events);
     const answers = parts.map((part, index) =>
       this.#write(revision, { watch_id: id, events: part, fragment: index < parts.length - 1 }),

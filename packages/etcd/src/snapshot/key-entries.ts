@@ -4,7 +4,7 @@
  */
 import { inSteps } from "../in-steps.ts";
 import { KeyValue } from "../messages/kv.ts";
-import { encode } from "../protobuf/binary.ts";
+import { encode } from "../protobuf/encode.ts";
 import { keyValueOf } from "../services/conversions.ts";
 import type { KeyRecord } from "../store.ts";
 import type { Entries } from "./bolt-writer.ts";

@@ -4,7 +4,7 @@
  */
 import { noAccounts, type Accounts, type Grant, type User } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
-import { decode, MalformedMessage } from "../protobuf/binary.ts";
+import { decode, MalformedMessage } from "../protobuf/decode.ts";
 import type { Message, MessageType } from "../protobuf/message.ts";
 import type { KeyChange } from "../store.ts";
 import { BoltFile, damaged, NoBoltFile } from "./bolt-reader.ts";

@@ -4,7 +4,7 @@
  */
 import type { Accounts } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
-import { encode } from "../protobuf/binary.ts";
+import { encode } from "../protobuf/encode.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";

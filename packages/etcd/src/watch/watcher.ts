@@ -5,7 +5,7 @@
 import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
-import { shared } from "../protobuf/binary.ts";
+import { shared } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
@@ -150,19 +150,23 @@ export class Watcher implements Follower {
   }
 
   #tell(changes: RevisionChanges): Promise<void> | undefined {
-    return this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+    // The feed has found this watch by one of the keys.
+    return this.#send(this.#pass(changes, sharedEventOf, changes.changes.length === 1), changes.revision);
   }
 
   /** Continues after a revision. Returns the changes that the client wants. */
-  #pass({ revision, changes }: RevisionChanges, convert: typeof eventOf): readonly Draft<typeof Event>[] {
+  #pass(
+    { revision, changes }: RevisionChanges,
+    convert: typeof eventOf,
+    areWithin = false,
+  ): readonly Draft<typeof Event>[] {
     this.#next = Math.max(this.#next, revision + 1);
     const { filters } = this.request;
     const hasPrevious = this.wantsPrevious && revision !== this.#withoutPrevious;
     const events: Draft<typeof Event>[] = [];
     for (const change of changes) {
-      if (filters.includes(change.kind === "put" ? "NOPUT" : "NODELETE") || !isWithin(this, change.record.key))
-        continue;
-      events.push(convert(change, hasPrevious));
+      if (filters.length > 0 && filters.includes(change.kind === "put" ? "NOPUT" : "NODELETE")) continue;
+      if (areWithin || isWithin(this, change.record.key)) events.push(convert(change, hasPrevious));
     }
     return events;
   }
