@@ -25,16 +25,17 @@ export function plainMembers(root: string): Plugin {
 /** A class and its base class may have private members of the same name, so each name ends with the `suffix` and the number of its class. */
 export function withPlainMembers(code: string, suffix: string): string {
   const classes: { readonly number: number; readonly names: ReadonlySet<string> }[] = [];
-  const brandChecks = new Set<number>();
+  /** A private name is an operand only in `#name in object`. */
+  const leftOperands = new Set<number>();
   const edits: (readonly [start: number, end: number, text: string])[] = [];
   let count = 0;
   new Visitor({
     ClassBody: (body) => void classes.push({ number: count++, names: privateNames(body) }),
     "ClassBody:exit": () => void classes.pop(),
-    BinaryExpression: ({ left }) => void (left.type === "PrivateIdentifier" && brandChecks.add(left.start)),
+    BinaryExpression: ({ left }) => void leftOperands.add(left.start),
     PrivateIdentifier({ name, start, end }) {
       const plain = `${name}$${suffix}${classes.findLast(({ names }) => names.has(name))?.number}`;
-      edits.push([start, end, brandChecks.has(start) ? JSON.stringify(plain) : plain]);
+      edits.push([start, end, leftOperands.has(start) ? JSON.stringify(plain) : plain]);
     },
   }).visit(parseAst(code));
   return edits

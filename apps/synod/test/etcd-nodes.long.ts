@@ -132,6 +132,33 @@ test("streams that require a leader outlast an election and end with the majorit
   expect([await restarted.get("/livez"), await restarted.get("/readyz")]).toEqual([200, 503]);
 });
 
+test("each node reads and reports every write of the others at once, also after the leader has ended", async () => {
+  const start = await newCluster(0);
+  let members = await Promise.all([1, 2, 3].map(start));
+  for (const member of members) await expect.poll(() => member.get("/readyz")).toBe(200);
+  const key = btoa("key");
+  const watches = new Map(members.map((member) => [member, member.stream("watch")]));
+  for (const watch of watches.values()) {
+    watch.send([{ create_request: { key } }]);
+    await watch.next();
+  }
+  for (let version = 1; version <= 40; version++) {
+    if (version === 20) {
+      const statuses = await Promise.all(members.map((member) => member.post("maintenance/status")));
+      const leader = members[statuses.findIndex(({ header, leader: id }) => Object(header).member_id === id)];
+      await leader?.node.signal("SIGKILL");
+      members = members.filter((member) => member !== leader);
+      expect(members).toHaveLength(2);
+    }
+    const written = { version: String(version), value: btoa(`${version}`) };
+    await members[version % members.length]?.post("kv/put", { key, value: written.value });
+    for (const member of members) {
+      expect(await member.post("kv/range", { key })).toMatchObject({ kvs: [written] });
+      expect(await watches.get(member)?.next()).toMatchObject({ result: { events: [{ kv: written }] } });
+    }
+  }
+});
+
 test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
   const start = await newCluster(0);
   const member = await start(1);

@@ -1,10 +1,8 @@
 /** A busy watch beside a replica gets its changes without a long poll, and returns to it when that replica cannot serve it. */
 import { encodePut, newStore, Replica } from "@synod/machines";
-import { addressOf } from "@synod/protocol";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { encodeDue } from "../../replica/src/entries.ts";
 import { admit } from "../src/base/admission.ts";
 import { answerTo } from "../src/base/routine.ts";
 import { Changes, pushed, type ChangesParts } from "../src/key-value/changes.ts";
@@ -14,6 +12,7 @@ function watched() {
   const [local, remote] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
   const followers = new Set<() => boolean>();
   const state = { isLocalUp: true, isLocalTrusted: true, polls: 0, woken: 0, seen: [] as string[] };
+  let slot = 0;
   let retry: (() => void) | undefined;
   const submitQuery: ChangesParts["session"]["submitQuery"] = (encode, decode, resolve, _, options) => {
     admit(options);
@@ -47,10 +46,11 @@ function watched() {
   /** Each key gets a slot of its own, and all are applied in one turn. */
   async function put(...keys: readonly string[]): Promise<void> {
     for (const key of keys) {
-      const value = encodeDue(addressOf("learner", 1), [(command) => encodePut(command, key, "v")]);
-      remote.apply(remote.appliedSlot + 1, value, () => undefined);
+      const command = new ByteWriter();
+      encodePut(command, key, "v");
+      remote.machine.apply(new ByteReader(command.view()), new ByteWriter(), ++slot);
       if (!state.isLocalUp) continue;
-      local.apply(remote.appliedSlot, value, () => undefined);
+      local.machine.apply(new ByteReader(command.view()), new ByteWriter(), slot);
       for (const applied of followers) state.woken += Number(applied());
     }
     retry?.();

@@ -4,6 +4,8 @@ import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/mes
 import { encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
 import { encodeFrameInParts } from "../src/protobuf/in-parts.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
+import { Gateway } from "../src/server/gateway.ts";
+import { unary } from "../src/server/method.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -57,6 +59,21 @@ test("many short records are encoded in parts, and are the same in JSON", async 
   const pieces = [...jsonPieces(TxnResponse, answer)];
   expect(pieces.filter(({ length }) => length > 100)).toEqual([]);
   expect(pieces.join("")).toBe(JSON.stringify(toJson(TxnResponse, answer)));
+});
+
+test("other work runs while a long answer is written as JSON", async () => {
+  const list = unary("/list", ["/v3/list"], RangeRequest, RangeResponse, async () => ({ kvs: kvs(20_000, 3) }));
+  let [turns, isDone] = [0, false];
+  const count = (): void => void (isDone || (turns++, setImmediate(count)));
+  count();
+  const writtenIn = new Set<number>();
+  const call = { header: () => undefined, signal: new AbortController().signal };
+  await new Gateway([list], new Map()).serve({ method: "POST", path: "/v3/list", body: [], call } as never, {
+    begin: () => undefined,
+    write: () => void writtenIn.add(turns),
+    end: () => (isDone = true),
+  });
+  expect(writtenIn.size).toBeGreaterThan(3);
 });
 
 test("a list of more keys than one step takes arrives whole, over gRPC and as JSON", async () => {
