@@ -14,7 +14,7 @@ import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Ballot } from "../ballot.ts";
 import type { Output } from "./delivery.ts";
 import type { Read, Slot } from "./messages.ts";
-import { questions } from "./stale-reads.ts";
+import { takesIndex } from "./stale-reads.ts";
 
 export interface IndexedRead {
   readonly client: Address;
@@ -25,7 +25,7 @@ export interface IndexedRead {
 
 /** Only a learner that asks for a `ReadIndex` gets one, because earlier releases do not know the message. */
 export function wantsIndex({ client, read }: IndexedRead): boolean {
-  return roleOf(client) === "learner" && (read.sequence & questions.takesIndex) !== 0;
+  return roleOf(client) === "learner" && takesIndex(read);
 }
 
 export class ReadIndexes {

@@ -15,7 +15,7 @@ import type { Output } from "./delivery.ts";
 import type { Grants } from "./lease.ts";
 import type { Read, Slot } from "./messages.ts";
 import { wantsIndex, type IndexedRead } from "./read-indexes.ts";
-import { questions, waitingTicks } from "./stale-reads.ts";
+import { clientsWait, waitingTicks } from "./stale-reads.ts";
 
 export interface PendingRead extends IndexedRead {
   /** The heartbeat round whose answers confirm the read. */
@@ -75,7 +75,7 @@ export class PendingReads {
   add(client: Address, read: Read, slot: Slot): void {
     this.waiting.push({ client, read, slot, round: this.#sent + 1 });
     if (roleOf(client) !== "learner") return;
-    if ((read.sequence & questions.nobodyWaits) === 0) {
+    if (clientsWait(read)) {
       this.readersTicks = waitingTicks;
       this.#readers.add(nodeOf(client));
     } else this.#readers.delete(nodeOf(client));

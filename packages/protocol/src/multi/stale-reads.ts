@@ -15,7 +15,7 @@
 import { addressOf, type Address } from "../address.ts";
 import { tickMilliseconds } from "../limits.ts";
 import type { Clock, Random } from "../output.ts";
-import { anyAgeMs, type StaleRead } from "../service.ts";
+import { anyAgeMs, type Read, type StaleRead } from "../service.ts";
 import { sameValue } from "../value.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Output } from "./delivery.ts";
@@ -45,17 +45,29 @@ interface Question {
 
 /**
  * The `sequence` of a learner's question tells the leader whether clients of the learner wait for writes: a read waits now, or a
- * write has recently answered one that waited. Earlier releases always send 0. `takesIndex` is added to ask for a `ReadIndex`, which
- * brings the commit point for the reads that wait now.
+ * write has recently answered one that waited. Earlier releases always send 0.
  */
-export const questions = { clientsWait: 0, nobodyWaits: 1, takesIndex: 2 } as const;
+export const questions = { clientsWait: 0, nobodyWaits: 1 } as const;
+
+const markBytes = 8;
+
+/**
+ * A learner asks for a `ReadIndex` with a further byte after the mark of its question, which earlier releases ignore. That byte replaces
+ * the `sequence`. It does not count the reads that wait now, because the index brings their commit point.
+ */
+export function takesIndex({ query }: Read): boolean {
+  return query.length > markBytes;
+}
+
+export function clientsWait({ sequence, query }: Read): boolean {
+  return (query[markBytes] ?? sequence) === questions.clientsWait;
+}
 
 /** For how many ticks such clients are expected to wait for further writes. */
 export const waitingTicks = 500;
 
 /** The longest wait for an answer, in ticks. After that, the client has asked the leader. */
 const patienceTicks = 100;
-const markBytes = 8;
 
 export class StaleReads {
   readonly #configuration: Configuration;
@@ -112,7 +124,7 @@ export class StaleReads {
 
   /** The state has reached the slot that the leader named in its answer. */
   confirmed(mark: Uint8Array, out: Output): void {
-    if (this.#question === undefined || !sameValue(mark, this.#question.mark)) return;
+    if (this.#question === undefined || !sameValue(mark.subarray(0, markBytes), this.#question.mark)) return;
     this.#freshAt = this.#question.askedAt;
     this.#question = undefined;
     const waiting = this.#waiting;
@@ -157,14 +169,22 @@ export class StaleReads {
    * Sends the question. If it is repeated, it keeps the time of the first one, because any answer confirms at least
    * what was acknowledged by then.
    */
-  #ask({ mark: query, ticks }: Question, leader: number, out: Output): void {
+  #ask({ mark, ticks }: Question, leader: number, out: Output): void {
     // A repeated question does without the acceptor of this node, which may have stopped.
-    const takesIndex = this.#configuration.isThrifty === true && leader !== this.#node && ticks === 0;
-    const readsWait = this.#waiting.length > 0 && !takesIndex;
-    this.#isLeaderTold = readsWait || this.#aging.clock() - this.#wokeAt < waitingTicks;
-    const waits = this.#isLeaderTold ? questions.clientsWait : questions.nobodyWaits;
-    const sequence = waits | (takesIndex ? questions.takesIndex : 0);
+    const wantsIndex = this.#configuration.isThrifty === true && leader !== this.#node && ticks === 0;
+    const hasWoken = this.#aging.clock() - this.#wokeAt < waitingTicks;
+    const anyWaits = hasWoken || this.#waiting.length > 0;
+    this.#isLeaderTold = wantsIndex ? hasWoken : anyWaits;
+    const sequence = anyWaits ? questions.clientsWait : questions.nobodyWaits;
+    const query = wantsIndex ? followedBy(mark, hasWoken ? questions.clientsWait : questions.nobodyWaits) : mark;
     const message = { kind: "Read", sequence, learner: this.#node, query } as const;
     out.send.push({ to: addressOf("proposer", leader), message });
   }
+}
+
+function followedBy(mark: Uint8Array, last: number): Uint8Array {
+  const bytes = new Uint8Array(markBytes + 1);
+  bytes.set(mark);
+  bytes[markBytes] = last;
+  return bytes;
 }

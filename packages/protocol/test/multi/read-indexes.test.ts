@@ -1,15 +1,15 @@
 /** A learner of another node gets its read index in one round trip, through two acceptors. */
 import { expect, test } from "vitest";
 import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
-import { questions } from "../../src/multi/stale-reads.ts";
+import { clientsWait, questions, takesIndex } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";
 import { accept, acceptor, client, flush, heartbeat, learner, prepare, proposer } from "./stage.ts";
 import { sentKind, step, tick, value } from "./stage.ts";
 
 const three = configurationOf(3, { isThrifty: true });
-const query = value("mark");
-const question = (sequence: number): Message => ({ kind: "Read", sequence, learner: 2, query });
-const asksIndex = question(questions.nobodyWaits | questions.takesIndex);
+/** The mark of a question, and the byte that asks for an index. */
+const query = Uint8Array.of(...value("the mark"), questions.nobodyWaits);
+const asksIndex: Message = { kind: "Read", sequence: questions.clientsWait, learner: 2, query };
 const index = (commitPoint: number): Message => ({ kind: "ReadIndex", ballot: 1, commitPoint, node: 2, query });
 
 test("with three nodes, the leader needs no heartbeat", () => {
@@ -42,7 +42,7 @@ test("with five nodes, two acceptors are no quorum, so a heartbeat confirms the 
 
 test.each([questions.clientsWait, questions.nobodyWaits])("a learner of an earlier release gets none: %i", (waits) => {
   const { role } = leadingProposer(three, 1);
-  step(role, learner(2), question(waits));
+  step(role, learner(2), { kind: "Read", sequence: waits, learner: 2, query: value("the mark") });
   expect(sentKind(flush(role), "ReadIndex")).toEqual([]);
 });
 
@@ -68,8 +68,9 @@ test("a repeated question does without the node's acceptor, which may have stopp
   step(role, proposer(1), heartbeat(1, 0));
   step(role, client(1), { kind: "StaleRead", sequence: 1, staleMs: 0, query });
   const turns = [flush(role), ...Array.from({ length: three.timing.retryTicks }, () => tick(role))];
-  expect(turns.flatMap((did) => sentKind(did, "Read")).map(({ sequence }) => sequence)).toEqual([
-    questions.nobodyWaits | questions.takesIndex,
-    questions.clientsWait,
-  ]);
+  const asked = turns.flatMap((did) => sentKind(did, "Read"));
+  expect(asked.map(takesIndex)).toEqual([true, false]);
+  expect(asked.map(clientsWait)).toEqual([false, true]);
+  // A leader of an earlier release reads only this, and must send the commit point for the waiting read.
+  expect(asked.map(({ sequence }) => sequence)).toEqual([questions.clientsWait, questions.clientsWait]);
 });
