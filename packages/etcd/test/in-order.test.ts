@@ -45,3 +45,19 @@ test("a failure ends the stream after the answers before it", async () => {
   await expect(served).rejects.toThrow("no quorum");
   expect(sent).toEqual([0]);
 });
+
+test("so does a request that cannot be read", async () => {
+  async function* requests() {
+    yield* [0, 1];
+    throw new Error("malformed");
+  }
+  const sent: number[] = [];
+  const served = answerInOrder(
+    requestsOf(requests()),
+    (request) => settled(request),
+    (answer) => void sent.push(answer),
+    3,
+  );
+  await expect(served).rejects.toThrow("malformed");
+  expect(sent).toEqual([0, 1]);
+});

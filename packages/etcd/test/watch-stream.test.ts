@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { LeaseKeepAliveRequest } from "../src/messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { Call } from "../src/server/method.ts";
@@ -92,4 +93,15 @@ test("the watches of a connection take at most 128 MiB, on all its streams toget
   await expect.poll(async () => (await create(client)).refusal).toBe("");
   client.close();
   other.close();
+});
+
+test("a stream that ends within a message fails, as in etcd", async () => {
+  await using server = await startSynod();
+  const client = new RawClient(server.port);
+  const half = encodeFrame(LeaseKeepAliveRequest, { ID: 7n }).subarray(0, 6);
+  expect(await client.send("/etcdserverpb.Lease/LeaseKeepAlive", half)).toMatchObject({
+    status: "13",
+    text: "unexpected EOF",
+  });
+  client.close();
 });

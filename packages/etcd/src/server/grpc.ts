@@ -206,7 +206,8 @@ class StreamRequests implements RequestReader {
     } catch (failure) {
       return taker.reject(failure);
     }
-    if (stream.hasRequest) return taker.resolve();
+    if (stream.hasRequest && this.#received.bytes.length === 0) return taker.resolve();
+    if (stream.hasRequest) return taker.reject(new GrpcError(codes.internal, "unexpected EOF"));
     if (stream.isClosed) return taker.reject(cancelled);
     this.#isPaused = false;
     for (const sizeBytes of this.#untaken.splice(0)) stream.taken(sizeBytes);

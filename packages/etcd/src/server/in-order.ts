@@ -63,9 +63,15 @@ export function answerInOrder<Request, Answer>(
       );
       return unsent.length < max ? undefined : new Promise((resolveNext) => (readNext = resolveNext));
     };
-    requests(take).then(() => {
-      isLastRead = true;
-      sendFinished();
-    }, fail);
+    requests(take).then(
+      () => {
+        isLastRead = true;
+        sendFinished();
+      },
+      (failure: unknown) => {
+        unsent.push({ finish: () => Promise.reject(failure) });
+        sendFinished();
+      },
+    );
   });
 }
