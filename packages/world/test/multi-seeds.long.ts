@@ -24,7 +24,11 @@ test("100 seeds of multi break no rule, and reach all expected situations", { ti
   runSeeds("multi", 100, situations);
 });
 
-test("20 further seeds of separate nodes, with a thrifty leader and reads at followers, break no rule", { timeout }, () => {
-  const thrifty = simulationOf(newMultiProtocol(separateNodes));
-  for (let seed = 101; seed <= 120; seed++) expect(thrifty.run({ seed }).violation, `seed ${seed}`).toBeUndefined();
-});
+test(
+  "20 further seeds of separate nodes, with a thrifty leader and reads at followers, break no rule",
+  { timeout },
+  () => {
+    const thrifty = simulationOf(newMultiProtocol(separateNodes));
+    for (let seed = 101; seed <= 120; seed++) expect(thrifty.run({ seed }).violation, `seed ${seed}`).toBeUndefined();
+  },
+);

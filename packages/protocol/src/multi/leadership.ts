@@ -43,7 +43,8 @@ export class Leadership {
   readonly window: Window;
   readonly #agenda: Agenda;
   readonly reads: PendingReads;
-  readonly #indexes: ReadIndexes;
+  /** Undefined until a learner asks for an index, which none does in a cluster within one process. */
+  #indexes: ReadIndexes | undefined;
   readonly attendance: Attendance;
   readonly #roster: Roster;
   readonly #handover: Handover;
@@ -84,7 +85,6 @@ export class Leadership {
     this.window = new Window(configuration.limits, chosenThrough);
     this.#governing = memberships.periodsFrom(chosenThrough + 1).map(({ membership }) => membership);
     this.reads = new PendingReads(this.#governing, grants, configuration.wakesFew);
-    this.#indexes = new ReadIndexes(ballot, node);
     this.#agenda = new Agenda(preparation, configuration.limits.windowSlots);
     this.#announced = chosenThrough;
     this.attendance = new Attendance(configuration.timing, members, preparation.answered, chosenThrough);
@@ -156,11 +156,11 @@ export class Leadership {
     if (this.reads.isHeld && !isHeld) this.reads.confirmedBy(this.#governing, this.#lastFilled);
     this.reads.isHeld = isHeld;
     if (this.reads.waiting.length > 0) {
-      for (const read of this.reads.confirmedOnTheWay(this.#node)) this.#indexes.add(read);
+      for (const read of this.reads.confirmedOnTheWay(this.#node)) this.#answer(read, out);
       for (const read of this.reads.leased()) this.#answer(read, out);
       if (this.reads.wantsRound) this.#audience.asks(this.#heartbeat(), out, this.reads.confirmers);
     }
-    if (!this.#indexes.isEmpty) this.#indexes.flush(this.window.commitPoint, out);
+    this.#indexes?.flush(this.window.commitPoint, out);
     // Accepts contain the commit point. If none follows, clients that wait at other nodes need not wait for the next tick.
     if (this.reads.readersTicks <= 0 || this.window.size > 0 || this.#announced === this.window.commitPoint) return;
     if (this.reads.toldReaders === this.window.commitPoint) return;
@@ -250,7 +250,7 @@ export class Leadership {
   }
 
   #answer(read: PendingRead, out: Output): void {
-    if (wantsIndex(read)) this.#indexes.add(read);
+    if (wantsIndex(read)) (this.#indexes ??= new ReadIndexes(this.#ballot, this.#node)).add(read);
     else answer(read, out);
   }
 

@@ -39,10 +39,6 @@ export class ReadIndexes {
     this.#node = node;
   }
 
-  get isEmpty(): boolean {
-    return this.#waiting.size === 0;
-  }
-
   add(read: IndexedRead): void {
     this.#waiting.set(nodeOf(read.client), read);
   }
