@@ -28,7 +28,7 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
   }
 
   /** The next part that has arrived; undefined if there is none now. */
-  take(): Buffer | undefined {
+  #take(): Buffer | undefined {
     const part = this.#parts[this.#taken];
     if (part === undefined) return undefined;
     this.#taken += 1;
@@ -38,21 +38,16 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
   }
 
   /** Whether all parts were taken, and no more will come. @throws Error if the stream has closed before that */
-  get isOver(): boolean {
+  get #isOver(): boolean {
     if (this.#parts.length > 0) return false;
     if (this.#stream.isClosed && !this.#stream.hasRequest) throw new Error("the request was cancelled");
     return this.#stream.hasRequest;
   }
 
-  /** Resolves when a part arrives, or the request ends. */
-  changed(): Promise<void> {
-    return new Promise((resolve) => (this.#changed = resolve));
-  }
-
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void> {
-    while (!this.isOver) {
-      const part = this.take();
-      if (part === undefined) await this.changed();
+    while (!this.#isOver) {
+      const part = this.#take();
+      if (part === undefined) await new Promise<void>((resolve) => (this.#changed = resolve));
       else yield part;
     }
   }
