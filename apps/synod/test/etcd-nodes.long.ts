@@ -3,7 +3,7 @@ import { freePorts } from "@synod/transports/network";
 import { connect, type ClientHttp2Session } from "node:http2";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { openRelay, Way } from "@synod/test-tools/internal";
 import { newFolder, Program } from "./program.ts";
@@ -29,6 +29,12 @@ class Member {
   async get(path: string): Promise<unknown> {
     const request = this.#session.request({ ":path": path });
     return new Promise((resolve) => request.resume().once("response", (headers) => resolve(headers[":status"])));
+  }
+
+  /** How many reads the server has sent to the replica of its node, including long polls. */
+  async replicaReads(): Promise<number> {
+    const page = await text(this.#session.request({ ":path": "/metrics" }));
+    return Number(/"stale_read"\S* (\d+)/.exec(page)?.[1]);
   }
 
   stream(path: string, headers: Headers = {}) {
@@ -142,8 +148,19 @@ test("each node reads and reports every write of the others at once, also after 
     watch.send([{ create_request: { key } }]);
     await watch.next();
   }
-  for (let version = 1; version <= 40; version++) {
-    if (version === 20) {
+  const since = performance.now();
+  const before = await Promise.all(members.map((member) => member.replicaReads()));
+  for (let count = 0; count < 100; count++) {
+    await members[0]?.post("kv/put", { key });
+    for (const watch of watches.values()) await watch.next();
+  }
+  // The changes were pushed. A long poll would be a read for each; the server's own polls take a few in each second.
+  for (const [index, member] of members.entries()) {
+    const reads = (await member.replicaReads()) - (before[index] ?? 0);
+    expect(reads).toBeLessThan(10 + (4 * (performance.now() - since)) / 1000);
+  }
+  for (let version = 101; version <= 140; version++) {
+    if (version === 120) {
       const statuses = await Promise.all(members.map((member) => member.post("maintenance/status")));
       const leader = members[statuses.findIndex(({ header, leader: id }) => Object(header).member_id === id)];
       await leader?.node.signal("SIGKILL");

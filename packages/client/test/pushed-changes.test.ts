@@ -99,3 +99,12 @@ test("a request for progress ends the wait at once", async () => {
   await settled();
   expect(state.seen).toEqual(["2 a1", "3 "]);
 });
+
+test("the further pages of many changes come by long poll, so that other work runs between them", async () => {
+  const { state, put } = watched();
+  await settled();
+  await put("a");
+  await put(...Array.from({ length: 25_000 }, (_, index) => `a${index}`));
+  expect(state.seen).toHaveLength(25_001);
+  expect(state.polls).toBeGreaterThan(1);
+});

@@ -105,3 +105,21 @@ test("a stream that ends within a message fails, as in etcd", async () => {
   });
   client.close();
 });
+
+test("a watch gets only its own key of a transaction that writes several", async () => {
+  await using server = await startSynod();
+  const client = new RawClient(server.port);
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const answers = messagesOf(stream, WatchResponse);
+  for (const key of ["a", "b"]) {
+    stream.write(encodeFrame(WatchRequest, { create_request: { key: Buffer.from(key) } }));
+    await answers.next();
+  }
+  const puts = ["a", "b"].map((key) => ({ kind: "put", key: Buffer.from(key), value: Buffer.from("v") }) as const);
+  await server.store.transact({ compare: [], success: puts, failure: [] });
+  for (const key of ["a", "b"]) {
+    const { value } = await answers.next();
+    expect(value?.events.map(({ kv }) => String(kv?.key))).toEqual([key]);
+  }
+  client.close();
+});

@@ -3,8 +3,8 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
-import { afterEach, expect, test } from "vitest";
-import { errorCode, errorMessage, lockFolder, nodeFiles } from "@synod/storage";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { errorCode, errorMessage, FileLog, lockFolder, nodeFiles } from "@synod/storage";
 import { temporaryFolder } from "./places.ts";
 
 /** An error from another set of globals, as in a test in Jest. */
@@ -80,4 +80,20 @@ test.each(["ENOSPC", "EDQUOT"])("a folder is locked even if there is no room for
   using _held = lockFolder(folder);
   const message = `${folder}: in use by another process, unless its file system has no locks`;
   expect(() => lockFolder(folder)).toThrow(expect.objectContaining({ reason: "in-use", message }));
+});
+
+test("a log is stalled after a sync of 100 ms, until the next one is quick", async () => {
+  const log = new FileLog(temporaryFolder(), "acceptor", nodeFiles({ sync: "adaptive" }));
+  log.recover(() => undefined);
+  let [now, stepMs] = [0, 0];
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => (now += stepMs));
+  onTestFinished(() => clock.mockRestore());
+  const stalled: boolean[] = [];
+  for (stepMs of [0, 100, 0]) {
+    log.append(Uint8Array.of(1), 1);
+    await new Promise((resolve) => log.sync(resolve));
+    stalled.push(log.isStalled);
+  }
+  log.close();
+  expect(stalled).toEqual([false, true, false]);
 });

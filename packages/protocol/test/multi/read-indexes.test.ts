@@ -1,6 +1,7 @@
 /** A learner of another node gets its read index in one round trip, through two acceptors. */
 import { expect, test } from "vitest";
-import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
+import { Acceptor, configurationOf, firstMemberships, Learner, type Message } from "../../src/multi/index.ts";
+import { PendingReads } from "../../src/multi/reads.ts";
 import { clientsWait, questions, takesIndex } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";
 import { accept, acceptor, client, flush, heartbeat, learner, prepare, proposer } from "./stage.ts";
@@ -38,6 +39,15 @@ test("with five nodes, two acceptors are no quorum, so a heartbeat confirms the 
   const early = [flush(role), ...[1, 3, 4].map((node) => acknowledge(node, 1)), acknowledge(1, 2), acknowledge(3, 2)];
   expect(early.flatMap((did) => sentKind(did, "ReadIndex"))).toEqual([]);
   expect(sentKind(acknowledge(4, 2), "ReadIndex")).toEqual([index(0)]);
+});
+
+test("while the members may be changing, two acceptors confirm nothing", () => {
+  const reads = new PendingReads([firstMemberships(three).latest.membership]);
+  reads.add(learner(2), { kind: "Read", sequence: questions.clientsWait, learner: 2, query }, 0);
+  reads.isHeld = true;
+  expect(reads.confirmedOnTheWay(1)).toEqual([]);
+  reads.isHeld = false;
+  expect(reads.confirmedOnTheWay(1)).toHaveLength(1);
 });
 
 test.each([questions.clientsWait, questions.nobodyWaits])("a learner of an earlier release gets none: %i", (waits) => {

@@ -9,6 +9,7 @@ import {
   acceptor,
   client,
   flush,
+  heartbeat,
   learner,
   proposer,
   sentKind,
@@ -80,4 +81,19 @@ test("an acceptor stores a value that arrives with its commit point, but does no
   });
   expect(did.persist).toHaveLength(2);
   expect(sentKind(did, "Accepted")).toEqual([{ kind: "Accepted", ballot: 1, slot: 2 }]);
+});
+
+test.each([
+  ["its own leader times its disk by its votes", 1, "distinguished", 1],
+  ["each learner counts votes", 2, "every", 1],
+  ["the commit point is that of another ballot", 2, "distinguished", 4],
+] as const)("it does vote if %s", (_, node, learning, ballot) => {
+  const role = new Acceptor(configurationOf(3, { isThrifty: true, learning }), node);
+  const { sendAfterPersist } = turn((out) => {
+    for (const message of [accept(1, 1, "a"), heartbeat(ballot, 1, 0)]) role.step(proposer(1), message, out);
+    role.flush(out);
+  });
+  expect(sendAfterPersist).toContainEqual(
+    expect.objectContaining({ to: proposer(1), message: { kind: "Accepted", ballot: 1, slot: 1 } }),
+  );
 });
