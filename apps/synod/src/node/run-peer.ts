@@ -7,6 +7,7 @@ import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import type { EtcdSettings } from "../etcd/serve-node.ts";
 import { ProgramError } from "@synod/cli/failure";
+import { freeMemoryAfterStart } from "./start-memory.ts";
 
 export const runPeer = Effect.fnUntraced(function* (
   config: PeerConfig,
@@ -20,6 +21,7 @@ export const runPeer = Effect.fnUntraced(function* (
     void process.stderr.write(`${formatNotice({ node, event, message }, format)}\n`);
   const beside = Effect.fnUntraced(function* (started: Node, peer: PeerOfNode) {
     node = started.config.node;
+    freeMemoryAfterStart();
     if (etcd === undefined) return;
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
     const serving = serveNode(started, etcd, (notice) => tell(notice, "started"), peer);

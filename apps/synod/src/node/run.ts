@@ -11,6 +11,7 @@ import * as Flag from "effect/cli/Flag";
 import { failNode, ProgramError } from "@synod/cli/failure";
 import { configFile, flagsOf, typedFlags } from "./flags.ts";
 import { runPeer } from "./run-peer.ts";
+import { freeMemoryAfterStart } from "./start-memory.ts";
 
 const log = Flag.Literals("log", logFormats).pipe(
   Flag.withDescription("The format of the log on stderr: text (the default) or json"),
@@ -42,6 +43,7 @@ const run = Effect.fnUntraced(function* (
     onGivenUp: (message) => Deferred.doneUnsafe(over, new ProgramError({ message })),
   });
   isStarted = true;
+  freeMemoryAfterStart();
   const { etcd } = config;
   if (etcd !== undefined) {
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));

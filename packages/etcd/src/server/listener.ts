@@ -1,7 +1,7 @@
 /**
  * Serves gRPC and HTTP/1.1 on one port, with or without TLS. The first bytes of a connection show which one it uses.
  */
-import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer as createNetServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { clearInterval, setInterval, setTimeout } from "node:timers";
@@ -70,7 +70,8 @@ export class Listener {
 
   private constructor(options: ListenerOptions) {
     this.#judge = (socket) => options.judge?.verdictOn(socket) ?? "keep";
-    const http = createHttpServer((request, response) => {
+    // An import would also load the module's WebSocket client, which takes 6 MB in each thread.
+    const http = process.getBuiltinModule("node:http").createServer((request, response) => {
       const { socket } = request;
       const responses = this.#responses.get(socket) ?? new Set();
       if (responses.size >= maxPipelined) socket.destroy();

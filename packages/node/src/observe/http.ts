@@ -5,8 +5,11 @@
 import { listeningOptions, showPlace, type Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { clearTimeout, setTimeout } from "node:timers";
+
+// An import would also load the module's WebSocket client, which takes 6 MB in each thread.
+const { createServer } = process.getBuiltinModule("node:http");
 
 export interface Page {
   readonly status: 200 | 503;
