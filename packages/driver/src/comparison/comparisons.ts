@@ -36,7 +36,7 @@ interface Snapshots {
 }
 
 /** Digests take at most this share of a replica's time, so a large state is compared less often. */
-const timeShare = 0.02;
+const timeShare = 0.005;
 /** Memory can also fail while no command runs. */
 const idleIntervalMs = 600_000;
 /** An entry that has not appeared in the log is proposed again after this time. */
