@@ -221,7 +221,7 @@ test("many large requests at once wait for each other, and all are answered", as
   let largest = 0;
   const onStream = (stream: Http2Stream): void => {
     const data = (): void => void (largest = Math.max(largest, stream.connection.heldBytes));
-    const end = (): void => stream.answer(ok, Buffer.alloc(0), [{ name: "x-end", value: "yes" }]);
+    const end = (): void => stream.answerAtOnce(ok, Buffer.alloc(0), [{ name: "x-end", value: "yes" }]);
     if (stream.header("x-echo") === "yes") void echo(stream);
     else stream.reader = { data, end, closed: () => undefined };
   };
@@ -310,7 +310,7 @@ test("a server that closes answers the calls that have arrived, and ends streams
   await expect.poll(() => opened[1]?.isAwaited).toBe(true);
   const closed = listener.close();
   await once(client, "goaway");
-  opened[1]?.answer(ok, Buffer.from("late"), [{ name: "x-end", value: "yes" }]);
+  opened[1]?.answerAtOnce(ok, Buffer.from("late"), [{ name: "x-end", value: "yes" }]);
   expect(await answer).toMatchObject({ end: "yes", body: Buffer.from("late") });
   await closed;
 });

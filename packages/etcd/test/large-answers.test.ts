@@ -1,8 +1,8 @@
 /** Large answers use the same memory one after the other, and very large ones are encoded in parts. */
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
+import { AnswerParts } from "../src/protobuf/answer-parts.ts";
 import { encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
-import { encodeFrameInParts } from "../src/protobuf/in-parts.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { unary } from "../src/server/method.ts";
@@ -23,7 +23,7 @@ test("an answer in parts has the same bytes, and other work runs in between", as
   let [turns, isDone] = [0, false];
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
   count();
-  const parts = await encodeFrameInParts(TxnResponse, answer);
+  const parts = [await new AnswerParts(TxnResponse).end(answer)].flat();
   isDone = true;
   expect(turns).toBeGreaterThan(10);
   expect(Buffer.concat(parts).equals(encodeFrame(TxnResponse, answer))).toBe(true);
@@ -53,7 +53,7 @@ test("many short records are encoded in parts, and are the same in JSON", async 
   const list = kvs(20_000, 3);
   const answer = { responses: [{ response_range: { kvs: list } }, { response_put: { header: {} } }, {}] };
   expect(encodeFrameIfShort(TxnResponse, answer)).toBeUndefined();
-  const parts = await encodeFrameInParts(TxnResponse, answer);
+  const parts = [await new AnswerParts(TxnResponse).end(answer)].flat();
   expect(parts.length).toBeGreaterThan(4);
   expect(Buffer.concat(parts).equals(encodeFrame(TxnResponse, answer))).toBe(true);
   const pieces = [...jsonPieces(TxnResponse, answer)];

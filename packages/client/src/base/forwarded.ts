@@ -1,17 +1,38 @@
 /** Calls of a server that runs beside a replica, and forwards the answers to its own clients at once. */
+import type { KeyRecord } from "@synod/machines";
 import type { QueryOptions } from "./admission.ts";
 
 const forwardedKey = Symbol.for("synod.call.forwarded");
+const takerKey = Symbol.for("synod.call.pageTaker");
+
+/** Takes the records of a range page by page. The answer then has none. */
+export interface PageTaker {
+  /** The range is read from its beginning, possibly again. */
+  begin(): void;
+  /** The records are valid only during the call. */
+  take(records: readonly KeyRecord[]): void;
+  /** The next page is read when the promise resolves. */
+  pause(): Promise<void>;
+}
+
+interface Marked {
+  readonly [forwardedKey]?: true;
+  readonly [takerKey]?: PageTaker;
+}
 
 /**
  * Marks the options of such a range, transaction or renewal. Its request has the complete form, so it is not checked again. Its answer
  * has no `toJSON`, and the records of a range are views of the reply. The client's replica answers even a linearizable read, so that
  * only the read index comes from the leader.
  */
-export function forwarded<Options extends QueryOptions>(options: Options): Options {
-  return Object.assign(options, { [forwardedKey]: true });
+export function forwarded<Options extends QueryOptions>(options: Options, taker?: PageTaker): Options {
+  return Object.assign(options, { [forwardedKey]: true }, taker && { [takerKey]: taker });
 }
 
 export function isForwarded(options: QueryOptions | undefined): boolean {
-  return (options as { readonly [forwardedKey]?: true } | undefined)?.[forwardedKey] === true;
+  return (options as Marked | undefined)?.[forwardedKey] === true;
+}
+
+export function pageTakerOf(options: QueryOptions | undefined): PageTaker | undefined {
+  return (options as Marked | undefined)?.[takerKey];
 }

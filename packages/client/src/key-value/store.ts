@@ -38,8 +38,9 @@ import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
-import { isForwarded } from "../base/forwarded.ts";
+import { isForwarded, pageTakerOf } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
+import { onlyRevision, replicaPages } from "./replica-pages.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
@@ -65,9 +66,6 @@ export interface RangeQuery extends RangeRequest {
    */
   readonly beginRevisions?: boolean | undefined;
 }
-
-/** The answer contains only the revision of the store. */
-const nothing = { key: new Uint8Array(0), countOnly: true } as const;
 
 /** The number of renewals of a lease within its `ttlSeconds`. */
 const renewalsOfTtl = 3;
@@ -119,10 +117,16 @@ export class StoreClient {
   }
 
   #range(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
-    if (request.end !== undefined) return promiseOf(readRange(request, this.#pagesFor(options)));
+    if (request.end !== undefined) return this.#list(request, options);
     // The record of a single key always fits into one page.
     const decode = isForwarded(options) ? viewRangePage : readWholeRange;
     return this.#connection.session.query((query) => encodeRange(query, request), decode, options);
+  }
+
+  #list(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
+    const [ask, taker] = [this.#pagesFor(options), pageTakerOf(options)];
+    const { localReplica } = this.#connection;
+    return promiseOf(readRange(request, taker && localReplica ? replicaPages(localReplica, ask) : ask, taker));
   }
 
   /**
@@ -344,7 +348,7 @@ export class StoreClient {
 
   async #revision(signal: AbortSignal): Promise<number> {
     const options = { deadlineMs: Infinity, signal };
-    return (await this.#query((query) => encodeRange(query, nothing), readRangePage, options)).revision;
+    return (await this.#query((query) => encodeRange(query, onlyRevision), readRangePage, options)).revision;
   }
 
   #pagesFor(options: QueryOptions | undefined): ReadPage {

@@ -3,7 +3,8 @@
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
 import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
-import { nextOf, type Routine, type Telling } from "../base/routine.ts";
+import type { PageTaker } from "../base/forwarded.ts";
+import { nextOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
 
 /** How often the client starts a range again if its revision is compacted while the client reads it. */
 const maxReadings = 5;
@@ -17,10 +18,10 @@ const maxBoundBytes = 1000;
  */
 export type ReadPage = (request: PageRequest, mayBeBehind: boolean) => Routine<RangePage>;
 
-export function* readRange(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
+export function* readRange(request: PageRequest, readPage: ReadPage, taker?: PageTaker): Routine<RangeReply> {
   for (let readings = 1; ; readings++) {
     try {
-      return yield* readPages(request, readPage);
+      return yield* readPages(request, readPage, taker);
     } catch (failure) {
       const isOutrun = failure instanceof StoreError && failure.reason === "compacted" && !request.revision;
       if (!isOutrun || readings === maxReadings) throw failure;
@@ -28,16 +29,19 @@ export function* readRange(request: PageRequest, readPage: ReadPage): Routine<Ra
   }
 }
 
-function* readPages(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
+function* readPages(request: PageRequest, readPage: ReadPage, taker?: PageTaker): Routine<RangeReply> {
+  taker?.begin();
   const pages = tellPages(request, readPage);
   const records: RangePage["records"][number][] = [];
   for (;;) {
     const page = yield* nextOf(pages);
     if (page === undefined) throw new TypeError("a range ended without its last page");
     const { endsEarly, ...reply } = page;
-    if (!endsEarly && records.length === 0) return reply;
-    for (const record of page.records) records.push(record);
+    if (taker !== undefined) taker.take(page.records);
+    else if (!endsEarly && records.length === 0) return reply;
+    else for (const record of page.records) records.push(record);
     if (!endsEarly) return { ...reply, records };
+    if (taker !== undefined) yield* resultOf(taker.pause());
   }
 }
 
@@ -49,11 +53,12 @@ export function* tellPages(request: PageRequest, readPage: ReadPage): Telling<Ra
   let { key, limit = 0 } = request;
   let skip = 0;
   for (let page = first; ;) {
-    yield { ...page, revision: first.revision, count: first.count };
-    if (!page.endsEarly) return;
-    const last = page.records.at(-1)?.key;
+    // The records may be overwritten once they are told.
+    const last = page.endsEarly ? page.records.at(-1)?.key : undefined;
     if (isByKey && last !== undefined && last.length <= maxBoundBytes) [key, skip] = [keyBehind(last), 0];
     else skip += page.records.length;
+    yield { ...page, revision: first.revision, count: first.count };
+    if (!page.endsEarly) return;
     if (limit > 0) limit -= page.records.length;
     page = yield* readLaterPage({ ...request, key, skip, limit, revision, isContinued: true }, readPage);
   }

@@ -156,16 +156,11 @@ export class Http2Stream {
     this.#untoldBytes = 0;
   }
 
-  /** Sends the whole answer, in one piece if the client accepts that much. @param sent may be called when `body` is no longer needed */
-  answer(headers: readonly Header[], body: Buffer, trailers: readonly Header[], sent?: () => void): void {
+  /** Sends the whole answer in one piece. Returns false, and sends nothing, if the client does not accept that much now. */
+  answerAtOnce(headers: readonly Header[], body: Buffer, trailers: readonly Header[]): boolean {
     const { connection, id } = this;
-    if (this.isClosed) return;
-    if (body.length > Math.min(mostFrameBytes, this.sendWindow, connection.room)) {
-      this.#sent = sent;
-      this.begin(headers);
-      this.write(body);
-      return this.end(trailers);
-    }
+    if (this.isClosed) return true;
+    if (body.length > Math.min(mostFrameBytes, this.sendWindow, connection.room)) return false;
     const first = connection.headers.write(headers);
     const last = connection.headers.write(trailers);
     const bytes = Buffer.allocUnsafe(3 * frameHeadBytes + first.length + body.length + last.length);
@@ -175,6 +170,7 @@ export class Http2Stream {
     connection.sendWindow -= body.length;
     connection.write(bytes);
     this.#finish();
+    return true;
   }
 
   begin(headers: readonly Header[]): void {
@@ -208,9 +204,10 @@ export class Http2Stream {
     return this.#room.promise;
   }
 
-  /** Ends the answer. For gRPC, further headers follow. */
-  end(trailers?: readonly Header[]): void {
+  /** Ends the answer. For gRPC, further headers follow. @param sent may be called when the parts are no longer needed */
+  end(trailers?: readonly Header[], sent?: () => void): void {
     if (this.isClosed || this.#isWhole) return;
+    this.#sent = sent;
     this.#isWhole = true;
     this.#waiting.push(trailers ?? new Uint8Array(0));
     this.proceed();

@@ -10,9 +10,6 @@ import { wire, type List, type MessageType, type NamedField } from "./message.ts
 const usualBytes = 64 * 1024;
 const maxKeptBytes = 8 * 1024 * 1024;
 
-/** How many buffers of sent messages are kept for the next ones. */
-const maxSpare = 4;
-
 const encodedKey = Symbol("encoded");
 
 /** A message that is a part of many others, with its bytes once it was written. */
@@ -32,10 +29,6 @@ class Writer {
   #bytes = Buffer.allocUnsafeSlow(usualBytes);
   /** The offset of the first written byte. Everything behind it is written. */
   #start = usualBytes;
-
-  /** Buffers that `lend` has given away, and those that have come back. */
-  readonly #lent = new WeakSet<ArrayBufferLike>();
-  readonly #spare: Buffer<ArrayBuffer>[] = [];
 
   #maxBytes = Infinity;
   #elementsLeft = Infinity;
@@ -154,21 +147,6 @@ class Writer {
     return taken;
   }
 
-  /** `take` without a copy if the message fills much of the buffer. Each new buffer brings a full garbage collection nearer. */
-  lend(): Buffer {
-    const bytes = this.#bytes;
-    if (this.length < usualBytes || 4 * this.length < bytes.length || bytes.length > maxKeptBytes) return this.take();
-    this.#lent.add(bytes.buffer);
-    this.#bytes = this.#spare.pop() ?? Buffer.allocUnsafeSlow(bytes.length);
-    return bytes.subarray(this.#start);
-  }
-
-  /** Undefined if the message was not lent. */
-  returnOf({ buffer, length }: Buffer): (() => void) | undefined {
-    if (length < usualBytes || !this.#lent.delete(buffer)) return undefined;
-    return () => void (this.#spare.length < maxSpare && this.#spare.push(Buffer.from(buffer as ArrayBuffer)));
-  }
-
   /** The bytes that were written last. */
   #copy(length: number): Buffer {
     const copy = Buffer.allocUnsafe(length);
@@ -228,7 +206,7 @@ export function encodeFrameIfShort<Written>(type: MessageType<unknown, Written>,
   try {
     writer.message(type, message as object);
     writer.frameHead();
-    return writer.lend();
+    return writer.take();
   } catch (failure) {
     if (failure !== tooLong) throw failure;
     return undefined;
@@ -257,9 +235,4 @@ export function encodeFieldHead(field: NamedField, sizeBytes: number): Buffer {
   writer.begin();
   writer.fieldHead(field, sizeBytes);
   return writer.take();
-}
-
-/** For a large result of `encodeFrameIfShort`: the function to call once its bytes are no longer needed, so that its memory is used again. */
-export function releaseOf(frame: Buffer): (() => void) | undefined {
-  return writer.returnOf(frame);
 }

@@ -1,7 +1,6 @@
 /** Encodes a message of any size part by part, and lets other work run in between. */
 import { setImmediate } from "node:timers/promises";
 import { stepBytes, stepCount } from "../in-steps.ts";
-import { putUint32 } from "../uint32.ts";
 import { encodeField, encodeFieldHead, encodeIfShort } from "./encode.ts";
 import type { List, MessageType, NamedField } from "./message.ts";
 
@@ -10,15 +9,12 @@ interface Encoded {
   sizeBytes: number;
 }
 
-/** The parts of the same bytes as `encodeFrame` writes. */
-export async function encodeFrameInParts<Written>(
+/** The parts of the same bytes as `encode` writes. */
+export async function encodeInParts<Written>(
   type: MessageType<unknown, Written>,
   message: Written,
 ): Promise<readonly Buffer[]> {
-  const { parts, sizeBytes } = await encodeMessage(type, message as object);
-  const head = Buffer.alloc(5);
-  putUint32(head, 1, sizeBytes);
-  return [head, ...parts];
+  return (await encodeMessage(type, message as object)).parts;
 }
 
 async function encodeMessage(type: MessageType, message: object): Promise<Encoded> {

@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
-import { releaseOf } from "../protobuf/encode.ts";
+import { free } from "../protobuf/answer-parts.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
@@ -122,10 +122,11 @@ class UnaryRequest implements RequestReader, Outcome {
   answered(answer: Buffer | readonly Buffer[]): void {
     const stream = this.#stream;
     stream.endCall();
-    if (Buffer.isBuffer(answer)) return stream.answer(responseHeaders, answer, succeeded, releaseOf(answer));
+    if (Buffer.isBuffer(answer) && stream.answerAtOnce(responseHeaders, answer, succeeded)) return;
+    const parts = [answer].flat();
     stream.begin(responseHeaders);
-    for (const part of answer) stream.write(part);
-    stream.end(succeeded);
+    for (const part of parts) stream.write(part);
+    stream.end(succeeded, () => free(parts));
   }
 
   failed(failure: unknown): void {

@@ -3,9 +3,9 @@
  * and with JSON.
  */
 import { codes, etcdError, GrpcError } from "../errors.ts";
+import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
 import { encode, encodeFrame, encodeFrameIfShort } from "../protobuf/encode.ts";
-import { encodeFrameInParts } from "../protobuf/in-parts.ts";
 import { fromJson, jsonPieces, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -27,7 +27,7 @@ export type Send<Answer> = (answer: Answer) => Promise<void> | undefined;
 
 /** Receives the outcome of a call with one answer. A promise for each step on its way would cost as much as the call itself. */
 export interface Outcome {
-  /** A very large answer comes in parts. */
+  /** A long answer comes in parts. The receiver owns the bytes. */
   answered(answer: Buffer | readonly Buffer[]): void;
   failed(failure: unknown): void;
 }
@@ -56,21 +56,25 @@ export type Method = UnaryMethod | StreamMethod;
 /** Reading a request with more values would block the thread. */
 export const maxRequestValues = 100_000;
 
-/** @param maxBytes the size of the largest request in the binary format, also if it arrives as JSON */
+/**
+ * @param handle gets `parts` only in the binary format. The pieces that it adds there come before its answer.
+ * @param maxBytes the size of the largest request in the binary format, also if it arrives as JSON
+ */
 export function unary<Request, Answer>(
   path: string,
   routes: readonly string[],
   requestType: MessageType<Request, unknown>,
   answerType: MessageType<unknown, Answer>,
-  handle: (request: Request, call: Call) => Promise<Answer>,
+  handle: (request: Request, call: Call, parts?: AnswerParts<Answer>) => Promise<Answer>,
   maxBytes = Infinity,
 ): UnaryMethod {
   async function callBinary(request: Buffer, call: Call, outcome: Outcome): Promise<void> {
     let answer: Buffer | readonly Buffer[];
     try {
       if (request.length > maxBytes) throw etcdError("requestTooLarge");
-      const message = await handle(readBinary(requestType, request), call);
-      answer = encodeFrameIfShort(answerType, message) ?? (await encodeFrameInParts(answerType, message));
+      const parts = new AnswerParts(answerType);
+      const message = await handle(readBinary(requestType, request), call, parts);
+      answer = (parts.isEmpty && encodeFrameIfShort(answerType, message)) || (await parts.end(message));
     } catch (failure) {
       return outcome.failed(failure);
     }

@@ -1,6 +1,8 @@
 /**
  * etcd's KV service.
  */
+import { forwarded, type PageTaker } from "@synod/client/internal";
+import { setImmediate } from "node:timers/promises";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -17,6 +19,7 @@ import {
   type ResponseHeader,
   type ResponseOp,
 } from "../messages/kv.ts";
+import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
@@ -47,9 +50,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
   return [
-    unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call) => {
+    unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
       const range = rangeOf(request, request.serializable ? serializable.staleMs : undefined);
-      const options = forwardingOf(call);
+      const isList = parts !== undefined && range.end !== undefined;
+      const options = isList ? forwarded(optionsOf(call), encodingTo(parts)) : forwardingOf(call);
       return backing.withStore(call, (store) => store.range(range, options)).then(rangeAnswer, throwGrpcError);
     }),
     stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
@@ -99,6 +103,15 @@ type Header = Draft<typeof ResponseHeader>;
 /** The transaction that consists of one operation. */
 function alone(operation: Operation): Transaction {
   return { compare: [], success: [operation], failure: [] };
+}
+
+/** Encodes each page of a list when it arrives, so that the pages need not stay in memory. Other calls run between them. */
+function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>): PageTaker {
+  return {
+    begin: () => parts.clear(),
+    take: (records) => parts.add({ kvs: records.map(keyValueOf) }),
+    pause: () => setImmediate(),
+  };
 }
 
 function rangeResponse({ records, more, count }: RangeReply, header: Header): Draft<typeof RangeResponse> {

@@ -1,0 +1,39 @@
+/**
+ * Reads the pages of a range straight from the replica in the client's own thread. A reply through the session would be a copy, and
+ * the garbage of a few long lists makes V8 collect the whole heap.
+ */
+import { encodeRange, StoreError, type PageRequest, type RangePage } from "@synod/machines";
+import { viewRangePage } from "@synod/store/internal";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import type { LocalReplica } from "../session/connection.ts";
+import type { ReadPage } from "./whole-range.ts";
+
+/** The answer contains only the revision of the store. */
+export const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const;
+
+/**
+ * The records of a page are valid only until the next query of the replica.
+ *
+ * @param ask reads through the session. It finds out which revision the first page must include, and reads the pages that the replica cannot.
+ */
+export function replicaPages(replica: LocalReplica, ask: ReadPage): ReadPage {
+  return function* (request, mayBeBehind) {
+    if (!mayBeBehind) return yield* ask(request, false);
+    const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
+    const page = readNow(replica, request);
+    return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
+  };
+}
+
+function readNow(replica: LocalReplica, request: PageRequest): RangePage | undefined {
+  const query = new ByteWriter();
+  encodeRange(query, request);
+  const reply = replica.query(query.view());
+  try {
+    return reply && viewRangePage(new ByteReader(reply));
+  } catch (failure) {
+    // The session reports the refusal, unless this replica is only behind.
+    if (failure instanceof StoreError) return undefined;
+    throw failure;
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Encodes a long answer piece by piece, while the rest of it is still being read. Protocol Buffers reads messages that follow each other
+ * as one, and joins their repeated fields.
+ */
+import { putUint32 } from "../uint32.ts";
+import { encode } from "./encode.ts";
+import { encodeInParts } from "./in-parts.ts";
+import type { MessageType } from "./message.ts";
+
+/** Fewer bytes may share their memory with other buffers. They are cheap to copy, and not worth freeing. */
+const longBytes = 64 * 1024;
+
+export class AnswerParts<Written> {
+  readonly #type: MessageType<unknown, Written>;
+  #parts: Buffer[] = [];
+
+  constructor(type: MessageType<unknown, Written>) {
+    this.#type = type;
+  }
+
+  get isEmpty(): boolean {
+    return this.#parts.length === 0;
+  }
+
+  add(piece: Written): void {
+    this.#parts.push(encode(this.#type, piece));
+  }
+
+  clear(): void {
+    this.#parts = [];
+  }
+
+  /** The whole answer in the format of gRPC. The last piece may have any size. */
+  async end(last: Written): Promise<Buffer | readonly Buffer[]> {
+    const parts = this.#parts.concat(await encodeInParts(this.#type, last));
+    const head = Buffer.alloc(5);
+    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    putUint32(head, 1, sizeBytes);
+    return sizeBytes < longBytes ? Buffer.concat([head, ...parts]) : [head, ...parts];
+  }
+}
+
+/**
+ * Frees the memory of an answer that was sent, so that the next one can use it. As garbage, it would make V8 collect the whole heap
+ * after every few lists.
+ */
+export function free(parts: readonly Buffer[]): void {
+  for (const { buffer, length } of parts) {
+    if (length >= longBytes && length === buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
+  }
+}
