@@ -122,6 +122,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #trimThrough = 0;
   /** The position of a durable trim that has more segments to remove, or 0. */
   #trimming = 0;
+  /** False for a damaged log: the role has entries from before the damage, which could not be read again. */
+  #canReadAgain = false;
   #stopped = false;
   #settling = false;
 
@@ -134,10 +136,12 @@ export class Driver<Message, Entry extends Message, Delivery> {
   /** Restores the state that the role persisted. Must be called once, before the first turn. */
   recover(): Recovery {
     const { role, log, codec } = this.#options;
-    return log.recover(
+    const recovery = log.recover(
       (record) => role.restore(codec.decode(record)),
       (through) => role.lost?.(through) === true,
     );
+    this.#canReadAgain = log.readOlder !== undefined && recovery.damage === undefined;
+    return recovery;
   }
 
   /** Puts a message in the inbox; the next turn takes it. */
@@ -337,10 +341,20 @@ export class Driver<Message, Entry extends Message, Delivery> {
       this.#fullBytes = Math.max(this.#segmentBytes, 2 * log.segmentBytes);
       this.#unsynced = false;
       this.#syncedBytes = this.#loggedBytes;
+      if (this.#canReadAgain) role.rotated?.((slot) => this.#olderEntries(slot));
       return true;
     } catch (failure) {
       this.#fail(failure);
       return false;
+    }
+  }
+
+  *#olderEntries(slot: number): Generator<readonly Entry[], void> {
+    const { log, codec } = this.#options;
+    try {
+      for (const records of log.readOlder?.(slot) ?? []) yield records.map((record) => codec.decode(record));
+    } catch (failure) {
+      this.#fail(failure);
     }
   }
 

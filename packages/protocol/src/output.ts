@@ -83,6 +83,12 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   readonly lacks?: boolean;
   /** Entries that replace all persisted state that does not belong to a slot. A new log segment begins with them. */
   checkpoint(): readonly Entry[];
+  /**
+   * A new log segment has begun, so all entries until now can be read again. The role may free the memory of their values.
+   *
+   * @param older the entries of each older segment that may concern a slot, oldest first. It ends early if the log fails.
+   */
+  rotated?(older: (slot: number) => Iterable<readonly Entry[]>): void;
   /** State for observers: ballots, slots, counts. */
   status(): RoleStatus;
 }

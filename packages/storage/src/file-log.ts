@@ -127,6 +127,14 @@ export class FileLog implements Log {
     }
   }
 
+  *readOlder(position: number): Generator<readonly Uint8Array[], void> {
+    for (const { number } of this.#older.filter(({ maxPosition }) => maxPosition >= position)) {
+      const records: Uint8Array[] = [];
+      this.#segments.readOlder(number, (record) => void records.push(record));
+      yield records;
+    }
+  }
+
   trim(position: number, enoughBytes = Infinity): void {
     this.#usable();
     const before = this.#olderBytes;

@@ -68,6 +68,13 @@ export interface Log {
    */
   rotate(checkpoint: readonly Uint8Array[]): void;
   /**
+   * The records of each segment before the current one that may contain `position`, oldest first. Without this method, a role keeps
+   * everything in memory that it may need again.
+   *
+   * @throws StorageError when a segment cannot be read, or is damaged
+   */
+  readOlder?(position: number): Iterable<readonly Uint8Array[]>;
+  /**
    * Removes older segments, beginning with the oldest, until a segment contains a record with a position above
    * `position`. Never removes the current segment.
    *

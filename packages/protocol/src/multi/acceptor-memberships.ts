@@ -1,6 +1,6 @@
 /**
  * The history of memberships, as an acceptor's log knows it. A proposer that has not seen the chosen values gets this
- * history from acceptors that have. The log is read only when a proposer asks, and each slot only once.
+ * history from acceptors that have. The log is read only when a proposer asks or before values are unloaded, and each slot only once.
  */
 import type { AcceptorLog } from "../replication/acceptor-log.ts";
 import { unchanged, type Memberships } from "../reconfiguration/memberships.ts";
@@ -21,6 +21,12 @@ export class AcceptorMemberships {
 
   /** The memberships after all values that the log knows to be chosen. */
   get now(): Memberships {
+    this.readLog();
+    return this.#memberships;
+  }
+
+  /** Reads the chosen values that are new. */
+  readLog(): void {
     const { chosenThrough } = this.#log;
     while (this.#through < chosenThrough) {
       const value = this.#log.valueOf(this.#through + 1);
@@ -28,7 +34,6 @@ export class AcceptorMemberships {
       this.#through += 1;
       this.#memberships = this.#memberships.chosen(this.#through, value);
     }
-    return this.#memberships;
   }
 
   /** The history after the slots that the log has dropped. */

@@ -192,6 +192,24 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     ];
   }
 
+  /** Nodes in one process share one copy of their values. A node on its own machine would keep a second store in memory. */
+  rotated(older: (slot: Slot) => Iterable<readonly Entry[]>): void {
+    if (this.#configuration.isThrifty !== true) return;
+    this.#memberships.readLog();
+    this.#log.unload((slot) => {
+      for (const entries of older(slot)) {
+        for (const entry of entries) this.#reload(entry);
+        if (this.#log.valueOf(slot) !== undefined) return;
+      }
+    });
+  }
+
+  #reload(entry: Entry): void {
+    if (entry.kind === "Accept") this.#log.reload(entry.slot, entry.value, entry.ballot);
+    if (entry.kind !== "Chosen") return;
+    for (const [index, { value }] of entry.values.entries()) this.#log.reload(entry.from + index, value);
+  }
+
   status(): RoleStatus {
     return {
       ...(this.lacks ? { state: "recovering" } : {}),

@@ -7,8 +7,15 @@ import type { Chosen, Slot } from "./messages.ts";
 
 interface AcceptedProposal {
   readonly ballot: Ballot;
-  readonly value: Value;
+  /** Undefined for a chosen value that is only on the disk. */
+  value: Value | undefined;
+  readonly sizeBytes: number;
+  /** The ballot of the logged Accept that has this value; `noBallot` if a Chosen has it. */
+  readonly loggedIn: Ballot;
 }
+
+/** Reads a chosen value from the disk. It passes the entries that it finds to `reload`. */
+type ReadAgain = (slot: Slot) => void;
 
 /** The last slot in an answer to CatchUp. */
 export function lastSlot({ from, values }: Chosen): Slot {
@@ -27,6 +34,9 @@ export class AcceptorLog {
   chosenThrough: Slot = 0;
   /** The commit point that the leader with the highest ballot has reported. */
   #commit: { readonly ballot: Ballot; readonly through: Slot } = { ballot: noBallot, through: 0 };
+  #readAgain: ReadAgain | undefined;
+  /** The values up to here are only on the disk. */
+  #unloadedThrough: Slot = 0;
 
   constructor(limits: Bounds) {
     this.#limits = limits;
@@ -54,7 +64,7 @@ export class AcceptorLog {
     return this.#accepted.get(slot)?.ballot ?? noBallot;
   }
 
-  /** The stored value of a slot, chosen or accepted last; undefined when there is none. */
+  /** The stored value of a slot, chosen or accepted last; undefined when there is none in memory. */
   valueOf(slot: Slot): Value | undefined {
     return this.#accepted.get(slot)?.value;
   }
@@ -69,7 +79,11 @@ export class AcceptorLog {
   keep({ ballot, slot, value }: SlotProposal): boolean {
     const held = this.#accepted.get(slot);
     if (slot <= this.trimmedThrough || held?.ballot === ballot) return false;
-    this.#accepted.put(slot, ballot, held !== undefined && slot <= this.chosenThrough ? held.value : value);
+    const isChosen = held !== undefined && slot <= this.chosenThrough;
+    this.#accepted.put(
+      slot,
+      isChosen ? { ...held, ballot } : { ballot, value, sizeBytes: value.length, loggedIn: ballot },
+    );
     return true;
   }
 
@@ -82,10 +96,29 @@ export class AcceptorLog {
     for (const [index, { value }] of message.values.entries()) {
       const slot = message.from + index;
       if (slot !== this.chosenThrough + 1) continue;
-      this.#accepted.put(slot, this.ballotOf(slot), value);
+      this.#accepted.put(slot, { ballot: this.ballotOf(slot), value, sizeBytes: value.length, loggedIn: noBallot });
       this.chosenThrough = slot;
     }
     this.#advance();
+  }
+
+  /** Frees the memory of all chosen values. Only a node that is behind needs them again. */
+  unload(readAgain: ReadAgain): void {
+    this.#readAgain = readAgain;
+    for (const [slot, proposal] of this.#accepted.from(this.#unloadedThrough + 1)) {
+      if (slot > this.chosenThrough) break;
+      proposal.value = undefined;
+    }
+    this.#unloadedThrough = this.chosenThrough;
+  }
+
+  /** Takes a logged value back into memory, until the next `unload`. An Accept of another ballot may have a value that was not chosen. */
+  reload(slot: Slot, value: Value, acceptedIn?: Ballot): void {
+    const proposal = this.#accepted.get(slot);
+    if (proposal === undefined || proposal.value !== undefined) return;
+    if (acceptedIn !== undefined && acceptedIn !== proposal.loggedIn) return;
+    proposal.value = value;
+    this.#unloadedThrough = Math.min(this.#unloadedThrough, slot - 1);
   }
 
   /** After a restart: all slots up to `through` were known to be chosen, with the values that are stored now. */
@@ -127,7 +160,9 @@ export class AcceptorLog {
         next = slot;
         break;
       }
-      sizeBytes += proposal.value.length;
+      if (proposal.value === undefined)
+        throw new Error(`slot ${slot} is not known to be chosen, but its value was unloaded`);
+      sizeBytes += proposal.sizeBytes;
       accepted.push({ slot, ballot: proposal.ballot, value: proposal.value });
     }
     return { kind: "Promised", ballot, from, chosenThrough: this.chosenThrough, accepted, next };
@@ -137,12 +172,14 @@ export class AcceptorLog {
   chosenFrom(from: Slot): Chosen {
     const values: { readonly value: Value }[] = [];
     const { answerBytes, answerValues } = this.#limits;
+    const first = this.#accepted.get(from);
+    if (first !== undefined && first.value === undefined) this.#readAgain?.(from);
     let sizeBytes = 0;
     for (let slot = from; sizeBytes < answerBytes && values.length < answerValues; slot++) {
-      const proposal = slot <= this.chosenThrough ? this.#accepted.get(slot) : undefined;
-      if (proposal === undefined) break;
-      sizeBytes += proposal.value.length;
-      values.push({ value: proposal.value });
+      const value = slot <= this.chosenThrough ? this.valueOf(slot) : undefined;
+      if (value === undefined) break;
+      sizeBytes += value.length;
+      values.push({ value });
     }
     return { kind: "Chosen", from, values, trimmedThrough: this.trimmedThrough };
   }
@@ -174,14 +211,14 @@ class Proposals {
     return this.#pages.get(Math.floor(slot / pageSlots))?.[slot % pageSlots];
   }
 
-  put(slot: Slot, ballot: Ballot, value: Value): void {
+  put(slot: Slot, proposal: AcceptedProposal): void {
     const number = Math.floor(slot / pageSlots);
     let page = this.#pages.get(number);
     if (page === undefined) this.#pages.set(number, (page = []));
     const replaced = page[slot % pageSlots];
-    page[slot % pageSlots] = { ballot, value };
+    page[slot % pageSlots] = proposal;
     if (replaced === undefined) this.size += 1;
-    this.sizeBytes += value.length - (replaced?.value.length ?? 0);
+    this.sizeBytes += proposal.sizeBytes - (replaced?.sizeBytes ?? 0);
     if (slot > this.highest) this.highest = slot;
   }
 
@@ -193,7 +230,7 @@ class Proposals {
         if (dropped === undefined) continue;
         page[index] = undefined;
         this.size -= 1;
-        this.sizeBytes -= dropped.value.length;
+        this.sizeBytes -= dropped.sizeBytes;
       }
       if (count === page.length) this.#pages.delete(number);
     }
