@@ -7,7 +7,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./error.ts";
-import { writeWhole, type FileLayer, type OpenFile } from "./files.ts";
+import { heldSuffix, writeWhole, type FileLayer, type OpenFile } from "./files.ts";
 import { nodeFiles } from "./node-files.ts";
 import { setU32 } from "@synod/wire";
 import {
@@ -46,7 +46,7 @@ export class FileSnapshots implements SnapshotStore {
     this.#files = files;
     files.createFolder(folder);
     const names = files.list(folder);
-    for (const name of names) if (isUnfinished(name)) files.remove(join(folder, name));
+    for (const name of names) if (isUnfinished(name) || name.endsWith(heldSuffix)) files.remove(join(folder, name));
     this.#newest = this.#newestOf(names);
     // The newest snapshot may have been renamed just before a crash. Its name must be durable before a role relies on
     // it.
@@ -123,7 +123,9 @@ export class FileSnapshots implements SnapshotStore {
       this.#damaged.clear();
       for (const name of this.#files.list(this.#folder)) {
         const other = snapshotSlot(name);
-        if (other !== undefined && other !== slot) this.#files.remove(join(this.#folder, name));
+        if (other === undefined || other === slot) continue;
+        const replaced = join(this.#folder, name);
+        if (this.#files.removeGradually?.(replaced) !== true) this.#files.remove(replaced);
       }
     } catch (cause) {
       if (!(cause instanceof StorageError)) throw cause;
@@ -148,7 +150,7 @@ export class FileSnapshots implements SnapshotStore {
   }
 
   #openNewest(): SnapshotFile | undefined {
-    if (this.#newest !== undefined) this.#open ??= new SnapshotFile(this.#folder, this.#newest, this.#files);
+    if (this.#newest !== undefined) this.#open ??= new SnapshotFile(this.#folder, this.#newest, this.#files, true);
     return this.#open;
   }
 

@@ -47,7 +47,14 @@ export interface FileLayer {
   syncFolder(folder: string): void;
   /** Syncs the folder of a file and then empties the file, while the thread does other work. Both take long on a busy disk. */
   readonly emptyLater?: ((path: string, done: (failure?: StorageError) => void) => void) | undefined;
+  /** Removes a file whose space is not needed at once. Returns false if `remove` must do it. */
+  readonly removeGradually?: ((path: string) => boolean) | undefined;
+  /** Keeps the content of a file readable after `removeGradually`, until the returned function is called. */
+  readonly hold?: ((path: string) => (() => void) | undefined) | undefined;
 }
+
+/** The end of the name of a file that `hold` creates. A crash may leave it behind. */
+export const heldSuffix = ".held";
 
 /** Fills `into` with the bytes from offset `at` on. */
 export function readWhole(file: OpenFile, into: Uint8Array, at: number): void {

@@ -7,6 +7,7 @@ import { open, truncate } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { errorCode, errorMessage, isFull, StorageError } from "./error.ts";
 import type { FileLayer, OpenFile } from "./files.ts";
+import { GradualRemoval, hold } from "./gradual-removal.ts";
 import { SyncTimes } from "./sync-times.ts";
 
 export interface NodeFilesOptions {
@@ -34,6 +35,7 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
     defers: () => () => undefined,
     ...options,
   } as const;
+  const removal = new GradualRemoval();
   return {
     open(path, mode) {
       const flags = mode === "read" ? "r" : mode === "write" ? "r+" : "w+";
@@ -48,6 +50,9 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
     rename: (from, to) => attempt(from, "rename", () => fs.renameSync(from, to)),
     remove: (path) =>
       attempt(path, "remove", () => (settings.sync === "later" ? removeLater(path) : fs.unlinkSync(path))),
+    removeGradually:
+      settings.sync === "later" ? (path) => attempt(path, "remove", () => removal.remove(path)) : undefined,
+    hold,
     syncFolder: (folder) => attempt(folder, "sync", () => syncFolder(folder)),
     emptyLater:
       settings.sync === "blocking"

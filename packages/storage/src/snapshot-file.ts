@@ -8,14 +8,22 @@ import type { SnapshotInfo } from "./snapshots.ts";
 export class SnapshotFile {
   readonly info: SnapshotInfo;
   readonly #file: OpenFile;
+  readonly #release: (() => void) | undefined;
 
-  /** @throws StorageError when the file is missing or damaged */
-  constructor(folder: string, slot: number, files: FileLayer) {
-    this.#file = files.open(join(folder, snapshotName(slot)), "read");
+  /**
+   * @param isOwner whether the caller closes the file before it is replaced
+   * @throws StorageError when the file is missing or damaged
+   */
+  constructor(folder: string, slot: number, files: FileLayer, isOwner = false) {
+    const path = join(folder, snapshotName(slot));
+    this.#release = isOwner ? undefined : files.hold?.(path);
+    let file: OpenFile | undefined;
     try {
-      this.info = readHeader(this.#file, slot);
+      this.#file = file = files.open(path, "read");
+      this.info = readHeader(file, slot);
     } catch (cause) {
-      this.#file.close();
+      file?.close();
+      this.#release?.();
       throw cause;
     }
   }
@@ -40,6 +48,7 @@ export class SnapshotFile {
   }
 
   close(): void {
+    this.#release?.();
     this.#file.close();
   }
 }
