@@ -3,7 +3,7 @@ import { freePorts } from "@synod/transports/network";
 import { connect, type ClientHttp2Session } from "node:http2";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { json, text } from "node:stream/consumers";
+import { buffer, json, text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { openRelay, Way } from "@synod/test-tools/internal";
 import { newFolder, Program } from "./program.ts";
@@ -11,6 +11,22 @@ import { runHere } from "./run-here.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
 type Headers = Readonly<Record<string, string>>;
+
+/** The contents of the fields with this number in a message of Protocol Buffers. */
+function fieldsOf(message: Buffer, wanted: number): readonly Buffer[] {
+  let at = 0;
+  const varint = (): number => {
+    const byte = message.readUInt8(at++);
+    return byte < 128 ? byte : byte - 128 + 128 * varint();
+  };
+  const found: Buffer[] = [];
+  while (at < message.length) {
+    const [tag, length] = [varint(), varint()];
+    if (tag === 8 * wanted + 2) found.push(message.subarray(at, at + length));
+    if (tag % 8 === 2) at += length;
+  }
+  return found;
+}
 
 class Member {
   readonly node: Program;
@@ -24,6 +40,14 @@ class Member {
 
   async post(path: string, body: object = {}, headers: Headers = {}): Promise<Answer> {
     return (await json(this.#request(path, headers).end(JSON.stringify(body)))) as Answer;
+  }
+
+  /** The values of the keys from "l" up to "m", over gRPC. */
+  async list(): Promise<readonly Buffer[]> {
+    const headers = { ":method": "POST", ":path": "/etcdserverpb.KV/Range", "content-type": "application/grpc" };
+    const answer = await buffer(this.#session.request(headers).end(Buffer.from("\0\0\0\0\x06\n\x01l\x12\x01m")));
+    expect(answer.readUInt32BE(1)).toBe(answer.length - 5);
+    return fieldsOf(answer.subarray(5), 2).flatMap((record) => fieldsOf(record, 5));
   }
 
   async get(path: string): Promise<unknown> {
@@ -172,6 +196,14 @@ test("each node reads and reports every write of the others at once, also after 
     for (const member of members) {
       expect(await member.post("kv/range", { key })).toMatchObject({ kvs: [written] });
       expect(await watches.get(member)?.next()).toMatchObject({ result: { events: [{ kv: written }] } });
+    }
+  }
+  // Each list has several pages, which the server reads from its own replica.
+  const values = [1, 2, 3, 4, 5].map((fill) => Buffer.alloc(600_000, fill));
+  for (const [index, value] of values.entries()) {
+    await members[0]?.post("kv/put", { key: btoa(`l${index}`), value: value.toString("base64") });
+    for (const listed of await Promise.all([...members, ...members].map((member) => member.list()))) {
+      expect(listed.map((each, place) => each.equals(values[place] ?? value))).toEqual(Array(index + 1).fill(true));
     }
   }
 });

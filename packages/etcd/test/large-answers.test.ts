@@ -1,4 +1,4 @@
-/** Large answers use the same memory one after the other, and very large ones are encoded in parts. */
+/** Large answers are encoded in parts, whose memory is freed when they are sent. */
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts } from "../src/protobuf/answer-parts.ts";

@@ -1,0 +1,82 @@
+/** A list beside a replica is read from that replica, page by page, but only if the replica is new enough. */
+import { encodeCompact, encodePut, encodeRange, newStore, readRangePage, Replica } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { expect, test } from "vitest";
+import { answerTo, promiseOf } from "../src/base/routine.ts";
+import { replicaPages } from "../src/key-value/replica-pages.ts";
+import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
+
+const keys = ["a", "b", "c", "d", "e"];
+
+/** Two replicas with the same log: one beside the client, and one that answers its session. A page has two keys. */
+function listed() {
+  const [local, remote] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
+  const state = { isLocalUp: true, isLocalTrusted: true, askedPages: 0, between: (): void => undefined };
+  let slot = 0;
+  const apply = (encode: (command: ByteWriter) => void): void => {
+    const command = new ByteWriter();
+    encode(command);
+    slot += 1;
+    for (const { machine } of state.isLocalUp ? [local, remote] : [remote])
+      machine.apply(new ByteReader(command.view()), new ByteWriter(), slot);
+  };
+  const put = (key: string, fill: string): void => apply((command) => encodePut(command, key, fill.repeat(600_000)));
+  const ask: ReadPage = (request) => {
+    const query = new ByteWriter();
+    encodeRange(query, request);
+    if (request.countOnly !== true) state.askedPages += 1;
+    return answerTo((resolve) =>
+      resolve(readRangePage(new ByteReader(remote.answerNow(query.view()) ?? query.view()))),
+    );
+  };
+  const query = (bytes: Uint8Array) => (state.isLocalTrusted ? local.answerNow(bytes) : undefined);
+  async function list(): Promise<readonly string[]> {
+    const seen: string[] = [];
+    const reading = readRange(
+      { key: Buffer.from("a"), end: Buffer.from("z") },
+      replicaPages({ query, follow: () => () => undefined }, ask),
+      {
+        begin: () => void seen.splice(0),
+        take: (records) => seen.push(...records.map(({ key, value }) => `${Buffer.from([...key, value.at(-1) ?? 0])}`)),
+        // Another list overwrites the replica's last answer.
+        pause: async () => {
+          const other = new ByteWriter();
+          encodeRange(other, { key: Buffer.from("d"), end: Buffer.from("z") });
+          local.answerNow(other.view());
+          state.between();
+        },
+      },
+    );
+    expect(await promiseOf(reading)).toMatchObject({ count: 5, records: [] });
+    return seen;
+  }
+  for (const key of keys) put(key, "1");
+  return { state, put, apply, list };
+}
+
+test("all pages come from the replica, as of one revision, although keys change and are compacted meanwhile", async () => {
+  const { state, put, apply, list } = listed();
+  let revision = 6;
+  state.between = () => {
+    put("e", "2");
+    apply((command) => encodeCompact(command, ++revision));
+  };
+  expect(await list()).toEqual(["a1", "b1", "c1", "d1", "e1"]);
+  expect(state.askedPages).toBe(0);
+});
+
+test("a replica that is behind does not answer", async () => {
+  const { state, put, list } = listed();
+  state.isLocalUp = false;
+  put("a", "2");
+  put("e", "2");
+  expect(await list()).toEqual(["a2", "b1", "c1", "d1", "e2"]);
+  expect(state.askedPages).toBe(3);
+});
+
+test("if the replica fails during a list, the session reads the rest", async () => {
+  const { state, list } = listed();
+  state.between = () => void (state.isLocalTrusted = false);
+  expect(await list()).toEqual(["a1", "b1", "c1", "d1", "e1"]);
+  expect(state.askedPages).toBe(2);
+});

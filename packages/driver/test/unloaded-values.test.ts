@@ -1,0 +1,88 @@
+/** The acceptor of a separate node keeps the chosen values of full segments only on its disk. */
+import { addressOf } from "@synod/protocol";
+import * as multi from "@synod/protocol/multi";
+import { FileLog, type StorageError } from "@synod/storage";
+import { FaultyFiles } from "@synod/storage/faults";
+import { newCodec } from "@synod/wire";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { Driver, entryCodec } from "../src/index.ts";
+
+const [leader, learner] = [addressOf("proposer", 1), addressOf("learner", 3)];
+const firstSegment = join("log", "0000000000000001.log");
+const valueOf = (text: string): Uint8Array => new TextEncoder().encode(text.padEnd(400));
+
+/** Each value fills a segment. */
+function acceptor(files = new FaultyFiles()) {
+  const log = new FileLog("log", "acceptor", files);
+  const [sent, failures]: [multi.Message[], StorageError[]] = [[], []];
+  const driver = new Driver<multi.Message, multi.Entry, unknown>({
+    role: new multi.Acceptor(multi.configurationOf(3, { isThrifty: true }), 2),
+    log,
+    codec: entryCodec(newCodec<multi.Message>(multi.layout), multi.definition),
+    send: (_, message) => void sent.push(message),
+    deliver: () => undefined,
+    failed: (failure) => void failures.push(failure),
+    segmentBytes: 1,
+  });
+  driver.recover();
+  const take = (from: number, message: multi.Message): void => (driver.post(from, message), driver.turn());
+  const accept = (ballot: number, slot: number, commitPoint: number, text: string): void =>
+    take(leader, { kind: "Accept", ballot, slot, commitPoint, value: valueOf(text) });
+  const chosenFrom = (from: number): readonly string[] => {
+    sent.length = 0;
+    take(learner, { kind: "CatchUp", from });
+    const values = sent.flatMap((message) => (message.kind === "Chosen" ? message.values : []));
+    return values.map(({ value }) => new TextDecoder().decode(value).trim());
+  };
+  return { files, log, take, accept, chosenFrom, failures, reads: vi.spyOn(log, "readOlder") };
+}
+
+test("a node that is behind gets the values from the disk, and a segment is read once", () => {
+  const { accept, chosenFrom, reads } = acceptor();
+  for (const [index, text] of ["a", "b", "c"].entries()) accept(1, index + 1, index, text);
+  expect([chosenFrom(1), chosenFrom(2), chosenFrom(1), chosenFrom(3)]).toEqual([["a"], ["b"], ["a", "b"], []]);
+  expect(reads).toHaveBeenCalledTimes(2);
+  accept(1, 4, 3, "d");
+  expect(chosenFrom(1)).toEqual(["a"]);
+  expect(reads).toHaveBeenCalledTimes(3);
+});
+
+test("of several values that the log has for a slot, the chosen one is read", () => {
+  const { accept, take, chosenFrom } = acceptor();
+  accept(1, 1, 0, "replaced by a later ballot");
+  accept(1, 2, 0, "replaced by a repair");
+  accept(4, 1, 0, "first");
+  accept(4, 3, 1, "third");
+  take(addressOf("acceptor", 1), {
+    kind: "Chosen",
+    from: 2,
+    values: [{ value: valueOf("second") }],
+    trimmedThrough: 0,
+  });
+  accept(7, 1, 0, "proposed after it was chosen");
+  expect(chosenFrom(1)).toEqual(["first"]);
+  expect(chosenFrom(2)).toEqual(["second"]);
+});
+
+test("a damaged segment stops the acceptor, which sends nothing of it", () => {
+  const { accept, chosenFrom, files, failures } = acceptor();
+  accept(1, 1, 0, "a");
+  accept(1, 2, 1, "b");
+  files.damage(firstSegment, 300);
+  expect(chosenFrom(1)).toEqual([]);
+  expect(failures).toMatchObject([{ reason: "corrupt" }]);
+});
+
+test("an acceptor that has started with a damaged log keeps its values in memory", () => {
+  const before = acceptor();
+  for (const [index, text] of ["a", "b", "c"].entries()) before.accept(1, index + 1, index, text);
+  before.log.close();
+  before.files.damage(join("log", "0000000000000002.log"), 400);
+  const { accept, chosenFrom, take, reads, failures } = acceptor(before.files);
+  const values = ["a", "b"].map((text) => ({ value: valueOf(text) }));
+  take(addressOf("acceptor", 1), { kind: "Chosen", from: 1, values, trimmedThrough: 0 });
+  accept(1, 4, 3, "d");
+  expect(chosenFrom(1)).toEqual(["a", "b", "c"]);
+  expect([reads.mock.calls, failures]).toEqual([[], []]);
+});
