@@ -114,12 +114,12 @@ export class Learner
   }
 
   get quietTicks(): number {
-    const isWaiting = this.#staleReads?.isWaiting === true || this.#catchingUp.isBehind(this.#delivered, this.#known);
-    return isWaiting ? 0 : Infinity;
+    return this.#catchingUp.isBehind(this.#delivered, this.#known) ? 0 : (this.#staleReads?.quietTicks ?? Infinity);
   }
 
   pass(ticks: number): void {
     this.#catchingUp.pass(ticks, this.#delivered);
+    this.#staleReads?.pass(ticks);
   }
 
   flush(out: Output): void {

@@ -90,9 +90,16 @@ export class StaleReads {
     this.#aging = aging;
   }
 
-  /** Whether reads wait, or the leader has not answered yet. */
-  get isWaiting(): boolean {
-    return this.#question !== undefined || this.#waiting.length > 0;
+  /** The number of ticks before the question is repeated or given up. Its answer usually comes long before that. */
+  get quietTicks(): number {
+    if (this.#question === undefined) return this.#waiting.length > 0 ? 0 : Infinity;
+    const { ticks } = this.#question;
+    const { retryTicks } = this.#configuration.timing;
+    return Math.min(retryTicks - (ticks % retryTicks), patienceTicks - ticks) - 1;
+  }
+
+  pass(ticks: number): void {
+    if (this.#question !== undefined) this.#question.ticks += ticks;
   }
 
   /** The number of reads that were answered without asking the leader first. */

@@ -166,3 +166,15 @@ test("a replica that has not heard of a leader answers a read whose answer may b
   expect(readsOf(step(role, client(1), { ...read, staleMs: anyAgeMs }))).toBe(1);
   expect(readsOf(step(role, client(1), { ...read, staleMs: anyAgeMs - 1 }))).toBe(0);
 });
+
+test("a learner sleeps until its question is due again, and then repeats it", () => {
+  const { role, ask, confirm } = newLearner();
+  const { asked } = ask(0);
+  const { retryTicks } = configuration.timing;
+  expect(role.quietTicks).toBe(retryTicks - 1);
+  role.pass(retryTicks - 1);
+  expect(role.quietTicks).toBe(0);
+  expect(questionsOf(tick(role))).toEqual(asked);
+  confirm(asked[0]);
+  expect(role.quietTicks).toBe(Infinity);
+});
