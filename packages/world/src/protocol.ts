@@ -216,6 +216,8 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   openLog(life: Life): Log;
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
+  /** See `HostOptions.holds`. By default, no message is held back. */
+  readonly holds?: (message: Message) => boolean;
   newPerson(surroundings: PersonSurroundings<Message>): Person<Message>;
   /** Nodes that may join during the run. */
   readonly laterNodes?: readonly number[];

@@ -2,6 +2,7 @@
  * The protocol that most users run gets more seeds than the others. In a file of its own they keep one core busy while the
  * other core runs the other protocols.
  */
+import { Acceptor, type Message, type Output } from "@synod/protocol/multi";
 import { expect, test } from "vitest";
 import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
 import { simulationOf } from "../src/simulate.ts";
@@ -32,3 +33,18 @@ test(
     for (let seed = 101; seed <= 120; seed++) expect(thrifty.run({ seed }).violation, `seed ${seed}`).toBeUndefined();
   },
 );
+
+test("the checkers find an acceptor that passes on the read index of a replaced leader", { timeout }, () => {
+  class Careless extends Acceptor {
+    override step(from: number, message: Message, out: Output): void {
+      const { ballot = 0, chosenThrough = 0 } = this.status();
+      if (message.kind !== "ReadIndex" || message.ballot >= ballot) return super.step(from, message, out);
+      const sent = out.send.length;
+      super.step(from, { ...message, ballot, commitPoint: Math.min(message.commitPoint, chosenThrough) }, out);
+      for (const envelope of out.send.splice(sent))
+        out.send.push(envelope.message.kind === "ReadIndex" ? { ...envelope, message } : envelope);
+    }
+  }
+  const careless = simulationOf(newMultiProtocol({ ...separateNodes, acceptor: (...given) => new Careless(...given) }));
+  expect(careless.run({ seed: 37 }).violation?.message).toMatch(/confirms ballot \d+ after it has promised/);
+});

@@ -5,7 +5,7 @@
  * runs on that acceptor's own clock. The leader must also leave the margin for the worst clocks that the lease allows, whatever the
  * clocks of this run do. An acceptor promises no higher ballot while its grant runs, even after a restart.
  */
-import { addressOf, type Address, type Ballot, type Clock } from "@synod/protocol";
+import { addressOf, roleOf, type Address, type Ballot, type Clock } from "@synod/protocol";
 import type { Lease } from "@synod/protocol/multi";
 import { byteString } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
@@ -16,6 +16,8 @@ import { noAcceptors, withAcceptor } from "./quorums.ts";
 interface Arrival {
   readonly moment: number;
   readonly highestChosen: number;
+  /** For a read of a learner: by ballot, the acceptors whose grants ran. */
+  readonly granters: ReadonlyMap<Ballot, readonly number[]>;
 }
 
 interface Confirmation {
@@ -65,7 +67,9 @@ export class ReadsChecker {
   arrives(read: LedRead): void {
     const key = keyOf(read);
     if (this.#arrivals.has(key)) return;
-    this.#arrivals.set(key, { moment: (this.#moment += 1), highestChosen: this.#consensus.highestChosen });
+    const ballots = roleOf(read.client) === "learner" ? [...this.#confirmations.keys()] : [];
+    const granters = new Map(ballots.map((ballot) => [ballot, this.#granters(read.leader, ballot)]));
+    this.#arrivals.set(key, { moment: (this.#moment += 1), highestChosen: this.#consensus.highestChosen, granters });
   }
 
   /** An acceptor acknowledges a heartbeat. */
@@ -86,27 +90,41 @@ export class ReadsChecker {
     }
   }
 
-  /** The leader of a ballot lets a learner answer a read from the state after a slot. */
-  answers(read: LedRead, ballot: Ballot, slot: number): void {
+  /**
+   * The leader of a ballot lets a learner answer a read from the state after a slot.
+   *
+   * @param onTheWay for a read index, the acceptors that must still pass it on, which confirms it
+   */
+  answers(read: LedRead, ballot: Ballot, slot: number, onTheWay: readonly number[] = []): void {
     const answers = `the leader of ballot ${ballot} answers a read at slot ${slot}`;
     const arrival = this.#arrivals.get(keyOf(read));
     if (arrival === undefined) return this.#report("reads", `${answers}, and no such read has reached it`);
     if (slot < arrival.highestChosen) {
       return this.#report("reads", `${answers}, but slot ${arrival.highestChosen} was chosen when the read arrived`);
     }
-    const confirmers = [...(this.#confirmations.get(ballot) ?? [])]
-      .filter(
-        ([acceptor, last]) =>
-          last.moment > arrival.moment ||
-          (this.#isGranted(acceptor, last) && this.#isCertain(read.leader, ballot, last)),
-      )
-      .map(([acceptor]) => acceptor);
+    const confirmed = [...(this.#confirmations.get(ballot) ?? [])].filter(([, last]) => last.moment > arrival.moment);
+    // A read index waits until its slots are chosen. The lease under which the read arrived may end meanwhile.
+    const ofIndex = onTheWay.length > 0 ? [...onTheWay, ...(arrival.granters.get(ballot) ?? [])] : [];
+    const confirmers = [
+      ...new Set([...confirmed.map(([acceptor]) => acceptor), ...this.#granters(read.leader, ballot), ...ofIndex]),
+    ];
     const set = confirmers.reduce(withAcceptor, noAcceptors);
     // These members could choose a value behind the slot without this leader.
-    const lacking = this.#consensus.electorates.behind(slot).find((each) => !each.isPhase2Quorum(set));
+    const lackingAt = (at: number) => this.#consensus.electorates.behind(at).find((each) => !each.isPhase2Quorum(set));
+    const lacking = lackingAt(slot);
     if (lacking === undefined) return;
+    // A read index is the commit point, which may have passed the slot for which the read was confirmed.
+    for (let at = arrival.highestChosen; onTheWay.length > 0 && at < slot; at++)
+      if (lackingAt(at) === undefined) return;
     const by = `a confirmation or a running grant of ${confirmers.join(", ") || "nobody"}`;
     this.#report("reads", `${answers} with ${by}, which is no quorum of ${lacking.show()}`);
+  }
+
+  /** The acceptors on whose grants a leader may rely now. */
+  #granters(leader: number, ballot: Ballot): readonly number[] {
+    return [...(this.#confirmations.get(ballot) ?? [])]
+      .filter(([acceptor, last]) => this.#isGranted(acceptor, last) && this.#isCertain(leader, ballot, last))
+      .map(([acceptor]) => acceptor);
   }
 
   #isGranted(acceptor: number, confirmation: Confirmation | undefined): boolean {

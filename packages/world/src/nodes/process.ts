@@ -82,9 +82,9 @@ class WatchedHost<Message> extends Host<Message> {
     super.attach(address, actor);
   }
 
-  override send(from: Address, to: Address, message: Message): void {
+  override send(from: Address, to: Address, message: Message, mayWait?: boolean): void {
     this.watch(from, to, message);
-    super.send(from, to, message);
+    super.send(from, to, message, mayWait);
   }
 
   protected override livesAt(address: Address, endpoint: Endpoint): boolean {
@@ -129,6 +129,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     const { network, codec, slab, route, sent, clock } = this.#world;
     const transport = network.connect(this.plan.endpoint);
     const host = new WatchedHost<Message>({
+      ...(this.#world.cast.holds && { holds: this.#world.cast.holds }),
       transport: {
         ...transport,
         receive: (take) => transport.receive((...arrival) => this.#awake(life, () => this.#open(host, take, arrival))),

@@ -153,6 +153,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     spareNodes: nodes.length - Math.max(quorums.phase1, quorums.phase2),
     ...(membersChange ? {} : { leaderNodes: quorums.phase2 }),
     timing: configuration.timing,
+    ...(configuration.isThrifty === true && { holds: ({ kind }: multi.Message) => kind === "Accept" }),
     progressTicks: 3000,
     stability: steadyLeader(checkers, reached),
     ...((configuration.lease !== undefined || setting.cornerCases) && {

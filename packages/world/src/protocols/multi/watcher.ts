@@ -1,7 +1,8 @@
 /** Explains the messages and entries of Multi-Paxos to the checkers. */
-import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
+import { addressOf, noBallot, nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import type { RoleRecovered } from "@synod/driver";
+import { byteString } from "@synod/wire";
 import { CatchUpWatch, learnsEach } from "../stores/catch-up-watch.ts";
 import { FullDisks } from "./full-disks.ts";
 import { LeaderWatcher, type LeaderWatcherOptions } from "../stores/leader-watcher.ts";
@@ -24,6 +25,8 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
   readonly #reached: MultiReached;
   readonly #catchUp: CatchUpWatch;
   readonly #fullDisks: FullDisks;
+  /** By node and question, the highest ballot of a read index that has reached the acceptor. The ReadAt that follows has no ballot. */
+  readonly #indexBallots = new Map<string, Ballot>();
 
   constructor(options: MultiWatcherOptions) {
     super(options);
@@ -73,6 +76,10 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
 
   received(from: Address, to: Address, message: multi.Message): void {
     if (message.kind === "ReadAt") this.#checkers.staleReads.confirms({ node: nodeOf(to), ...message });
+    if (message.kind === "ReadIndex") {
+      const key = `${nodeOf(to)} ${byteString(message.query)}`;
+      this.#indexBallots.set(key, Math.max(message.ballot, this.#indexBallots.get(key) ?? noBallot));
+    }
     if (message.kind !== "Read" && message.kind !== "StaleRead") return;
     const { reads, staleReads } = this.#checkers;
     const read = { client: from, query: message.query };
@@ -182,6 +189,10 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         return counted.commits(this.ballotOf(node), message.slot);
       case "ReadAt":
         return reads.answers({ leader: node, ...message }, this.ballotOf(node), message.slot);
+      case "ReadIndex": {
+        const read = { leader: node, client: addressOf("learner", message.node), query: message.query };
+        return reads.answers(read, message.ballot, message.commitPoint, [node, message.node]);
+      }
       case "Reconfigured":
         return copies.releases(`node ${node} reports a change of members as done`, message.from);
       case "Request":
@@ -213,6 +224,10 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         consensus.claims(showAddress(from), message.chosenThrough);
         reads.confirms(node, message.ballot, message.round);
         return consensus.confirms(node, message.ballot);
+      case "ReadIndex":
+        return consensus.confirms(node, message.ballot);
+      case "ReadAt":
+        return consensus.confirms(node, this.#indexBallots.get(`${node} ${byteString(message.query)}`) ?? noBallot);
       case "Chosen":
         return this.#catchUp.says(from, message);
       default:
