@@ -2,10 +2,12 @@
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts } from "../src/protobuf/answer-parts.ts";
-import { encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
+import { encode, encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
 import { Gateway } from "../src/server/gateway.ts";
-import { unary } from "../src/server/method.ts";
+import { unary, type Call, type UnaryMethod } from "../src/server/method.ts";
+import type { Backing } from "../src/services/backing.ts";
+import { kvMethods } from "../src/services/kv.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -47,6 +49,17 @@ test("lists of any size that are sent at the same time each have their own recor
     await Promise.all(clients.flatMap((client) => lists.map((list) => read(client, list))));
   }
   for (const client of clients) client.close();
+});
+
+test("a list whose call was cancelled reads no further page", async () => {
+  await using server = await startSynod();
+  for (const key of ["a", "b", "c"]) await server.store.put(key, Buffer.alloc(600_000));
+  const backing = { withStore: (_: Call, use: (store: unknown) => unknown) => use(server.store), header: () => ({}) };
+  const [range] = kvMethods(backing as unknown as Backing) as [UnaryMethod];
+  const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
+  const call = { signal: AbortSignal.abort() } as Call;
+  const outcome = new Promise((answered, failed) => range.callBinary(request, call, { answered, failed }));
+  await expect(outcome).rejects.toMatchObject({ code: 1 });
 });
 
 test("many short records are encoded in parts, and are the same in JSON", async () => {

@@ -3,7 +3,7 @@
  */
 import { forwarded, type PageTaker } from "@synod/client/internal";
 import { setImmediate } from "node:timers/promises";
-import { etcdError } from "../errors.ts";
+import { codes, etcdError, GrpcError } from "../errors.ts";
 import {
   CompactionRequest,
   CompactionResponse,
@@ -53,7 +53,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
       const range = rangeOf(request, request.serializable ? serializable.staleMs : undefined);
       const isList = parts !== undefined && range.end !== undefined;
-      const options = isList ? forwarded(optionsOf(call), encodingTo(parts)) : forwardingOf(call);
+      const options = isList ? forwarded(optionsOf(call), encodingTo(parts, call)) : forwardingOf(call);
       return backing.withStore(call, (store) => store.range(range, options)).then(rangeAnswer, throwGrpcError);
     }),
     stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
@@ -106,11 +106,14 @@ function alone(operation: Operation): Transaction {
 }
 
 /** Encodes each page of a list when it arrives, so that the pages need not stay in memory. Other calls run between them. */
-function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>): PageTaker {
+function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call): PageTaker {
   return {
     begin: () => parts.clear(),
     take: (records) => parts.add({ kvs: records.map(keyValueOf) }),
-    pause: () => setImmediate(),
+    async pause() {
+      await setImmediate();
+      if (call.signal.aborted) throw new GrpcError(codes.cancelled, "the request was cancelled");
+    },
   };
 }
 
