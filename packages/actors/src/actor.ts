@@ -135,6 +135,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     log: openLog(role, storage, context, syncs),
     segmentBytes,
     failed: (failure) => failed(role, failure),
+    unreadable: findsDamage,
   });
   return {
     role,

@@ -69,6 +69,8 @@ export interface DriverOptions<Message, Entry extends Message, Delivery> {
   readonly heard?: ((message: Message) => void) | undefined;
   /** Called when the log failed. The role has stopped for good, and the messages that waited for a sync are dropped. */
   readonly failed: (failure: StorageError) => void;
+  /** Called when an older segment cannot be read again. The role continues without it. By default, this counts as a failure. */
+  readonly unreadable?: ((failure: StorageError) => void) | undefined;
   /** The size of a log segment in bytes. */
   readonly segmentBytes?: number;
 }
@@ -350,11 +352,12 @@ export class Driver<Message, Entry extends Message, Delivery> {
   }
 
   *#olderEntries(slot: number): Generator<readonly Entry[], void> {
-    const { log, codec } = this.#options;
+    const { log, codec, unreadable } = this.#options;
     try {
       for (const records of log.readOlder?.(slot) ?? []) yield records.map((record) => codec.decode(record));
     } catch (failure) {
-      this.#fail(failure);
+      if (unreadable !== undefined && isStorageError(failure)) unreadable(failure);
+      else this.#fail(failure);
     }
   }
 

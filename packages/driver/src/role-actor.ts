@@ -49,6 +49,8 @@ export interface RoleActorOptions<Message, Entry extends Message, Delivery> {
   readonly host: Host<Message>;
   /** Called when storage failed. The role has stopped for good. */
   readonly failed: (failure: StorageError) => void;
+  /** See `DriverOptions.unreadable`. */
+  readonly unreadable?: ((failure: StorageError) => void) | undefined;
   /** Creates the receiver of the role's results; undefined for a role without results. */
   readonly backing?: ((front: Front<Message, Entry, Delivery>) => Backing<Message, Entry, Delivery>) | undefined;
   readonly segmentBytes?: number;
@@ -104,6 +106,7 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
       ticked: () => backing?.tick?.(),
       heard: backing?.heard,
       failed,
+      unreadable: options.unreadable,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
   }

@@ -15,7 +15,7 @@ const valueOf = (text: string): Uint8Array => new TextEncoder().encode(text.padE
 /** Each value fills a segment. */
 function acceptor(files = new FaultyFiles()) {
   const log = new FileLog("log", "acceptor", files);
-  const [sent, failures]: [multi.Message[], StorageError[]] = [[], []];
+  const [sent, failures, damages]: [multi.Message[], StorageError[], StorageError[]] = [[], [], []];
   const driver = new Driver<multi.Message, multi.Entry, unknown>({
     role: new multi.Acceptor(multi.configurationOf(3, { isThrifty: true }), 2),
     log,
@@ -23,6 +23,7 @@ function acceptor(files = new FaultyFiles()) {
     send: (_, message) => void sent.push(message),
     deliver: () => undefined,
     failed: (failure) => void failures.push(failure),
+    unreadable: (failure) => void damages.push(failure),
     segmentBytes: 1,
   });
   driver.recover();
@@ -35,7 +36,7 @@ function acceptor(files = new FaultyFiles()) {
     const values = sent.flatMap((message) => (message.kind === "Chosen" ? message.values : []));
     return values.map(({ value }) => new TextDecoder().decode(value).trim());
   };
-  return { files, log, take, accept, chosenFrom, failures, reads: vi.spyOn(log, "readOlder") };
+  return { files, log, take, accept, chosenFrom, sent, failures, damages, reads: vi.spyOn(log, "readOlder") };
 }
 
 test("a node that is behind gets the values from the disk, and a segment is read once", () => {
@@ -65,13 +66,16 @@ test("of several values that the log has for a slot, the chosen one is read", ()
   expect(chosenFrom(2)).toEqual(["second"]);
 });
 
-test("a damaged segment stops the acceptor, which sends nothing of it", () => {
-  const { accept, chosenFrom, files, failures } = acceptor();
+test("if a segment is damaged, the acceptor asks its learner for a snapshot, and goes on voting", () => {
+  const { accept, chosenFrom, files, sent, failures, damages } = acceptor();
   accept(1, 1, 0, "a");
   accept(1, 2, 1, "b");
   files.damage(firstSegment, 300);
-  expect(chosenFrom(1)).toEqual([]);
-  expect(failures).toMatchObject([{ reason: "corrupt" }]);
+  expect([chosenFrom(1), chosenFrom(1)]).toEqual([[], []]);
+  expect(sent).toContainEqual({ kind: "CatchUp", from: 1 });
+  expect([damages, failures]).toMatchObject([[{ reason: "corrupt" }], []]);
+  accept(1, 3, 2, "c");
+  expect(sent).toContainEqual({ kind: "Accepted", ballot: 1, slot: 3 });
 });
 
 test("an acceptor that has started with a damaged log keeps its values in memory", () => {

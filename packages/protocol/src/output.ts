@@ -86,7 +86,7 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   /**
    * A new log segment has begun, so all entries until now can be read again. The role may free the memory of their values.
    *
-   * @param older the entries of each older segment that may concern a slot, oldest first. It ends early if the log fails.
+   * @param older the entries of each older segment that may concern a slot, oldest first. It ends at a segment that cannot be read.
    */
   rotated?(older: (slot: number) => Iterable<readonly Entry[]>): void;
   /** State for observers: ballots, slots, counts. */

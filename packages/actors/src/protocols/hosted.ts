@@ -142,6 +142,8 @@ export interface Surroundings {
   readonly segmentBytes: number;
   /** Called when the storage failed. The role has stopped. */
   readonly failed: (failure: StorageError) => void;
+  /** Called when an older segment of the log cannot be read again. The role continues. */
+  readonly unreadable?: (failure: StorageError) => void;
 }
 
 /** An actor of any protocol. */

@@ -16,7 +16,7 @@ import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import { Grant } from "./lease.ts";
 import { leasing } from "./leasing.ts";
-import type { Accept, Entry, Heartbeat, Message, Prepare, Probe, ReadIndex, Slot, Trim } from "./messages.ts";
+import type { Accept, CatchUp, Entry, Heartbeat, Message, Prepare, Probe, ReadIndex, Slot, Trim } from "./messages.ts";
 import { isPlausible } from "./plausible.ts";
 import { Sources } from "./sources.ts";
 
@@ -98,7 +98,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
       case "Probe":
         return this.#probe(from, message, out);
       case "CatchUp":
-        return this.#keeper.catchUp(from, message, out);
+        return this.#catchUp(from, message, out);
       case "Chosen":
         return this.#keeper.repair(from, message, out);
       case "Trim":
@@ -344,6 +344,12 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     }
     const answer: Message = { kind: "HeartbeatAck", ballot, round, chosenThrough, missingThrough };
     out.send.push({ to: from, message: answer, mayWait: true });
+  }
+
+  /** If the disk has lost a value, a snapshot of this node's learner replaces the damaged segment, and the asking node fetches that. */
+  #catchUp(from: Address, message: CatchUp, out: Output): void {
+    this.#keeper.catchUp(from, message, out);
+    if (this.#log.isUnreadable(message.from)) out.send.push({ to: this.#ownLearner, message });
   }
 
   /** Confirms a read by passing it on, as an answer to a heartbeat would: see `read-indexes.ts`. */

@@ -37,6 +37,7 @@ export class AcceptorLog {
   #readAgain: ReadAgain | undefined;
   /** The values up to here are only on the disk. */
   #unloadedThrough: Slot = 0;
+  #unreadable: Slot = 0;
 
   constructor(limits: Bounds) {
     this.#limits = limits;
@@ -172,8 +173,10 @@ export class AcceptorLog {
   chosenFrom(from: Slot): Chosen {
     const values: { readonly value: Value }[] = [];
     const { answerBytes, answerValues } = this.#limits;
-    const first = this.#accepted.get(from);
-    if (first !== undefined && first.value === undefined) this.#readAgain?.(from);
+    if (this.#isUnloaded(from) && !this.isUnreadable(from)) {
+      this.#readAgain?.(from);
+      if (this.#isUnloaded(from)) this.#unreadable = from;
+    }
     let sizeBytes = 0;
     for (let slot = from; sizeBytes < answerBytes && values.length < answerValues; slot++) {
       const value = slot <= this.chosenThrough ? this.valueOf(slot) : undefined;
@@ -182,6 +185,16 @@ export class AcceptorLog {
       values.push({ value });
     }
     return { kind: "Chosen", from, values, trimmedThrough: this.trimmedThrough };
+  }
+
+  /** Whether the value of a slot was needed, and the disk has failed to give it. */
+  isUnreadable(slot: Slot): boolean {
+    return slot === this.#unreadable && this.#isUnloaded(slot);
+  }
+
+  #isUnloaded(slot: Slot): boolean {
+    const proposal = this.#accepted.get(slot);
+    return proposal !== undefined && proposal.value === undefined;
   }
 
   #advance(): void {

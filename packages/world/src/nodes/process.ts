@@ -291,6 +291,8 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       host,
       // This is called during a turn, which must end first.
       failed: (failure) => clock.after(0, () => this.#awake(number, () => this.#fail(failure))),
+      // As in a thread, the role continues. The checkers see whether it then lacks anything.
+      unreadable: () => undefined,
       segmentBytes: cast.segmentBytes,
       sealing: protocol.seals && { seals: protocol.seals, signatures: this.#signer(number) },
       backing: backing && ((front) => watchedBacking(backing(front), address, watcher)),
