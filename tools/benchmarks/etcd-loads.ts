@@ -31,6 +31,8 @@ const loads: readonly Load[] = [
   ["keep-alive, 64 clients", 8, 64, 30_000, "lease-keepalive"],
   ["put with 100 watchers", 2, 2, 1000, "watch-latency --put-rate=200 --streams=10 --watchers-per-stream=10"],
 ];
+/** V8 compiles code and frees the memory of the start in the first seconds. */
+const startSeconds = 20;
 const idleSeconds = 10;
 
 /** The calls for each second of the servers' processor time. */
@@ -44,7 +46,7 @@ async function measure(servers: Servers, [, connections, clients, calls, words]:
 /** Both stores run at the same time, and get each load one after the other, because the speed of a machine changes within minutes. */
 async function series(both: readonly Servers[]) {
   showProgress("idle");
-  await setTimeout(500 * idleSeconds);
+  await setTimeout(1000 * startSeconds);
   const started = both.map((servers) => ({ servers, before: servers.seconds() }));
   await setTimeout(1000 * idleSeconds);
   const runs = started.map(({ servers, before }) => ({
