@@ -169,6 +169,7 @@ test("a replica that has not heard of a leader answers a read whose answer may b
 
 test("a learner sleeps until its question is due again, and then repeats it", () => {
   const { role, ask, confirm } = newLearner();
+  step(role, addressOf("acceptor", 2), { kind: "Chosen", from: 1, values: [], trimmedThrough: 0 });
   const { asked } = ask(0);
   const { retryTicks } = configuration.timing;
   expect(role.quietTicks).toBe(retryTicks - 1);
