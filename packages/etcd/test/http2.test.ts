@@ -221,7 +221,7 @@ test("many large requests at once wait for each other, and all are answered", as
   let largest = 0;
   const onStream = (stream: Http2Stream): void => {
     const data = (): void => void (largest = Math.max(largest, stream.connection.heldBytes));
-    const end = (): void => stream.answerAtOnce(ok, Buffer.alloc(0), [{ name: "x-end", value: "yes" }]);
+    const end = (): void => void stream.answerAtOnce(ok, Buffer.alloc(0), [{ name: "x-end", value: "yes" }]);
     if (stream.header("x-echo") === "yes") void echo(stream);
     else stream.reader = { data, end, closed: () => undefined };
   };
