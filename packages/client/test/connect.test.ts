@@ -42,6 +42,33 @@ test("a client has few requests under way over a network, so that each contains 
   expect(network.access).toMatchObject({ requestsUnderWay: 2, readsUnderWay: 2 });
 });
 
+test("a client finds two nodes again that have swapped their addresses", async () => {
+  const about = { cluster: "one", protocol: "multi", access: leaderAccess([1, 2]), nodes: {} };
+  const start = async (number: number, port = 0) => {
+    const gate = { introduce: () => ({}), admit: () => ({ about }), recognise: () => undefined };
+    const node = new NetworkTransport({ endpoint: endpointOfNode(number), instance: "node", tls: undefined, gate });
+    onTestFinished(() => node.close());
+    const place = await node.listen({ host: "127.0.0.1", port });
+    return { node, port: place.port, address: `127.0.0.1:${place.port}` };
+  };
+  const [first, second] = [await start(1), await start(2)];
+  const endpoints = [first.address, second.address];
+  about.nodes = { 1: first.address, 2: second.address };
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
+  onTestFinished(() => network.close());
+  await expect.poll(() => [...network.endpoints]).toHaveLength(2);
+  const dial = vi.spyOn(NetworkTransport.prototype, "dial");
+  onTestFinished(() => dial.mockRestore());
+  for (const { node } of [first, second]) node.close();
+  // The client tries its endpoints at once, and the addresses of both nodes a second later.
+  await expect.poll(() => dial.mock.calls.length).toBeGreaterThanOrEqual(4);
+  about.nodes = { 1: second.address, 2: first.address };
+  await start(2, first.port);
+  await expect.poll(() => [...network.endpoints]).toHaveLength(1);
+  await start(1, second.port);
+  await expect.poll(() => [...network.endpoints]).toHaveLength(2);
+});
+
 test("a node with an unknown protocol is refused", async () => {
   const { node, endpoints } = await newNode("raft");
   const failure = await connect({ endpoints, tls: "plain" }).catch((error: unknown) => error);

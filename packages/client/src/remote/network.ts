@@ -117,6 +117,7 @@ export class ClientNetwork {
           this.#order = undefined;
           this.questions.arrived(nodeOf(endpoint));
           this.#pathChanged(endpoint, true);
+          this.#dialMissing();
           this.#changed();
         },
         closed: (endpoint) => {
@@ -336,6 +337,12 @@ export class ClientNetwork {
   /** Tries the known address of a disconnected node again, because the last used address may be outdated. */
   #seek(node: number): void {
     if (!this.#isConnected(node)) this.#dialNode(node);
+  }
+
+  /** The transport gives up the earlier address of a node that has moved. Another node may be there now. */
+  #dialMissing(): void {
+    const taken = new Set([...this.#nodes].filter(([node]) => this.#isConnected(node)).map(([, place]) => place));
+    for (const [node, place] of this.#nodes) if (!taken.has(place)) this.#dialNode(node);
   }
 
   #dialNode(node: number): void {
