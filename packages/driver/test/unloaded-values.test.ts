@@ -49,6 +49,15 @@ test("a node that is behind gets the values from the disk, and a segment is read
   expect(reads).toHaveBeenCalledTimes(3);
 });
 
+test("an acceptor promises without reading its unloaded values", () => {
+  const { accept, take, sent, reads } = acceptor();
+  accept(1, 1, 0, "a");
+  accept(1, 2, 1, "b");
+  take(leader, { kind: "Prepare", ballot: 4, from: 1 });
+  expect(sent.at(-1)).toMatchObject({ kind: "Promised", chosenThrough: 1, accepted: [{ slot: 2 }] });
+  expect(reads).not.toHaveBeenCalled();
+});
+
 test("of several values that the log has for a slot, the chosen one is read", () => {
   const { accept, take, chosenFrom } = acceptor();
   accept(1, 1, 0, "replaced by a later ballot");

@@ -1,7 +1,7 @@
 /** Large answers are encoded in parts, whose memory is freed when they are sent. */
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
-import { AnswerParts } from "../src/protobuf/answer-parts.ts";
+import { AnswerParts, free } from "../src/protobuf/answer-parts.ts";
 import { encode, encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
 import { Gateway } from "../src/server/gateway.ts";
@@ -49,6 +49,12 @@ test("lists of any size that are sent at the same time each have their own recor
     await Promise.all(clients.flatMap((client) => lists.map((list) => read(client, list))));
   }
   for (const client of clients) client.close();
+});
+
+test("a sent part is freed, unless it is short or shares its memory", () => {
+  const parts = [Buffer.alloc(100_000), Buffer.alloc(200_000).subarray(100_000), Buffer.alloc(10)];
+  free(parts);
+  expect(parts.map(({ length }) => length)).toEqual([0, 100_000, 10]);
 });
 
 test("a list whose call was cancelled reads no further page", async () => {
