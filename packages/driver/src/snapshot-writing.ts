@@ -176,12 +176,12 @@ export class SnapshotWriting<Message, Entry> {
     if (this.#writing !== writing) return;
     this.guard(() => {
       const part = writing.parts.next();
-      if (part.done !== true) {
-        writing.writer.append(part.value);
-        this.#options.later(() => this.#writeNext(writing));
-        return;
-      }
-      writing.writer.commit((failure) => this.#written(writing, failure));
+      const { writer } = writing;
+      if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
+      writer.append(part.value);
+      const next = (): void => this.#options.later(() => this.#writeNext(writing));
+      if (writer.whenReady === undefined) next();
+      else writer.whenReady(next);
     }, this.#unwritten);
   }
 

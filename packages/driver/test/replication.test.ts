@@ -64,6 +64,29 @@ test("a snapshot is written in parts while commands continue, and contains none 
   expect(restarted.get(`k${at + 1}`)).toBeUndefined();
 });
 
+test("a snapshot is written no faster than the disk syncs it, and is complete afterwards", () => {
+  const mebibyte = 1024 * 1024;
+  const files = new FaultyFiles();
+  const syncs: (() => void)[] = [];
+  const open = files.open.bind(files);
+  files.open = (...given) => Object.assign(open(...given), { sync: (done: () => void) => void syncs.push(done) });
+  const stage = new LearnerStage({ snapshots: new FileSnapshots("data", files), snapshotBytes: Infinity });
+  stage.fill(24, largeBytes);
+  stage.replication.snapshot();
+  stage.work();
+  expect(files.usedBytes).toBeGreaterThan(2 * mebibyte);
+  expect(files.usedBytes).toBeLessThan(6 * mebibyte);
+  stage.fill(1);
+  for (let sync = syncs.shift(); sync !== undefined; sync = syncs.shift()) {
+    expect(syncs).toEqual([]);
+    sync();
+    stage.work();
+  }
+  const restarted = new LearnerStage({ snapshots: stage.snapshots });
+  expect(restarted.recover()).toBe(25);
+  expect(restarted.get("k25")).toBe("v".repeat(largeBytes));
+});
+
 test("the next snapshot waits until as many bytes were applied as the last one has", () => {
   const stage = withSnapshot(4);
   const bytes = Number(stage.replication.status().snapshotBytes);

@@ -83,6 +83,7 @@ export class FileSnapshots implements SnapshotStore {
         requireOpen();
         file.append(bytes);
       },
+      whenReady: (ready) => file.whenReady(ready),
       commit: (done) => {
         requireOpen();
         if (committing) throw new Error("the snapshot is being committed");
@@ -170,9 +171,9 @@ export function snapshotTime(folder: string, slot: number): number | undefined {
 
 /**
  * A snapshot is synced whenever this many bytes were written. While one long sync at the end ran, the syncs of the log on the
- * same disk would wait.
+ * same disk would wait. For the same reason, a writer is not ready while this many bytes wait for the next sync.
  */
-const unsyncedBytes = 4 * 1024 * 1024;
+const unsyncedBytes = 2 * 1024 * 1024;
 
 /** A snapshot file that is being written, block by block. */
 class BlockFile {
@@ -203,7 +204,12 @@ class BlockFile {
       from += count;
       if (this.#filled === this.#block.length) this.#write();
     }
-    if (this.#afterSync === undefined && this.#sizeBytes - this.#syncedBytes >= unsyncedBytes) this.#syncPart();
+    if (this.#afterSync === undefined && this.#needsSync) this.#syncPart();
+  }
+
+  whenReady(ready: () => void): void {
+    if (this.#afterSync !== undefined && this.#needsSync) this.#afterSync = ready;
+    else ready();
   }
 
   /** Writes the last block and the header, syncs the file and closes it. */
@@ -229,6 +235,10 @@ class BlockFile {
 
   close(): void {
     this.#file.close();
+  }
+
+  get #needsSync(): boolean {
+    return this.#sizeBytes - this.#syncedBytes >= unsyncedBytes;
   }
 
   #syncPart(): void {

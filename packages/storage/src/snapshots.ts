@@ -18,6 +18,8 @@ export interface SnapshotWriter {
    * @throws StorageError when there is no room or the write fails; then the snapshot can only be abandoned
    */
   append(bytes: Uint8Array): void;
+  /** Calls back at once, or when the disk has caught up (backpressure); possibly never after `abandon`. */
+  whenReady?(ready: () => void): void;
   /** Makes the snapshot durable, replaces the older one, and then calls `done` once. */
   commit(done: (failure?: StorageError) => void): void;
   /** Discards the snapshot. */
