@@ -75,19 +75,17 @@ export class LogKeeper<T extends Trim = Trim> {
   tick(known: Slot, out: Output<T>): void {
     this.#known = known;
     this.#mend(out);
-    // The own learner is down or behind, or its next snapshot is not due yet. But the log must not grow for ever.
-    if (this.#log.sizeBytes <= this.#keeping.limits.logBytes) return;
-    const held = this.#heldElsewhere();
-    if (held !== undefined) this.#forget(held, out);
+    const trim = this.#dueTrim;
+    if (trim !== undefined) this.#forget(trim, out);
   }
 
   /**
-   * Whether the log has all values that are known to be chosen, and is not too long. Then a tick changes nothing.
+   * Whether the log has all values that are known to be chosen, and can drop none. Then a tick changes nothing.
    *
    * @param known all slots up to here are chosen, as reported by a leader
    */
   isComplete(known: Slot): boolean {
-    return known <= this.#log.chosenThrough && this.#log.sizeBytes <= this.#keeping.limits.logBytes;
+    return known <= this.#log.chosenThrough && this.#dueTrim === undefined;
   }
 
   /** Passes ticks while the log is complete. */
@@ -187,6 +185,13 @@ export class LogKeeper<T extends Trim = Trim> {
   #advances(): void {
     this.#stuckAt = this.#log.chosenThrough;
     this.#stuckTicks = 0;
+  }
+
+  /** The own learner may be down or behind, or its next snapshot may not be due yet. But the log must not grow for ever. */
+  get #dueTrim(): T | undefined {
+    if (this.#log.sizeBytes <= this.#keeping.limits.logBytes) return undefined;
+    const held = this.#heldElsewhere();
+    return held !== undefined && held.slot > this.#log.trimmedThrough ? held : undefined;
   }
 
   /**

@@ -136,3 +136,14 @@ test("a learner makes a snapshot when others need dropped slots that its last sn
   const makes = (from: number): boolean => step(own, acceptor(2), { kind: "CatchUp", from }).deliver.length > 0;
   expect([1, 2, 3, 5, 6].filter(makes)).toEqual([3, 5]);
 });
+
+test("an acceptor with a long log sleeps until enough other nodes have a snapshot that shortens it", () => {
+  const role = new Acceptor(configurationOf(3, { limits: { ...limits, logBytes: 1 } }), 2);
+  for (let slot = 1; slot <= 9; slot++) step(role, proposer(1), accept(1, slot, "a", slot - 1));
+  step(role, learner(1), { kind: "Trim", slot: 5, memberships: unchanged });
+  expect(role.quietTicks).toBe(Infinity);
+  step(role, learner(3), { kind: "Trim", slot: 5, memberships: unchanged });
+  expect(role.quietTicks).toBe(0);
+  tick(role);
+  expect([role.status().trimmedThrough, role.quietTicks]).toEqual([5, Infinity]);
+});
