@@ -275,7 +275,7 @@ export class Http2Stream {
     this.connection.forget(this);
     if (this.#isCalling) this.connection.cancelledCalls += 1;
     else this.#hold(-this.heldBytes);
-    this.#queue(-this.unsentBytes);
+    if (this.unsentBytes > 0) this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();
     this.#closing?.abort();

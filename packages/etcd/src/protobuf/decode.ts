@@ -124,6 +124,7 @@ class Reader {
       return first;
     }
     this.#varint(end);
+    if (this.#high === 0 && this.#low >= 0) return this.#low;
     return (this.#high | 0) * 2 ** 32 + (this.#low >>> 0);
   }
 

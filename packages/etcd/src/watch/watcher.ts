@@ -45,6 +45,7 @@ export class Watcher implements Follower {
   /** The first revision that it has not received. */
   #next: number;
   #isFollowing = false;
+  #isClosed = false;
   /** The revision whose events have no previous values. */
   #withoutPrevious: number | undefined;
 
@@ -85,6 +86,7 @@ export class Watcher implements Follower {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#closing.abort();
     if (this.#isFollowing) this.#feed.leave(this);
   }
@@ -172,7 +174,7 @@ export class Watcher implements Follower {
   }
 
   #send(events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
-    if (events.length === 0 || this.#closing.signal.aborted) return undefined;
+    if (events.length === 0 || this.#isClosed) return undefined;
     this.isBusy = true;
     return this.#ends.send(events, revision);
   }

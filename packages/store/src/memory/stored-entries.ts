@@ -67,7 +67,10 @@ class Version {
 
 const found = new Version();
 
-/** Finds the version at a place. There is one object for all results: use it before the next call. */
+/**
+ * Finds the version at a place. There is one object for all results: use it before the next call. The piece must contain a version,
+ * because other bytes can be such large numbers that V8 compiles all code again that uses a size.
+ */
 function versionAt(chunks: Chunks, place: number): Version {
   const chunk = chunks[place >>> placeBits] ?? noChunk;
   const word = place & wordMask;
@@ -82,14 +85,12 @@ function versionAt(chunks: Chunks, place: number): Version {
 
 /** The number of the piece at a place. */
 export function markAt(chunks: Chunks, place: number): number {
-  const { chunk, word } = versionAt(chunks, place);
-  return chunk.words[word] ?? 0;
+  return chunks[place >>> placeBits]?.words[place & wordMask] ?? 0;
 }
 
 /** Whether the piece at a place contains a version, and not only a number. */
 export function isVersionAt(chunks: Chunks, place: number): boolean {
-  const { chunk, word } = versionAt(chunks, place);
-  return (chunk.words[word + 1] ?? 0) > headWords;
+  return (chunks[place >>> placeBits]?.words[(place & wordMask) + 1] ?? 0) > headWords;
 }
 
 /** Writes the key and the value of a version, each after its length. */

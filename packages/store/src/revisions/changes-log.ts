@@ -263,7 +263,9 @@ export class ChangesLog {
   /** Finds out for each version that was replaced since the last time which change had written it. */
   #link(): void {
     const { versions } = this.#entries;
-    for (let change = Math.max(this.#linked, this.#oldest); change < this.#next; change++) {
+    const first = Math.max(this.#linked, this.#oldest);
+    this.#linked = this.#next;
+    for (let change = first; change < this.#next; change++) {
       const before = this.before(change);
       if (before === none) continue;
       const writer = this.numberOf(versions.change(before));
@@ -271,7 +273,6 @@ export class ChangesLog {
       if (writer >= change || this.revision(writer) !== versions.modified(before)) continue;
       this.#blockOf(writer).steps[writer & blockMask] = change - writer;
     }
-    this.#linked = this.#next;
   }
 
   #mark(change: number): number {
