@@ -74,6 +74,11 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
     ["critical down 1", "critical down 3", "warning no-tolerance 1,3"],
   ],
   ["no leader", each([1, 2, 3], { all: { leader: 0 } }), ["critical no-leader"]],
+  [
+    "no leader, because two logs lack entries",
+    [...each([1, 2], { all: { leader: 0, state: "recovering" } }), up(3, { all: { leader: 0 } })],
+    ["critical no-leader 1,2"],
+  ],
   ["a single node", [up(1, { all: { members: "1" } })], ["warning no-tolerance"]],
   ["a former member", [...each([1, 2, 4], { all: { members: "1,2,4", membership: 1 } }), down(3)], []],
   [

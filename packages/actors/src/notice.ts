@@ -7,6 +7,7 @@ export function showNotice({ node }: ThreadPlan, { kind, role, message, mayPass 
     return `node ${node} ${role} stopped: ${message}${mayPass ? "; it is tried again until its disk works" : ""}`;
   }
   if (kind === "machine" || kind === "clock") return `node ${node} ${role}: ${message}`;
-  if (kind === "damaged") return `node ${node} ${role}: ${message}; it gets the missing data from the other nodes`;
+  if (kind === "damaged")
+    return `node ${node} ${role}: ${message}; it replaces the data from its own state or from other nodes`;
   return `node ${node} ${role} refused another learner's snapshot: ${message}`;
 }

@@ -163,7 +163,9 @@ test.each(["multi", "derecho"])(
     {
       await using cluster = await Cluster.start({ ...options, onNotice: (notice) => notices.push(notice) });
       expect(notices).toEqual([
-        expect.stringMatching(/^node 2 learner: .* is damaged; it gets the missing data from the other nodes/),
+        expect.stringMatching(
+          /^node 2 learner: .* is damaged; it replaces the data from its own state or from other nodes/,
+        ),
       ]);
       expect(notices[0]).toContain(damaged);
       expect(cluster.recovered.find(({ recovery }) => recovery.lacks !== undefined)).toMatchObject({ node: 2 });
@@ -207,7 +209,7 @@ test("an acceptor with a damaged older log file gets the missing values from the
   await using cluster = await Cluster.start({ ...options, onNotice: (notice) => notices.push(notice) });
   expect(notices).toEqual([
     expect.stringMatching(
-      /^node 2 acceptor: .* a record is damaged .*; it gets the missing data from the other nodes$/,
+      /^node 2 acceptor: .* a record is damaged .*; it replaces the data from its own state or from other nodes$/,
     ),
   ]);
   const client = cluster.client();

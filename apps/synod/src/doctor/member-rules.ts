@@ -40,6 +40,9 @@ export function* quorumProblems(members: Members): Generator<Problem> {
   const missing = all.filter((node) => !voting.includes(node));
   const count = `${voting.length} of ${all.length} members ${voting.length === 1 ? "works" : "work"}`;
   const isServing = answering.some(hasViews ? (node) => roleOf(node, "learner")["state"] === "member" : knowsLeader);
+  const damaged = answering
+    .filter((node) => roleOf(node, "acceptor")["state"] === "recovering")
+    .map(({ node }) => node);
   if (!isServing && voting.length < needed) {
     yield {
       kind: "no-quorum",
@@ -47,6 +50,14 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       nodes: missing,
       problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
       remedy: `Start ${named(missing)}. Only if they are lost for good, ${hasViews ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
+    };
+  } else if (!isServing && voting.length - damaged.length < needed) {
+    yield {
+      kind: "no-leader",
+      severity: "critical",
+      nodes: damaged,
+      problem: `${named(damaged)} cannot elect a leader without the entries of a damaged log, so the cluster cannot write`,
+      remedy: `${missing.length > 0 ? `Start ${named(missing)}` : "Check again in a minute"}. If it stays so, no node has these entries: use synod recover, as docs/recovery.md describes.`,
     };
   } else if (!isServing) {
     yield {
