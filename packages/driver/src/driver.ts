@@ -89,6 +89,9 @@ const defaultSegmentBytes = 16 * 1024 * 1024;
 /** While the disk is stalled, a segment may grow to this multiple of its size before it is replaced. */
 const overfull = 4;
 
+/** A sync is not delayed for more bytes than these: see `RoleMachine.syncDelayTicks`. */
+const delayedBytes = 256 * 1024;
+
 interface Arrival<Message> {
   readonly from: Address;
   readonly message: Message;
@@ -121,6 +124,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #syncingBytes = 0;
   /** Whether records were appended since the last sync began. */
   #unsynced = false;
+  /** For how many more ticks their sync may be delayed. */
+  #delayTicks = 0;
   #trimThrough = 0;
   /** The position of a durable trim that has more segments to remove, or 0. */
   #trimming = 0;
@@ -183,11 +188,13 @@ export class Driver<Message, Entry extends Message, Delivery> {
   pass(ticks: number): void {
     if (this.#stopped) return;
     this.#options.role.pass?.(ticks);
-    this.#options.ticked?.();
+    if (this.#delayTicks > 0) this.#passDelay(ticks);
+    if (!this.#stopped) this.#options.ticked?.();
   }
 
   tick(): void {
     this.turn(this.#tick);
+    if (this.#delayTicks > 0 && !this.#stopped) this.#passDelay(1);
     if (this.#trimming > 0 && !this.#stopped) this.#trim(this.#trimming);
     if (!this.#stopped) this.#options.ticked?.();
   }
@@ -256,6 +263,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
         this.#fail(failure);
         return;
       }
+      if (!this.#unsynced) this.#delayTicks = this.#options.role.syncDelayTicks ?? 0;
       this.#unsynced = true;
       this.counters.entries += out.persist.length;
       empty(out.persist);
@@ -283,12 +291,20 @@ export class Driver<Message, Entry extends Message, Delivery> {
     log.appendParts(parts, position);
   }
 
-  /** Begins a sync if records were appended. Otherwise, waiting messages may leave. */
+  #passDelay(ticks: number): void {
+    this.#delayTicks -= ticks;
+    if (this.#unsynced && !this.#syncing) this.#sync();
+  }
+
+  /** Begins a sync if records were appended, unless it may be delayed. Without such records, waiting messages may leave. */
   #sync(): void {
     if (!this.#unsynced) {
       this.#release();
       return;
     }
+    const mayDelay = this.#delayTicks > 0 && this.#waitingNext.length === 0 && this.#trimThrough === 0;
+    if (mayDelay && this.#loggedBytes - this.#syncedBytes < delayedBytes) return;
+    this.#delayTicks = 0;
     this.#syncing = true;
     this.#unsynced = false;
     const waiting = this.#waiting;

@@ -1,6 +1,6 @@
 import { limits } from "@synod/protocol";
 import { describe, expect, test } from "vitest";
-import { failure, note, say, script, someone, Stage, vote, type Out } from "./stage.ts";
+import { entry, failure, note, say, script, someone, Stage, vote, type Out } from "./stage.ts";
 
 test("a turn sends messages at once, syncs once for all its entries, and then sends the messages that waited", () => {
   const stage = new Stage();
@@ -267,4 +267,35 @@ test("a long log is trimmed over several ticks, which the role does not sleep th
     return seen;
   });
   expect(left.join(" ")).toBe("6,0 2,0 0,100");
+});
+
+describe("a role that lets syncs wait", () => {
+  const stageWithDelay = (): Stage => {
+    const stage = new Stage();
+    Object.assign(stage.role, { syncDelayTicks: 3 });
+    return stage;
+  };
+  const keep = (text: string) => (out: Out) => void out.persist.push(entry(text));
+
+  test("has its entries synced together, some ticks after the first one", () => {
+    const stage = stageWithDelay();
+    stage.turn(keep("a"));
+    stage.driver.pass(2);
+    stage.turn(keep("b"));
+    expect(stage.events).toEqual(["append a@0", "append b@0"]);
+    stage.driver.tick();
+    stage.driver.pass(10);
+    expect(stage.events).toEqual(["append a@0", "append b@0", "sync"]);
+  });
+
+  test("has them synced at once for a message that waits, even in a turn without entries", () => {
+    const stage = stageWithDelay();
+    stage.turn(keep("a"));
+    const answer = (out: Out) => void out.sendAfterPersist.push({ to: someone, message: note("depends on a") });
+    expect(stage.turn(answer)).toEqual(["sync", "send depends on a"]);
+  });
+
+  test("has them synced at once if they are large", () => {
+    expect(stageWithDelay().turn(keep("a".repeat(256 * 1024)))).toContain("sync");
+  });
 });

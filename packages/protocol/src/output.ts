@@ -66,6 +66,8 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   pass?(ticks: number): void;
   /** Whether the role needs an answer soon. Until then, each message wakes its thread, even one that may wait. */
   readonly isAwaiting?: boolean;
+  /** A few entries that no message waits for may stay unsynced for this many ticks, or until the thread wakes after that; 0 by default. */
+  readonly syncDelayTicks?: number;
   /** The inbox is empty, so requests that waited to be batched are sent. Called once a turn. */
   flush(out: Output<Message, Entry, Delivery>): void;
   /**

@@ -41,11 +41,14 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   readonly #keeper: LogKeeper<Trim>;
   readonly #grant: Grant | undefined;
   #silentTicks: number;
+  /** An Accept that needs no vote is on the disks of a quorum already: see `flush`. */
+  readonly syncDelayTicks: number;
 
   /** @param clock needed if the configuration has leases */
   constructor(configuration: Configuration, node: number, clock?: Clock) {
     this.#configuration = configuration;
     this.#node = node;
+    this.syncDelayTicks = configuration.isThrifty === true ? 3 : 0;
     this.#isAuxiliary = configuration.auxiliaries.includes(node);
     this.#log = new AcceptorLog(configuration.limits);
     const log = this.#log;

@@ -50,7 +50,8 @@ export interface Configuration {
    * Whether a leader saves messages and syncs by delaying some of them up to a tick. Small requests wait for the slot in flight, and
    * then share the next one. Accepts may wait if the last slot was chosen without their receiver (the thrifty operation of Moraru,
    * Andersen and Kaminsky, *There Is More Consensus in Egalitarian Parliaments*, §6.2, except that every acceptor gets every value).
-   * Learners get their read index in one round trip: see `read-indexes.ts`. Acceptors keep older chosen values only on their disks.
+   * Learners get their read index in one round trip: see `read-indexes.ts`. Acceptors sync values that are chosen already
+   * some ticks later, and keep older ones only on their disks.
    */
   readonly isThrifty?: boolean;
   readonly timing: Timing;

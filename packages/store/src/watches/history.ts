@@ -47,12 +47,12 @@ export interface HistoryPage {
 /** Writes the query. `readHistory` reads the answer. @throws LimitError, TypeError */
 export function encodeHistory(
   query: ByteWriter,
-  { from, previous, only, mayWait, isContinued, ...range }: HistoryRequest,
+  { key, end, from, previous, only, mayWait, isContinued }: HistoryRequest,
 ): void {
   const at = query.length;
   query.u8(queryKind.history);
   try {
-    writeKeyRange(query, range);
+    writeKeyRange(query, { key, end });
   } catch (failure) {
     query.truncate(at);
     throw failure;
