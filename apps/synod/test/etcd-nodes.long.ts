@@ -208,6 +208,25 @@ test("each node reads and reports every write of the others at once, also after 
   }
 });
 
+test("a serializable read sees the last put at the same node, and is still answered without a majority", async () => {
+  const start = await newCluster(0);
+  const members = await Promise.all([start(1), start(2), start(3)]);
+  const key = btoa("key");
+  const read = (member: Member) => member.post("kv/range", { key, serializable: true });
+  for (const member of members) {
+    await expect.poll(() => member.get("/readyz")).toBe(200);
+    for (let count = 0; count < 30; count++) {
+      const value = btoa(String(count));
+      await member.post("kv/put", { key, value });
+      expect(await read(member)).toMatchObject({ kvs: [{ value }] });
+    }
+  }
+  const [last, ...others] = members;
+  await last.post("kv/put", { key });
+  await Promise.all(others.map(({ node }) => node.signal("SIGKILL")));
+  expect(await read(last)).toMatchObject({ count: "1" });
+});
+
 test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
   const start = await newCluster(0);
   const member = await start(1);

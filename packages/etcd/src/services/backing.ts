@@ -8,6 +8,7 @@ import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
 import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
 import { Leader } from "./leader.ts";
+import { SerializableReads } from "./serializable-reads.ts";
 import { Term } from "./term.ts";
 
 export interface MemberView {
@@ -92,12 +93,14 @@ export class Backing {
   knownRevision = 0;
   /** Most answers have the same header as the one before. */
   #header: Draft<typeof ResponseHeader> = {};
+  readonly serializableReads: SerializableReads;
 
   constructor(store: EtcdStore, cluster: ClusterSource, access: Access, internals?: StoreInternals) {
     this.internals = internals;
     this.store = store;
     this.cluster = cluster;
     this.access = access;
+    this.serializableReads = new SerializableReads(store, () => this.knownRevision);
   }
 
   /** The store for a caller. It refuses what the caller may not do. @throws GrpcError for an unknown caller */

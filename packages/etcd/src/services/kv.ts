@@ -1,6 +1,7 @@
 /**
  * etcd's KV service.
  */
+import type { RangeQuery } from "@synod/client";
 import { forwarded, type PageTaker } from "@synod/client/internal";
 import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
@@ -24,7 +25,7 @@ import type { Draft } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, TransactionReply } from "../store.ts";
-import { asked, forwardingOf, optionsOf, serializable, throwGrpcError } from "./asking.ts";
+import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
 import { streamRange } from "./range-stream.ts";
@@ -44,17 +45,26 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const transact = <Answer>(transaction: Transaction, call: Call, answer: (reply: TransactionReply) => Answer) =>
     backing.withStore(call, (store) => store.transact(transaction, forwardingOf(call))).then(answer, throwGrpcError);
   const rangeAnswer = (reply: RangeReply) => rangeResponse(reply, backing.header(reply.revision));
+  const staleAnswer = (reply: RangeReply) => {
+    backing.serializableReads.settle(reply.revision);
+    return rangeAnswer(reply);
+  };
   const putAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     putResponse(reply?.kind === "put" ? reply.previous : undefined, backing.header(revision));
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
+  const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>> | undefined) => {
+    const isList = parts !== undefined && range.end !== undefined;
+    const options = isList ? forwarded(optionsOf(call), encodingTo(parts, call)) : forwardingOf(call);
+    const answer = range.staleMs === undefined ? rangeAnswer : staleAnswer;
+    return backing.withStore(call, (store) => store.range(range, options)).then(answer, throwGrpcError);
+  };
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
-      const range = rangeOf(request, request.serializable ? serializable.staleMs : undefined);
-      const isList = parts !== undefined && range.end !== undefined;
-      const options = isList ? forwarded(optionsOf(call), encodingTo(parts, call)) : forwardingOf(call);
-      return backing.withStore(call, (store) => store.range(range, options)).then(rangeAnswer, throwGrpcError);
+      const staleMs = request.serializable ? backing.serializableReads.staleMsFor(call) : undefined;
+      if (staleMs instanceof Promise) return staleMs.then((known) => read(rangeOf(request, known), call, parts));
+      return read(rangeOf(request, staleMs), call, parts);
     }),
     stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
       asked(streamRange(backing, await firstOf(requests), send, call)),

@@ -4,7 +4,7 @@ import type { RangeRequest, RangeStreamResponse } from "../messages/kv.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import type { Call, Send } from "../server/method.ts";
 import type { KeyRecord, RangeReply } from "../store.ts";
-import { forwardingOf, serializable } from "./asking.ts";
+import { forwardingOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { keyValueOf, rangeOf } from "./conversions.ts";
 
@@ -21,7 +21,8 @@ export async function streamRange(
   const range = rangeOf(request);
   requireStreamable(request);
   (await backing.access.of(call)).requireRead(range);
-  const options = { ...forwardingOf(call), ...(request.serializable && serializable), signal: call.signal };
+  const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call) : undefined;
+  const options = { ...forwardingOf(call), ...(staleMs !== undefined && { staleMs }), signal: call.signal };
   const pages = backing.internals?.pages(range, options) ?? [await backing.store.range(range, options)];
   let part: KeyRecord[] = [];
   let sizeBytes = 0;

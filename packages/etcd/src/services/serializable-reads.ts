@@ -1,0 +1,61 @@
+/**
+ * A member of etcd answers a write only after it has applied it, so its serializable reads miss nothing that it has answered. Here the
+ * leader answers, and the node's own replica may be behind. So a serializable read first lets that replica catch up.
+ */
+import { codes } from "../errors.ts";
+import type { Call } from "../server/method.ts";
+import type { EtcdStore } from "../store.ts";
+import { asked, grpcErrorOf, optionsOf, serializable } from "./asking.ts";
+
+/** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
+const majorityMs = 1000;
+
+const anyKey = { key: Uint8Array.of(0), countOnly: true } as const;
+
+export class SerializableReads {
+  readonly #store: EtcdStore;
+  readonly #answered: () => number;
+  /** The replica has this revision, or has failed to get it from a majority. */
+  #settled = 0;
+
+  /** @param answered the highest revision that the server has answered */
+  constructor(store: EtcdStore, answered: () => number) {
+    this.#store = store;
+    this.#answered = answered;
+  }
+
+  /** The `staleMs` of a read; undefined if the replica is so far behind that the read must be linearizable. Rejects with a GrpcError. */
+  staleMsFor(call: Call): number | Promise<number | undefined> {
+    const revision = this.#answered();
+    return revision <= this.#settled ? serializable.staleMs : this.#catchUp(revision, call);
+  }
+
+  /** Reads need not wait for the revisions up to this one. */
+  settle(revision: number): void {
+    this.#settled = Math.max(this.#settled, revision);
+  }
+
+  async #catchUp(revision: number, call: Call): Promise<number | undefined> {
+    if (await this.#has(revision, call)) return serializable.staleMs;
+    // The answer to a linearizable read brings the commit point, which is all that the replica usually lacks.
+    if (!(await this.#reachesMajority())) this.settle(revision);
+    return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
+  }
+
+  async #has(revision: number, call: Call): Promise<boolean> {
+    const own = await asked(this.#store.range({ ...anyKey, ...serializable }, optionsOf(call)));
+    this.settle(own.revision);
+    return revision <= this.#settled;
+  }
+
+  async #reachesMajority(): Promise<boolean> {
+    try {
+      await this.#store.range(anyKey, { deadlineMs: majorityMs });
+      return true;
+    } catch (failure) {
+      const error = grpcErrorOf(failure);
+      if (error.code !== codes.unavailable) throw error;
+      return false;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/** As in etcd, a serializable read sees all that its server has answered, although the node's replica may be behind the leader's. */
+import { once } from "node:events";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { PutRequest, PutResponse, RangeRequest, RangeResponse, RangeStreamResponse } from "../src/messages/kv.ts";
+import { RawClient } from "./raw-client.ts";
+
+const key = Buffer.from("a");
+
+/** The revisions of the leader and of the node's replica, and what a linearizable read does to the latter. */
+let cluster: { leader: number; own: number; read: "updates" | "bypasses" | "fails" };
+let asked: string[] = [];
+
+const store = {
+  transact: async () => ({ revision: ++cluster.leader, succeeded: true, replies: [] }),
+  range: async ({ staleMs }: { readonly staleMs?: number }, options?: { readonly staleMs?: number }) => {
+    const isOwn = (staleMs ?? options?.staleMs) === Infinity;
+    asked.push(isOwn ? "own" : "majority");
+    if (!isOwn && cluster.read === "fails") throw Object.assign(new Error("no quorum"), { _tag: "NoQuorum" });
+    if (!isOwn && cluster.read === "updates") cluster.own = cluster.leader;
+    return { revision: isOwn ? cluster.own : cluster.leader, records: [], more: false, count: 0 };
+  },
+  changes: async function* ({ signal }: { readonly signal: AbortSignal }) {
+    await once(signal, "abort");
+    yield* [];
+  },
+} as unknown as EtcdStore;
+
+let server: EtcdServer;
+let client: RawClient;
+beforeEach(async () => {
+  cluster = { leader: 1, own: 1, read: "updates" };
+  const status = async () => ({ leader: 0, roles: [], sentMessages: 0 });
+  const source = clusterSource({ name: "test", node: 1, members: () => [], status });
+  server = await EtcdServer.start({ store, cluster: source, host: "127.0.0.1", port: 0 });
+  client = new RawClient(server.port);
+  await client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });
+  asked = [];
+});
+afterEach(async () => {
+  client.close();
+  await server.close();
+});
+
+const request = { key, serializable: true };
+const range = async () =>
+  (await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], request)).header?.revision;
+const rangeStream = async () =>
+  (await client.call("/etcdserverpb.KV/RangeStream", [RangeRequest, RangeStreamResponse], request)).range_response
+    ?.header?.revision;
+
+describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
+  test.each(["updates", "bypasses"] as const)("sees a put, if a linearizable read %s the replica", async (how) => {
+    cluster.read = how;
+    expect(await read()).toBe(2);
+  });
+
+  test("asks no other node if the replica has the put", async () => {
+    cluster.own = 2;
+    expect(await read()).toBe(2);
+    expect(asked).not.toContain("majority");
+  });
+
+  test("is answered without a majority, and waits for one only once", async () => {
+    cluster.read = "fails";
+    expect(await read()).toBe(1);
+    asked = [];
+    expect(await read()).toBe(1);
+    expect(asked).toEqual(["own"]);
+  });
+});
+
+test("the writes of other nodes cost a read no further query", async () => {
+  await range();
+  asked = [];
+  for (const revision of [3, 4]) {
+    cluster.own = cluster.leader = revision;
+    expect(await range()).toBe(revision);
+  }
+  expect(asked).toEqual(["own", "own"]);
+});
