@@ -92,6 +92,32 @@ test("a damaged segment is named, and the later ones are still taken", async () 
   expect(findings.unconfirmed?.map(({ key }) => key)).toEqual(["a", "c"]);
 });
 
+test.each(["last", "older"])(
+  "entries behind damage in the %s segment fill the gaps of another survivor",
+  async (which) => {
+    const keys = ["first", "second", "third", "fourth", "fifth", "sixth"];
+    const entries = keys.map((key, index) => accept(index + 1, 1, key));
+    const damagedAt = async (number: number, lost: readonly string[]): Promise<NodeConfig> => {
+      const node = await nodeWith(number, entries, ...(which === "older" ? [[]] : []));
+      for (const path of readdirSync(logOf(node)).map((name) => join(logOf(node), name))) {
+        const text = lost.reduce((all, key) => all.replace(key, key.toUpperCase()), readFileSync(path, "latin1"));
+        writeFileSync(path, text, "latin1");
+      }
+      return node;
+    };
+    const [one, two] = [await damagedAt(1, ["second", "fourth", "fifth"]), await damagedAt(2, ["first", "third"])];
+    expect((await plan(one)).findings).toMatchObject({
+      gaps: [
+        [2, 2],
+        [4, 5],
+      ],
+      warnings: [expect.stringContaining("damaged")],
+    });
+    expect((await plan(one, two)).findings.gaps).toEqual([]);
+    expect(await unconfirmedKeys(one, two)).toEqual(keys);
+  },
+);
+
 test("folders in which no node has run are no quorum", async () => {
   const { findings } = await plan(await nodeWith(1), await nodeWith(2), await nodeWith(3, [accept(1, 1, "a")]));
   expect(findings).toMatchObject({ isComplete: false, lostNodes: [1, 2] });

@@ -46,6 +46,8 @@ export class SegmentReader {
    */
   #chunk = new Uint8Array(0);
   #chunkAt = 0;
+  /** The checksums of the file from the first damage on. */
+  #tail: { readonly at: number; readonly sums: Uint32Array } | undefined;
 
   constructor(file: OpenFile, owner: string, number: number) {
     this.#file = file;
@@ -96,26 +98,42 @@ export class SegmentReader {
     if (this.end < this.sizeBytes) throw this.#corrupt(this.end, "a record is damaged, and later segments follow");
   }
 
+  /** Lets the next `read` continue behind the damage. Returns false if no whole record follows. */
+  skipDamage(): boolean {
+    const next = this.#nextRecord(0, this.sizeBytes);
+    this.end = next ?? this.end;
+    return next !== undefined;
+  }
+
   /** Throws when the damaged rest is more than the torn tail of a crash. */
   #checkTail(): void {
     if (this.end < this.durableBytes) throw this.#corrupt(this.end, "a record of the checkpoint is damaged");
     const start = this.#load(this.end, this.sizeBytes - this.end);
     const tail = this.#chunk.subarray(start, start + this.sizeBytes - this.end);
     this.tornBytes = tail.findLastIndex((byte) => byte !== 0) + 1;
-    if (this.tornBytes === 0) return;
-    const sums = checksumsOf(tail);
-    const last = Math.min(this.end + this.tornBytes, this.sizeBytes - recordHeaderBytes + 1);
+    const proof = this.#nextRecord(this.end + 1, this.end + this.tornBytes);
+    if (proof !== undefined)
+      throw this.#corrupt(this.end, `a record is damaged that was durable before the one at byte ${proof}`);
+  }
+
+  /** The offset of the first whole record behind `end` and before `limit`, among those that were appended when `durableBytes` were durable. */
+  #nextRecord(durableBytes: number, limit: number): number | undefined {
+    const last = Math.min(limit, this.sizeBytes - recordHeaderBytes + 1);
+    if (last <= this.end) return undefined;
+    const start = this.#load(this.end, this.sizeBytes - this.end);
+    this.#tail ??= { at: this.end, sums: checksumsOf(this.#chunk.subarray(start)) };
+    const { at, sums } = this.#tail;
     for (let offset = this.end + 1; offset < last; offset++) {
       const index = start + offset - this.end;
       const length = this.#lengthAt(offset, index);
-      if (length === undefined || offset - u32(this.#chunk, index + 8) <= this.end) continue;
-      const from = offset - this.end + 4;
+      if (length === undefined || offset - u32(this.#chunk, index + 8) < durableBytes) continue;
+      const from = offset - at + 4;
       const until = from - 4 + recordHeaderBytes + length;
       const before = (sums[from] ?? 0) ^ recordSeed(this.header.checksum, offset);
       const checksum = ((sums[until] ?? 0) ^ lengthened(before, until - from)) >>> 0;
-      if (checksum !== u32(this.#chunk, index)) continue;
-      throw this.#corrupt(this.end, `a record is damaged that was durable before the one at byte ${offset}`);
+      if (checksum === u32(this.#chunk, index)) return offset;
     }
+    return undefined;
   }
 
   /**

@@ -57,7 +57,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       severity: "critical",
       nodes: damaged,
       problem: `${named(damaged)} cannot elect a leader without the entries of a damaged log, so the cluster cannot write`,
-      remedy: `${missing.length > 0 ? `Start ${named(missing)}` : "Check again in a minute"}. If it stays so, no node has these entries: use synod recover, as docs/recovery.md describes.`,
+      remedy: `${missing.length > 0 ? `Start ${named(missing)}` : "Check again in a minute"}. If it stays so, use synod recover, which joins the intact entries of all logs; docs/recovery.md has the steps.`,
     };
   } else if (!isServing) {
     yield {

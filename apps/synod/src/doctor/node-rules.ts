@@ -61,9 +61,9 @@ export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
       kind: "damaged",
       severity: "warning",
       nodes: [node],
-      problem: `node ${node} has found a damaged log or snapshot, and gets the data from the other nodes`,
+      problem: `node ${node} has found a damaged log or snapshot`,
       remedy:
-        "Check the disk for errors (dmesg, smartctl), and replace the node if it happens again. A restart ends this.",
+        "Check the disk for errors (dmesg, smartctl), and replace the node if it happens again. Each start reports a damaged log file until a snapshot has replaced it.",
     };
   }
   if (highestOf(seen, "snapshotsWithoutRoom") > 0) {

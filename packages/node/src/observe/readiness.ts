@@ -20,6 +20,9 @@ export function whyNotReady(seen: Observation): string | undefined {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
   const { leader } = statusOf(seen, "proposer");
+  if (leader === 0 && statusOf(seen, "acceptor").state === "recovering") {
+    return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";
+  }
   if (leader === 0) return "it knows no leader: too few nodes are running, or it cannot reach them";
   // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
   const standing = standingIn(seen);

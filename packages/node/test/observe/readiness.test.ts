@@ -22,6 +22,7 @@ test.each([
   ["its acceptor has stopped: the disk has failed", { ...observed(), actors: [{ plan, running: true, failed }] }],
   ["its roles have not reported for 7 seconds", observed({ ageSeconds: 7 })],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
+  ["its damaged log", observed({ proposer: { leader: 0 }, acceptor: { state: "recovering" } })],
   ["it is not a member", observed({ proposer: { members: "2,3,11" } })],
   ["it has just become a member, and is catching up", returned(138)],
   ["it does not belong to a working group of members", observed({ learner: { state: "frozen" } })],
