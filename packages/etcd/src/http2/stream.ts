@@ -275,6 +275,7 @@ export class Http2Stream {
     this.connection.forget(this);
     if (this.#isCalling) this.connection.cancelledCalls += 1;
     else this.#hold(-this.heldBytes);
+    // Adding -0 would make V8 store the counts as floats.
     if (this.unsentBytes > 0) this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();

@@ -124,6 +124,7 @@ class Reader {
       return first;
     }
     this.#varint(end);
+    // The product below is a float, and V8 would then store all offsets as floats.
     if (this.#high === 0 && this.#low >= 0) return this.#low;
     return (this.#high | 0) * 2 ** 32 + (this.#low >>> 0);
   }
