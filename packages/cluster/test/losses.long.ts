@@ -175,7 +175,9 @@ test("a member of derecho that lost its log joins again with the state of the ot
     const { cluster, notices } = await start({ ...derecho, data });
     await using _closes = cluster;
     expect(notices).toEqual([
-      expect.stringMatching(/^node 2 learner: .*the log was missing, so the node joins again as a new member; it gets/),
+      expect.stringMatching(
+        /^node 2 learner: .*the log was missing, so the node joins again as a new member; it replaces/,
+      ),
     ]);
     const states = async (): Promise<readonly unknown[]> =>
       (await cluster.status()).roles.map(({ report }) => report?.status.state);
