@@ -2,6 +2,9 @@ package servers
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -108,10 +111,14 @@ func Connect(t *testing.T, endpoint string) *clientv3.Client {
 	return client
 }
 
-// freeAddresses returns different addresses on the loopback interface at which nothing listens.
+// freeAddresses returns different addresses on the loopback interface at which nothing listens. Their ports are below
+// the range that the system chooses from. Otherwise another socket could get one before its server starts.
 func freeAddresses(t *testing.T, count int) (addresses []string) {
-	for range count {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+	for len(addresses) < count {
+		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000)))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			continue
+		}
 		require.NoError(t, err)
 		defer listener.Close()
 		addresses = append(addresses, listener.Addr().String())
