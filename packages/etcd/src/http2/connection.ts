@@ -10,18 +10,17 @@ import { ConnectionError, errorCodes, protocolError } from "./errors.ts";
 import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPadding } from "./frame-rules.ts";
 import {
   flags,
-  frame,
-  frameHead,
   frameHeadBytes,
   frameTypes,
   mostFrameBytes,
   mostWindowBytes,
   numbers,
   settings,
-  settingsFrame,
+  settingsOf,
   usualWindowBytes,
 } from "./frames.ts";
 import { HeaderReader, HeaderWriter, mostHeaderBytes, type Header } from "./headers.ts";
+import { Output } from "./output.ts";
 import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
@@ -66,13 +65,10 @@ const mostOutputBytes = 256 * 1024;
 /** How many frames other than answers may wait for a client that does not read. */
 const mostUnread = 1000;
 
-const greeting = Buffer.concat([
-  settingsFrame([
-    [settings.streams, maxStreams],
-    [settings.windowBytes, streamWindowBytes],
-    [settings.headerBytes, mostHeaderBytes],
-  ]),
-  frame(frameTypes.window, 0, 0, numbers(windowBytes - usualWindowBytes)),
+const ownSettings = settingsOf([
+  [settings.streams, maxStreams],
+  [settings.windowBytes, streamWindowBytes],
+  [settings.headerBytes, mostHeaderBytes],
 ]);
 
 export class Http2Connection implements StreamConnection {
@@ -87,7 +83,7 @@ export class Http2Connection implements StreamConnection {
   readonly #streams = new Map<number, Http2Stream>();
   /** Streams that wait for space in the client's window. */
   #blocked = new Set<Http2Stream>();
-  readonly #windows = new RequestWindows((bytes) => this.write(bytes));
+  readonly #windows = new RequestWindows(this);
   readonly #reader = new HeaderReader();
   /** The last valid headers without a length. The reader returns the same list for a repeated request. */
   #checked: readonly Header[] | undefined;
@@ -103,8 +99,7 @@ export class Http2Connection implements StreamConnection {
   /** Headers that arrive in several frames. */
   #partial:
     { readonly stream: number; readonly flag: number; readonly parts: Uint8Array[]; sizeBytes: number } | undefined;
-  #output: Uint8Array[] = [];
-  #outputBytes = 0;
+  readonly #output = new Output();
   /** The functions to call when the output has been sent. */
   #whenSent: (() => void)[] = [];
   /** Whether the socket has more to send than it wants. */
@@ -115,14 +110,15 @@ export class Http2Connection implements StreamConnection {
   #hasMoreRoom = false;
   #isPinged = false;
   #isLeaving = false;
-  /** Answers to pings that wait, and the timer after which they are sent. */
+  /** The contents of pings that wait for their answers, and the timer after which these are sent. */
   #pongs: Buffer[] = [];
   #ponging: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, open: (stream: Http2Stream) => void) {
     this.socket = socket;
     this.#open = open;
-    this.write(greeting);
+    this.write(frameTypes.settings, 0, 0, ownSettings);
+    this.write(frameTypes.window, 0, 0, numbers(windowBytes - usualWindowBytes));
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
     socket.on("drain", () => {
       this.#isSending = false;
@@ -136,24 +132,18 @@ export class Http2Connection implements StreamConnection {
   }
 
   get isFull(): boolean {
-    return this.#isSending || this.#outputBytes >= mostOutputBytes;
+    return this.#isSending || this.#output.sizeBytes >= mostOutputBytes;
   }
 
   get room(): number {
     return this.isFull ? 0 : this.sendWindow;
   }
 
-  write(bytes: Uint8Array): void {
+  write(type: number, flag: number, stream: number, content: Uint8Array): void {
     // Such frames answer the client's own frames. A client that sends frames without reading could fill the memory.
     if (this.#isSending && ++this.#unread > mostUnread) this.socket.destroy();
-    this.#outputBytes += bytes.length;
-    if (this.#output.push(bytes) === 1) nextTick(() => this.#flush());
-  }
-
-  writeData(flag: number, stream: number, content: Uint8Array): void {
-    if (content.length < copiedBytes) return this.write(frame(frameTypes.data, flag, stream, content));
-    this.write(frameHead(frameTypes.data, flag, stream, content.length));
-    this.write(content);
+    if (this.#output.sizeBytes === 0) nextTick(this.#flush);
+    this.#output.add(type, flag, stream, content);
   }
 
   whenSent(sent: () => void): void {
@@ -174,7 +164,7 @@ export class Http2Connection implements StreamConnection {
 
   reset(id: number, code: number): void {
     this.#lastReset = Math.max(this.#lastReset, id);
-    this.write(frame(frameTypes.reset, 0, id, numbers(code)));
+    this.write(frameTypes.reset, 0, id, numbers(code));
     this.#streams.get(id)?.close();
   }
 
@@ -182,14 +172,14 @@ export class Http2Connection implements StreamConnection {
   ping(): boolean {
     if (this.#isPinged) return false;
     this.#isPinged = true;
-    this.write(frame(frameTypes.ping, 0, 0, Buffer.alloc(8)));
+    this.write(frameTypes.ping, 0, 0, Buffer.alloc(8));
     return true;
   }
 
   /** Closes the connection after all complete requests were answered. The client uses another one for new requests. */
   async leave(): Promise<void> {
     // A second frame must not name a later stream than the first.
-    if (!this.#isLeaving) this.write(frame(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none)));
+    if (!this.#isLeaving) this.write(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none));
     this.#isLeaving = true;
     const awaited = [...this.#streams.values()].filter(({ isAwaited }) => isAwaited);
     await Promise.all(awaited.map(({ signal }) => once(signal, "abort")));
@@ -202,30 +192,21 @@ export class Http2Connection implements StreamConnection {
    * 6.8), because gRPC repeats a refused call only once, and its next connection may be ending too.
    */
   announceEnd(): void {
-    if (!this.#isLeaving) this.write(frame(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none)));
+    if (!this.#isLeaving) this.write(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none));
   }
 
-  #flush(): void {
-    const output = this.#output;
-    const wasFull = this.isFull;
-    const sizeBytes = this.#outputBytes;
-    this.#output = [];
-    this.#outputBytes = 0;
-    const { socket } = this;
-    const [first] = output;
-    if (first === undefined || socket.destroyed) return;
-    if (output.length === 1) socket.write(first);
-    else if (sizeBytes < output.length * (copiedBytes / 2)) socket.write(joined(output, sizeBytes));
-    else {
-      // Long parts are not copied, because each new buffer brings the next garbage collection nearer.
-      socket.cork();
-      for (const part of output) socket.write(part);
-      socket.uncork();
-    }
+  readonly #flush = (): void => {
+    const { socket, isFull: wasFull } = this;
+    if (this.#output.sizeBytes === 0) return;
+    const parts = this.#output.take();
+    if (socket.destroyed) return;
+    if (parts.length > 1) socket.cork();
+    for (const part of parts) socket.write(part);
+    if (parts.length > 1) socket.uncork();
     if (this.#whenSent.length > 0) this.#tellSent();
     if (socket.writableNeedDrain) this.#isSending = true;
     else if (wasFull) this.#proceed();
-  }
+  };
 
   /** Writes complete in their order, so an empty one tells when the earlier ones have. */
   #tellSent(): void {
@@ -258,7 +239,7 @@ export class Http2Connection implements StreamConnection {
     } catch (failure) {
       if (!(failure instanceof ConnectionError)) throw failure;
       const content = Buffer.concat([numbers(this.#last, failure.code), Buffer.from(failure.message)]);
-      this.write(frame(frameTypes.goAway, 0, 0, content));
+      this.write(frameTypes.goAway, 0, 0, content);
       this.#flush();
       this.socket.removeAllListeners("data").resume().end();
       for (const stream of [...this.#streams.values()]) stream.close();
@@ -321,7 +302,7 @@ export class Http2Connection implements StreamConnection {
   }
 
   #takePing(content: Buffer): void {
-    this.#pongs.push(frame(frameTypes.ping, flags.acknowledged, 0, content));
+    this.#pongs.push(Buffer.from(content));
     if (this.#blocked.size > 0 || this.#pongs.length > 1) this.#pong();
     else this.#ponging ??= setTimeout(() => this.#pong(), pongMs).unref();
   }
@@ -329,7 +310,7 @@ export class Http2Connection implements StreamConnection {
   #pong(): void {
     clearTimeout(this.#ponging);
     this.#ponging = undefined;
-    for (const pong of this.#pongs.splice(0)) this.write(pong);
+    for (const pong of this.#pongs.splice(0)) this.write(frameTypes.ping, flags.acknowledged, 0, pong);
   }
 
   #takeHeaders(flag: number, id: number, block: Buffer): void {
@@ -397,7 +378,7 @@ export class Http2Connection implements StreamConnection {
       throw new ConnectionError(errorCodes.flowControl, "the client sent more than its window allows");
     // Each stream has its own window. The window of the connection is increased as data arrives.
     if (this.#untoldBytes >= windowBytes / 2) {
-      this.write(frame(frameTypes.window, 0, 0, numbers(this.#untoldBytes)));
+      this.write(frameTypes.window, 0, 0, numbers(this.#untoldBytes));
       this.#untoldBytes = 0;
     }
     if (stream === undefined && id <= this.#lastReset) return;
@@ -425,7 +406,7 @@ export class Http2Connection implements StreamConnection {
       if (setting === settings.tableBytes) this.headers.resize(value);
       if (setting === settings.windowBytes) this.#streamWindow = value;
     }
-    this.write(frame(frameTypes.settings, flags.acknowledged, 0, Buffer.alloc(0)));
+    this.write(frameTypes.settings, flags.acknowledged, 0, Buffer.alloc(0));
     if (this.#streamWindow === before) return;
     for (const stream of this.#streams.values()) {
       stream.sendWindow += this.#streamWindow - before;
@@ -449,15 +430,4 @@ export class Http2Connection implements StreamConnection {
     else if (stream.sendWindow > mostWindowBytes) this.reset(id, errorCodes.flowControl);
     else stream.proceed();
   }
-}
-
-/** `Buffer.concat` checks and wraps each part, which takes longer than copying a short one. */
-function joined(parts: readonly Uint8Array[], sizeBytes: number): Buffer {
-  const whole = Buffer.allocUnsafe(sizeBytes);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }

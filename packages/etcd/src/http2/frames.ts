@@ -27,39 +27,6 @@ export const mostFrameBytes = 16_384;
 export const usualWindowBytes = 65_535;
 export const mostWindowBytes = 2 ** 31 - 1;
 
-/** Writes a frame, and returns the offset behind it. */
-export function putFrame(
-  into: Buffer,
-  at: number,
-  type: number,
-  flag: number,
-  stream: number,
-  content: Uint8Array,
-): number {
-  putHead(into, at, type, flag, stream, content.length);
-  into.set(content, at + frameHeadBytes);
-  return at + frameHeadBytes + content.length;
-}
-
-function putHead(into: Buffer, at: number, type: number, flag: number, stream: number, length: number): void {
-  putUint32(into, at, length * 256 + type);
-  into[at + 4] = flag;
-  putUint32(into, at + 5, stream);
-}
-
-/** The bytes of a frame before its content. */
-export function frameHead(type: number, flag: number, stream: number, length: number): Buffer {
-  const bytes = Buffer.allocUnsafe(frameHeadBytes);
-  putHead(bytes, 0, type, flag, stream, length);
-  return bytes;
-}
-
-export function frame(type: number, flag: number, stream: number, content: Uint8Array): Buffer {
-  const bytes = Buffer.allocUnsafe(frameHeadBytes + content.length);
-  putFrame(bytes, 0, type, flag, stream, content);
-  return bytes;
-}
-
 /** The content of a frame that consists only of 32-bit numbers. */
 export function numbers(...all: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(4 * all.length);
@@ -67,11 +34,12 @@ export function numbers(...all: readonly number[]): Buffer {
   return bytes;
 }
 
-export function settingsFrame(values: readonly (readonly [setting: number, value: number])[]): Buffer {
+/** The content of a frame with settings. */
+export function settingsOf(values: readonly (readonly [setting: number, value: number])[]): Buffer {
   const content = Buffer.alloc(6 * values.length);
   values.forEach(([setting, value], index) => {
     content.writeUInt16BE(setting, 6 * index);
     content.writeUInt32BE(value, 6 * index + 2);
   });
-  return frame(frameTypes.settings, 0, 0, content);
+  return content;
 }

@@ -3,8 +3,8 @@
  * complete before all are stored. Once a connection holds too much, its streams get small windows (RFC 9113, section
  * 6.9.2), and only a few large requests at a time get the full window back.
  */
-import { frame, frameTypes, numbers, settings, settingsFrame } from "./frames.ts";
-import type { Http2Stream } from "./stream.ts";
+import { frameTypes, numbers, settings, settingsOf } from "./frames.ts";
+import type { Http2Stream, StreamConnection } from "./stream.ts";
 
 /** How many bytes a client may send on a stream before they are read. Every request fits. */
 export const streamWindowBytes = 4 * 1024 * 1024;
@@ -15,23 +15,23 @@ const crowdedBytes = 48 * 1024 * 1024;
 const maxLargeRequests = 16;
 
 export class RequestWindows {
-  readonly #write: (bytes: Uint8Array) => void;
+  readonly #connection: StreamConnection;
   #areSmall = false;
   /** Streams that have their full window back. */
   readonly #widened = new WeakSet<Http2Stream>();
   readonly #running = new Set<Http2Stream>();
   readonly #waiting = new Set<Http2Stream>();
 
-  constructor(write: (bytes: Uint8Array) => void) {
-    this.#write = write;
+  constructor(connection: StreamConnection) {
+    this.#connection = connection;
   }
 
   /** A part of a request has arrived. @param all the streams of the connection */
   received(stream: Http2Stream, all: ReadonlyMap<number, Http2Stream>): void {
     if (this.#areSmall) return this.#consider(stream);
-    if (stream.connection.heldBytes < crowdedBytes) return;
+    if (this.#connection.heldBytes < crowdedBytes) return;
     this.#areSmall = true;
-    this.#write(settingsFrame([[settings.windowBytes, smallWindowBytes]]));
+    this.#connection.write(frameTypes.settings, 0, 0, settingsOf([[settings.windowBytes, smallWindowBytes]]));
     for (const each of all.values()) this.#consider(each);
   }
 
@@ -60,6 +60,6 @@ export class RequestWindows {
 
   #widen(stream: Http2Stream): void {
     this.#widened.add(stream);
-    this.#write(frame(frameTypes.window, 0, stream.id, numbers(streamWindowBytes - smallWindowBytes)));
+    this.#connection.write(frameTypes.window, 0, stream.id, numbers(streamWindowBytes - smallWindowBytes));
   }
 }

@@ -3,7 +3,7 @@
  */
 import type { Socket } from "node:net";
 import { errorCodes } from "./errors.ts";
-import { flags, frame, frameHeadBytes, frameTypes, mostFrameBytes, numbers, putFrame } from "./frames.ts";
+import { flags, frameTypes, mostFrameBytes, numbers } from "./frames.ts";
 import type { Header, HeaderWriter } from "./headers.ts";
 
 /** The parts of a connection that a stream uses. */
@@ -22,10 +22,8 @@ export interface StreamConnection {
   readonly isFull: boolean;
   /** How many bytes streams may write now. */
   readonly room: number;
-  /** Sends a frame, together with all others of this turn. */
-  write(bytes: Uint8Array): void;
-  /** The same for a frame of data, whose content must not change afterwards. */
-  writeData(flag: number, stream: number, content: Uint8Array): void;
+  /** Sends a frame, together with all others of this turn. Its content must not change until it is sent. */
+  write(type: number, flag: number, stream: number, content: Uint8Array): void;
   /** Calls back when the system has all frames that were written so far; never if the connection fails. */
   whenSent(sent: () => void): void;
   /** Records that a stream waits for space in the client's window. */
@@ -151,7 +149,7 @@ export class Http2Stream {
     this.#hold(-sizeBytes);
     this.#untoldBytes += sizeBytes;
     if (this.hasRequest || this.#untoldBytes < this.receiveWindow / 2) return;
-    this.connection.write(frame(frameTypes.window, 0, this.id, numbers(this.#untoldBytes)));
+    this.connection.write(frameTypes.window, 0, this.id, numbers(this.#untoldBytes));
     this.receiveWindow += this.#untoldBytes;
     this.#untoldBytes = 0;
   }
@@ -161,14 +159,9 @@ export class Http2Stream {
     const { connection, id } = this;
     if (this.isClosed) return true;
     if (body.length > Math.min(mostFrameBytes, this.sendWindow, connection.room)) return false;
-    const first = connection.headers.write(headers);
-    const last = connection.headers.write(trailers);
-    const bytes = Buffer.allocUnsafe(3 * frameHeadBytes + first.length + body.length + last.length);
-    let at = putFrame(bytes, 0, frameTypes.headers, flags.endHeaders, id, first);
-    at = putFrame(bytes, at, frameTypes.data, 0, id, body);
-    putFrame(bytes, at, frameTypes.headers, flags.endHeaders | flags.endStream, id, last);
-    connection.sendWindow -= body.length;
-    connection.write(bytes);
+    connection.write(frameTypes.headers, flags.endHeaders, id, connection.headers.write(headers));
+    this.#writeData(0, body);
+    connection.write(frameTypes.headers, flags.endHeaders | flags.endStream, id, connection.headers.write(trailers));
     this.#finish();
     return true;
   }
@@ -222,7 +215,7 @@ export class Http2Stream {
       if (!(next instanceof Uint8Array)) {
         if (connection.isFull) return connection.block(this);
         const block = connection.headers.write(next);
-        connection.write(frame(frameTypes.headers, flags.endHeaders | isLast, this.id, block));
+        connection.write(frameTypes.headers, flags.endHeaders | isLast, this.id, block);
         this.#waiting.shift();
         continue;
       }
@@ -240,7 +233,7 @@ export class Http2Stream {
   }
 
   #writeData(flag: number, content: Uint8Array): void {
-    this.connection.writeData(flag, this.id, content);
+    this.connection.write(frameTypes.data, flag, this.id, content);
     this.connection.sendWindow -= content.length;
     this.sendWindow -= content.length;
   }
