@@ -3,7 +3,18 @@ import { expect, test } from "vitest";
 import { isWithin } from "../src/ranges.ts";
 import { Followers, type Follower } from "../src/watch/followers.ts";
 
-const ignore = { take: () => undefined, missed: () => undefined };
+const told: Follower[] = [];
+const listening = {
+  take(this: Follower) {
+    told.push(this);
+  },
+  missed: () => undefined,
+};
+
+function toldOf(followers: Followers, key: Uint8Array): readonly Follower[] {
+  followers.tell(key, { revision: 2, changes: [] });
+  return told.splice(0);
+}
 
 test("a change finds the watches of its key, of its prefixes and of other ranges, and no others", () => {
   const bytes = fc
@@ -16,15 +27,13 @@ test("a change finds the watches of its key, of its prefixes and of other ranges
         key: from,
         end: end?.length === 0 ? undefined : end,
         stays,
-        ...ignore,
+        ...listening,
       }));
       const followers = new Followers();
       for (const each of all) followers.add(each);
       for (const each of all) if (!each.stays) followers.delete(each);
-      const found = new Set<Follower>();
-      followers.find(key, found);
       const staying = all.filter(({ stays }) => stays);
-      expect(found).toEqual(new Set(staying.filter((each) => isWithin(each, key))));
+      expect(new Set(toldOf(followers, key))).toEqual(new Set(staying.filter((each) => isWithin(each, key))));
       expect(new Set(followers.all())).toEqual(new Set(staying));
     }),
   );
@@ -38,7 +47,7 @@ test("a change does not examine watches of other keys and prefixes, however many
     const end = Buffer.from(`/watch/${number}0`);
     const one = number % 2 === 0 ? { key: prefix, end: undefined } : { key: prefix, end };
     followers.add({
-      ...ignore,
+      ...listening,
       end: one.end,
       get key() {
         looks += 1;
@@ -47,8 +56,6 @@ test("a change does not examine watches of other keys and prefixes, however many
     });
   }
   looks = 0;
-  const found = new Set<Follower>();
-  followers.find(Buffer.from("/watch/4321/name"), found);
-  expect(found.size).toBe(1);
+  expect(toldOf(followers, Buffer.from("/watch/4321/name"))).toHaveLength(1);
   expect(looks).toBe(0);
 });

@@ -10,6 +10,8 @@ import { Feed } from "../src/watch/feed.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
+const putOf = (key: string) => ({ kind: "put", key: Buffer.from(key), value: Buffer.from("v") }) as const;
+
 test("a stream creates its watches together, and answers in the order of the requests", async () => {
   const closing = new AbortController();
   const { signal } = closing;
@@ -115,11 +117,39 @@ test("a watch gets only its own key of a transaction that writes several", async
     stream.write(encodeFrame(WatchRequest, { create_request: { key: Buffer.from(key) } }));
     await answers.next();
   }
-  const puts = ["a", "b"].map((key) => ({ kind: "put", key: Buffer.from(key), value: Buffer.from("v") }) as const);
-  await server.store.transact({ compare: [], success: puts, failure: [] });
+  await server.store.transact({ compare: [], success: ["a", "b"].map(putOf), failure: [] });
   for (const key of ["a", "b"]) {
     const { value } = await answers.next();
     expect(value?.events.map(({ kv }) => String(kv?.key))).toEqual([key]);
   }
+  client.close();
+});
+
+test("watches whose events begin alike get each its own events, once, under its own id", async () => {
+  await using server = await startSynod();
+  const client = new RawClient(server.port);
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const answers = messagesOf(stream, WatchResponse);
+  const ends = ["b", "c", "d", "b", "c"];
+  for (const end of ends) {
+    const create_request = { key: Buffer.from("a"), range_end: Buffer.from(end) };
+    stream.write(encodeFrame(WatchRequest, { create_request }));
+    await answers.next();
+  }
+  // Without the deletion, as many events as the watches up to `c` get.
+  const filtered = { key: Buffer.from("a"), range_end: Buffer.from("d"), filters: ["NODELETE"] } as const;
+  await server.store.transact({ compare: [], success: [putOf("b")], failure: [] });
+  for (let left = 3; left > 0; left--) await answers.next();
+  stream.write(encodeFrame(WatchRequest, { create_request: filtered }));
+  await answers.next();
+  const success = [putOf("a"), { kind: "delete", key: Buffer.from("b") } as const, putOf("c")];
+  const { revision } = await server.store.transact({ compare: [], success, failure: [] });
+  const keys: string[] = [];
+  for (let left = 6; left > 0; left--) {
+    const { value } = await answers.next();
+    expect(value?.header?.revision).toBe(revision);
+    keys[Number(value?.watch_id)] = value?.events.map(({ kv }) => String(kv?.key)).join("") ?? "";
+  }
+  expect(keys).toEqual(["a", "ab", "abc", "a", "ab", "ac"]);
   client.close();
 });

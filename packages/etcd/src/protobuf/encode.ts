@@ -10,6 +10,8 @@ import { wire, type List, type MessageType, type NamedField } from "./message.ts
 const usualBytes = 64 * 1024;
 const maxKeptBytes = 8 * 1024 * 1024;
 
+const frameHeadBytes = 5;
+
 const encodedKey = Symbol("encoded");
 
 /** A message that is a part of many others, with its bytes once it was written. */
@@ -107,7 +109,7 @@ class Writer {
   /** The header of a gRPC message: not compressed, and its length. */
   frameHead(): void {
     const { length } = this;
-    this.#reserve(5);
+    this.#reserve(frameHeadBytes);
     this.#bytes[this.#start] = 0;
     putUint32(this.#bytes, this.#start + 1, length);
   }
@@ -198,6 +200,19 @@ export function encodeFrame<Written>(type: MessageType<unknown, Written>, messag
   writer.message(type, message as object);
   writer.frameHead();
   return writer.take();
+}
+
+/** The same for a message that consists of the fields of two shared ones. Protocol Buffers reads messages that follow each other as one. */
+export function joinFrame<Written>(type: MessageType<unknown, Written>, one: Written, other: Written): Buffer {
+  const first = ((one as Shared)[encodedKey] ??= encode(type, one));
+  const second = ((other as Shared)[encodedKey] ??= encode(type, other));
+  const length = first.length + second.length;
+  const frame = Buffer.allocUnsafe(frameHeadBytes + length);
+  frame[0] = 0;
+  putUint32(frame, 1, length);
+  frame.set(first, frameHeadBytes);
+  frame.set(second, frameHeadBytes + first.length);
+  return frame;
 }
 
 /** Undefined if encoding the message at once would block the thread for too long. */

@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
-import { encode, encodeFrame, encodeFrameIfShort } from "../protobuf/encode.ts";
+import { encode, encodeFrame, encodeFrameIfShort, joinFrame } from "../protobuf/encode.ts";
 import { fromJson, jsonPieces, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -22,8 +22,12 @@ export interface Call {
   readonly peer: Peer;
 }
 
-/** Sends an answer. If the next answer must wait, returns a promise that resolves when it can be sent. */
-export type Send<Answer> = (answer: Answer) => Promise<void> | undefined;
+/**
+ * Sends an answer. If the next answer must wait, returns a promise that resolves when it can be sent.
+ *
+ * @param rest more fields of the answer. Both parts must then be `shared`.
+ */
+export type Send<Answer> = (answer: Answer, rest?: Answer) => Promise<void> | undefined;
 
 /** Receives the outcome of a call with one answer. A promise for each step on its way would cost as much as the call itself. */
 export interface Outcome {
@@ -107,13 +111,14 @@ export function stream<Request, Answer>(
     callBinary: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readBinary(requestType, request)),
-        (answer) => send(encodeFrame(answerType, answer)),
+        (answer, rest) =>
+          send(rest === undefined ? encodeFrame(answerType, answer) : joinFrame(answerType, answer, rest)),
         call,
       ),
     callJson: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readJson(requestType, request)),
-        (answer) => send(toJson(answerType, answer)),
+        (answer, rest) => send(toJson(answerType, { ...answer, ...rest })),
         call,
       ),
   };

@@ -3,7 +3,6 @@
  */
 import { clearInterval, setInterval } from "node:timers";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
-import type { ResponseHeader } from "../messages/kv.ts";
 import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from "../messages/watch.ts";
 import { shared } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
@@ -13,7 +12,8 @@ import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
-import { bytesOf, compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
+import { answerWith, bytesOf } from "../watch/events.ts";
+import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
 import type { Backing } from "./backing.ts";
@@ -71,8 +71,6 @@ class WatchStream {
   /** Resolves when the watches that were requested until now are created. */
   #created: Promise<void> = Promise.resolve();
   #creating = 0;
-  /** The events of one revision have the same header. */
-  #eventHeader: Draft<typeof ResponseHeader> = {};
   #room: Promise<void> | undefined;
   #isProgressWanted = false;
   #isAnsweringProgress = false;
@@ -138,6 +136,7 @@ class WatchStream {
       return this.#write(position, refused);
     }
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
+    const idPart = shared({ watch_id: id });
     const watcher = new Watcher(
       id,
       // Otherwise, the keys would keep everything in memory that was received with them.
@@ -145,7 +144,9 @@ class WatchStream {
       start === 0 ? position + 1 : start,
       { backing: this.#backing, feed: this.#feed },
       {
-        send: (events, revision) => this.#writeEvents(watcher, events, revision),
+        send: request.fragment
+          ? (events, revision) => this.#writeFragments(id, events, revision)
+          : (events, revision) => this.#answer(answerWith(events, revision, this.#backing), idPart),
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
         failed: (failure) => this.#fail(watcher, failure),
@@ -235,13 +236,7 @@ class WatchStream {
     }
   }
 
-  #writeEvents(
-    { id, request }: Watcher,
-    events: readonly Draft<typeof Event>[],
-    revision: number,
-  ): Promise<void> | undefined {
-    if (this.#eventHeader.revision !== revision) this.#eventHeader = shared(this.#backing.header(revision));
-    if (!request.fragment) return this.#answer({ header: this.#eventHeader, watch_id: id, events });
+  #writeFragments(id: WatchId, events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
     const parts = fragments(events);
     const answers = parts.map((part, index) =>
       this.#write(revision, { watch_id: id, events: part, fragment: index < parts.length - 1 }),
@@ -253,8 +248,8 @@ class WatchStream {
     return this.#answer({ ...response, header: this.#backing.header(revision) });
   }
 
-  #answer(response: Draft<typeof WatchResponse>): Promise<void> | undefined {
-    const room = this.#send(response);
+  #answer(response: Draft<typeof WatchResponse>, rest?: Draft<typeof WatchResponse>): Promise<void> | undefined {
+    const room = this.#send(response, rest);
     if (room !== undefined && this.#room === undefined) {
       this.#room = room.then(() => {
         this.#room = undefined;

@@ -134,10 +134,8 @@ export class Feed {
   }
 
   #tell(changes: RevisionChanges): void {
-    const told = new Set<Follower>();
-    for (const { record } of changes.changes) this.#followers.find(record.key, told);
     this.#arrive(changes.revision);
-    for (const follower of told) follower.take(changes);
+    for (const { record } of changes.changes) this.#followers.tell(record.key, changes);
     if (changes.changes.length > 0) return;
     if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
     if (this.#hasLeavers && !isSameRange(this.#findRange(), this.#subscription?.range)) this.#endSubscription();

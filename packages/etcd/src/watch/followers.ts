@@ -11,7 +11,7 @@ export interface Follower {
   readonly end: Uint8Array | undefined;
   /** Whether it needs the previous record of each changed key. */
   readonly wantsPrevious?: boolean;
-  /** Receives the changes of a revision. At least one of them is in the range. */
+  /** Receives the changes of a revision, once for each of them that is in the range. */
   take(changes: RevisionChanges): void;
   /** The changes from this revision on were missed. The watch must read them from the store. */
   missed(from: number): void;
@@ -40,15 +40,15 @@ export class Followers {
     else if (deleteFrom(this.#ofPrefixes, prefix, follower)) this.#count(prefix.length, -1);
   }
 
-  /** Adds the followers of a key to a set. */
-  find(key: Uint8Array, found: Set<Follower>): void {
+  /** Gives the changes of a revision to the followers of one of their keys. */
+  tell(key: Uint8Array, changes: RevisionChanges): void {
     const name = nameOf(key);
-    for (const follower of this.#ofKeys.get(name) ?? []) found.add(follower);
+    for (const follower of this.#ofKeys.get(name) ?? []) follower.take(changes);
     for (const length of this.#lengths.keys()) {
       if (length > name.length) continue;
-      for (const follower of this.#ofPrefixes.get(name.slice(0, length)) ?? []) found.add(follower);
+      for (const follower of this.#ofPrefixes.get(name.slice(0, length)) ?? []) follower.take(changes);
     }
-    for (const follower of this.#ofRanges) if (isWithin(follower, key)) found.add(follower);
+    for (const follower of this.#ofRanges) if (isWithin(follower, key)) follower.take(changes);
   }
 
   get isEmpty(): boolean {

@@ -5,13 +5,12 @@
 import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
-import { shared } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
-import { keyValueOf } from "../services/conversions.ts";
-import type { KeyChange, RevisionChanges } from "../store.ts";
+import type { RevisionChanges } from "../store.ts";
 import { isWithin } from "../ranges.ts";
+import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 
@@ -92,6 +91,7 @@ export class Watcher implements Follower {
   }
 
   take(changes: RevisionChanges): void {
+    // It may have got this revision for another key, or from the store.
     if (changes.revision < this.#next) return;
     if (this.#ends.hasRoom()) return void this.#tell(changes);
     this.missed(changes.revision);
@@ -178,32 +178,6 @@ export class Watcher implements Follower {
     this.isBusy = true;
     return this.#ends.send(events, revision);
   }
-}
-
-function eventOf({ kind, record, previous }: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
-  const before = hasPrevious && previous !== undefined ? { prev_kv: keyValueOf(previous) } : {};
-  if (kind === "put") return { kv: keyValueOf(record), ...before };
-  return { type: "DELETE", kv: { key: record.key, mod_revision: record.modRevision }, ...before };
-}
-
-const plainEvents = new WeakMap<KeyChange, Draft<typeof Event>>();
-const eventsWithPrevious = new WeakMap<KeyChange, Draft<typeof Event>>();
-
-/** The same event for all watches that get the change from the feed, so that it is encoded once. */
-function sharedEventOf(change: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
-  const events = hasPrevious ? eventsWithPrevious : plainEvents;
-  let event = events.get(change);
-  if (event === undefined) events.set(change, (event = shared(eventOf(change, hasPrevious))));
-  return event;
-}
-
-/** The largest size of the numbers in an event, with the headers of its fields. */
-const eventHeadBytes = 128;
-
-/** An upper bound for the size of an event in a message. */
-export function bytesOf({ kv, prev_kv: previous }: Draft<typeof Event>): number {
-  const lengths = [kv?.key, kv?.value, previous?.key, previous?.value].map((bytes) => bytes?.length ?? 0);
-  return lengths.reduce((sum, length) => sum + length, eventHeadBytes);
 }
 
 /** The oldest revision that can still be watched; undefined when the watch failed for another reason. */
