@@ -24,6 +24,9 @@ export function forwardingOf({ timeoutMs = longestMs }: Call): CallOptions {
 /** For reads that a member answers from its own data, however old they are, even if it cannot reach the other members. */
 export const serializable = { staleMs: Number.POSITIVE_INFINITY } as const;
 
+/** The cheapest read, for callers that need only the revision or a sign of life. */
+export const revisionOnly = { key: Uint8Array.of(0), countOnly: true } as const;
+
 /** The errors of etcd that correspond to refusals of the store. */
 const refusals: Readonly<Record<string, EtcdErrorName>> = {
   compacted: "compacted",

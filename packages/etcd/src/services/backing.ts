@@ -6,7 +6,7 @@ import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
-import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
+import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
 import { Leader } from "./leader.ts";
 import { SerializableReads } from "./serializable-reads.ts";
 import { Term } from "./term.ts";
@@ -86,7 +86,7 @@ export class Backing {
   readonly access: Access;
   readonly term = new Term(async () => this.cluster.term?.() ?? (await this.cluster.view()).term);
   readonly leader = new Leader({
-    read: (deadlineMs) => this.store.range({ key: anyKey, countOnly: true }, { deadlineMs }),
+    read: (deadlineMs) => this.store.range(revisionOnly, { deadlineMs }),
     isReported: async () => (await this.view()).leader !== 0n,
   });
   /** The highest revision that this server has seen; 0 before the first. */
@@ -131,13 +131,13 @@ export class Backing {
   }
 
   async revision(call: Call): Promise<number> {
-    const { revision } = await asked(this.store.range({ key: anyKey, countOnly: true }, optionsOf(call)));
+    const { revision } = await asked(this.store.range(revisionOnly, optionsOf(call)));
     return revision;
   }
 
   async isCompacted(revision: number, call: Call): Promise<boolean> {
     try {
-      await this.store.range({ key: anyKey, countOnly: true, revision }, optionsOf(call));
+      await this.store.range({ ...revisionOnly, revision }, optionsOf(call));
       return false;
     } catch (failure) {
       const error = grpcErrorOf(failure);
@@ -162,5 +162,3 @@ export class Backing {
     return { ...view, term: this.term.value };
   }
 }
-
-const anyKey = Uint8Array.of(0);

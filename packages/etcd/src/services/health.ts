@@ -1,14 +1,13 @@
 /** The pages for probes: whether this member answers, and whether the cluster does. */
 import { etcdVersion, storageVersion } from "./maintenance.ts";
-import { asked, grpcErrorOf, serializable } from "./asking.ts";
+import { asked, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
 
 export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
-  const anything = { key: Uint8Array.of(0), countOnly: true };
   const read = async (): Promise<void> => {
-    await asked(backing.store.range(anything));
+    await asked(backing.store.range(revisionOnly));
     // Without the accounts, all calls are refused.
     await backing.access.ready();
   };
@@ -16,7 +15,7 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
   const readOwn = async (): Promise<void> => {
     try {
       // Revisions would begin only with all nodes.
-      await backing.store.range({ ...anything, ...serializable, beginRevisions: false });
+      await backing.store.range({ ...revisionOnly, ...serializable, beginRevisions: false });
     } catch (failure) {
       if (!isWithoutRevisions(failure)) throw grpcErrorOf(failure);
     }

@@ -3,6 +3,7 @@ import { Closed, NotPermitted, WrongService } from "@synod/client";
 import { clearInterval, setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
 import type { EtcdStore, StoreInternals } from "../store.ts";
+import { revisionOnly } from "./asking.ts";
 
 export interface EtcdHistory {
   /** How long earlier revisions are kept; 600 by default. Kubernetes compacts them itself after 5 to 10 minutes. */
@@ -57,7 +58,7 @@ export class History {
     const kept = this.#revisions;
     if (kept === undefined) return;
     const compact = async (): Promise<void> => {
-      const { revision } = await store.range({ key: Uint8Array.of(0), countOnly: true });
+      const { revision } = await store.range(revisionOnly);
       if (revision > kept + 1) await store.compact(revision - kept);
     };
     // It fails if another member was first, or without a majority. The next attempt makes up for it.

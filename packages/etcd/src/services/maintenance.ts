@@ -23,7 +23,7 @@ import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { pagesOf } from "../snapshot/read-store.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";
 import { compactedAt } from "../watch/watcher.ts";
-import { asked, grpcErrorOf, optionsOf } from "./asking.ts";
+import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { administrationOf } from "./cluster.ts";
 import { keyValueOf } from "./conversions.ts";
@@ -172,7 +172,7 @@ async function hashAt(backing: Backing, at: number, call: Call) {
 /** The oldest revision that can be read; -1, as in etcd, if all can. */
 async function compactedBefore(backing: Backing, call: Call): Promise<number> {
   try {
-    await backing.store.range({ key: Uint8Array.of(0), countOnly: true, revision: 1 }, optionsOf(call));
+    await backing.store.range({ ...revisionOnly, revision: 1 }, optionsOf(call));
     return -1;
   } catch (failure) {
     const oldest = compactedAt(failure);

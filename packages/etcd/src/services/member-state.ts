@@ -1,7 +1,7 @@
 /** The state of this member for `Status`, alarms and health. It is available quickly, also without a majority. */
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import { grpcErrorOf, serializable } from "./asking.ts";
+import { grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 import type { StoreStatus } from "../store.ts";
 import type { AlarmView, Backing, ClusterView } from "./backing.ts";
 import { within } from "./within.ts";
@@ -26,8 +26,7 @@ export async function stateOf(backing: Backing): Promise<MemberState> {
     readonly deadlineMs: number;
     readonly staleMs?: number;
   }): Promise<Partial<StoreStatus> | undefined> => {
-    const status =
-      backing.internals?.status(options) ?? backing.store.range({ key: Uint8Array.of(0), countOnly: true }, options);
+    const status = backing.internals?.status(options) ?? backing.store.range(revisionOnly, options);
     // A member whose store does not answer still tells what it knows.
     return status.catch(() => undefined);
   };

@@ -5,12 +5,10 @@
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, grpcErrorOf, optionsOf, serializable } from "./asking.ts";
+import { asked, grpcErrorOf, optionsOf, revisionOnly, serializable } from "./asking.ts";
 
 /** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
 const majorityMs = 1000;
-
-const anyKey = { key: Uint8Array.of(0), countOnly: true } as const;
 
 export class SerializableReads {
   readonly #store: EtcdStore;
@@ -43,14 +41,14 @@ export class SerializableReads {
   }
 
   async #has(revision: number, call: Call): Promise<boolean> {
-    const own = await asked(this.#store.range({ ...anyKey, ...serializable }, optionsOf(call)));
+    const own = await asked(this.#store.range({ ...revisionOnly, ...serializable }, optionsOf(call)));
     this.settle(own.revision);
     return revision <= this.#settled;
   }
 
   async #reachesMajority(): Promise<boolean> {
     try {
-      await this.#store.range(anyKey, { deadlineMs: majorityMs });
+      await this.#store.range(revisionOnly, { deadlineMs: majorityMs });
       return true;
     } catch (failure) {
       const error = grpcErrorOf(failure);

@@ -7,7 +7,7 @@
 import { continued, pushed } from "@synod/client/internal";
 import { setTimeout } from "node:timers/promises";
 import type { Backing } from "../services/backing.ts";
-import { grpcErrorOf } from "../services/asking.ts";
+import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
 import { isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Followers, type Follower } from "./followers.ts";
@@ -16,7 +16,6 @@ import { Followers, type Follower } from "./followers.ts";
 const retryMs = 200;
 /** How old the position of the feed may become while only other keys change, in milliseconds. */
 const progressMs = 1000;
-const zero = Uint8Array.of(0);
 
 /** The present request for changes. */
 interface Subscription {
@@ -126,7 +125,7 @@ export class Feed {
     const { signal } = this.#closing;
     await setTimeout(retryMs, undefined, { signal, ref: false }).catch(() => undefined);
     if (!why.includes("compacted")) return;
-    const now = await this.#backing.store.range({ key: zero, countOnly: true }).catch(() => undefined);
+    const now = await this.#backing.store.range(revisionOnly).catch(() => undefined);
     if (now === undefined) return;
     const from = this.#position + 1;
     this.#arrive(now.revision);
