@@ -1,7 +1,7 @@
 /**
  * The answers to all reads of one turn must fit into one message. The client repeats the reads that did not fit.
  */
-import { limits } from "@synod/protocol";
+import { limits, type StaleRead } from "@synod/protocol";
 import { encodeJson, jsonMachine, readJson } from "@synod/machines";
 import { expect, test } from "vitest";
 import { CommandRefused, Timeout } from "../src/index.ts";
@@ -75,4 +75,14 @@ test("a command whose reply does not fit is not run, because later ones may have
   const [, second] = [call(filling), call(1)];
   answerAll(cluster);
   expect(await second).toMatchObject({ outcome: "not-run", message: expect.stringContaining("call it again") });
+});
+
+test("a read that accepts older answers still needs no leader if its answer did not fit", async () => {
+  const asked: StaleRead[] = [];
+  const cluster = new ScriptedCluster({ machine, askReplica: (_, message) => void asked.push(message) });
+  const reads = [filling, 1].map((size) => ask(cluster, size, { staleMs: 500 }));
+  expect(cluster.turn()).toEqual([]);
+  for (const { query } of asked) expect(cluster.answer(...cluster.answersTo(query))).toEqual([]);
+  expect(asked.map(({ staleMs }) => staleMs)).toEqual([500, 500]);
+  expect(await Promise.all(reads)).toEqual([filling, 1]);
 });

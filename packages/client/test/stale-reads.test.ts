@@ -80,6 +80,31 @@ test("the replica that the caller named is asked again ten seconds after it did 
   expect(asked.map(({ to }) => nodeOf(to) === 2)).toEqual([true, false, true]);
 });
 
+test("reads of any age stay with the named replica when it is too old for other reads", () => {
+  const { cluster, asked, get } = newCluster(2);
+  const asks = (staleMs: number): number => {
+    void get({ staleMs });
+    cluster.turn();
+    return nodeOf((asked.at(-1) as Asked).to);
+  };
+  expect(asks(500)).toBe(2);
+  cluster.answer(...cluster.choose(...cluster.wait(300)));
+  expect(asks(Infinity)).toBe(2);
+  cluster.answer(...cluster.answersTo((asked.at(-1) as Asked).message.query));
+  expect(asks(500)).not.toBe(2);
+});
+
+test("without a majority, a read of any age goes on until it finds a replica that answers", async () => {
+  const { cluster, asked, get } = newCluster(2);
+  const answer = get({ staleMs: Infinity });
+  cluster.turn();
+  expect(cluster.wait(300)).toMatchObject([{ message: { kind: "Read" } }]);
+  expect(cluster.wait(300)).toEqual([]);
+  expect(asked.map(({ to }) => nodeOf(to) === 2)).toEqual([true, false]);
+  cluster.answer(...cluster.answersTo((asked.at(-1) as Asked).message.query));
+  expect(await answer).toBeUndefined();
+});
+
 test("a forwarded list is linearizable at the client's replica, which is not blamed if there is no majority", async () => {
   const { cluster, asked, get } = newCluster(2);
   const connection = { session: cluster.session, requireRevisions: () => undefined } as unknown as Connection;

@@ -314,12 +314,10 @@ export class Intake {
   /** Repeats the queries of a read that still wait, because their answers did not fit into the reply. */
   askAgain(read: Batch, now: number): void {
     for (const [index, query] of queriesOf(read.bytes).entries()) {
-      if (read.isOpen(index))
-        read.passOn(
-          index,
-          this.#write((writer) => writer.raw(query)),
-          now,
-        );
+      if (!read.isOpen(index)) continue;
+      const batch = this.#write((writer) => writer.raw(query));
+      if (read.staleMs !== undefined) batch.staleMs = Math.min(batch.staleMs ?? Infinity, read.staleMs);
+      read.passOn(index, batch, now);
     }
   }
 

@@ -91,7 +91,7 @@ export class Queries {
   /** Repeats the queries of a read that still wait, because their answers did not fit into the reply. */
   askAgain(read: Batch, now: number): void {
     this.isEmpty = false;
-    const intake = read.isPatient ? this.#patient : this.#linearizable;
+    const intake = read.isPatient ? this.#patient : (read.staleMs ?? 0) > 0 ? this.#stale : this.#linearizable;
     intake.askAgain(read, now);
   }
 

@@ -4,7 +4,7 @@
  *
  * Commands take effect in the order of the calls. By default, a query sees every command that was answered before it.
  */
-import { addressOf, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
+import { addressOf, anyAgeMs, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
 import type { Overloaded as OverloadedMessage, Random, Redirect, Request, ServiceMessage } from "@synod/protocol";
 import type { HostedActor } from "@synod/driver";
 import { addressRequest, encodeRead, numberRead, ReplyReader, RequestWriter, type Reply } from "@synod/machines";
@@ -255,7 +255,8 @@ export class Session implements HostedActor<ServiceMessage> {
     numberRead(query, batch.sequence, batch.isPatient && batch.timesSent > 1);
     if (this.#asksReplica(batch)) {
       const stale = { kind: "StaleRead", sequence: batch.ticket, staleMs: batch.staleMs ?? 0, query } as const;
-      return this.#options.askReplica?.(addressOf("learner", this.#target.replica), stale);
+      const replica = batch.staleMs === anyAgeMs ? this.#target.anyAgeReplica(now) : this.#target.replica;
+      return this.#options.askReplica?.(addressOf("learner", replica), stale);
     }
     const { learner, replyTo } = this.#target;
     batch.learner = replyTo;
@@ -265,9 +266,13 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#options.send(this.#target.proposer, { kind: "Read", sequence: batch.ticket, learner, query });
   }
 
-  /** Whether the read goes to a replica. If the replica does not answer in time, the leader does. */
+  /**
+   * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts any age needs
+   * no majority, so it goes to replicas and to the leader in turns.
+   */
   #asksReplica({ staleMs, timesSent, isPatient }: Retried): boolean {
-    return this.#options.askReplica !== undefined && staleMs !== undefined && timesSent <= (isPatient ? 2 : 1);
+    if (this.#options.askReplica === undefined || staleMs === undefined) return false;
+    return staleMs === anyAgeMs ? timesSent % 2 === 1 : timesSent <= (isPatient ? 2 : 1);
   }
 
   #sendLateAgain(now: number, readUntil = now): void {
@@ -277,8 +282,9 @@ export class Session implements HostedActor<ServiceMessage> {
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = late.some((each) => !isAwaited(each));
     const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
-    // A linearizable read also needs a majority, so the replica may still answer the others.
-    if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
+    // The stricter a read is, the less follows from it: a replica without a majority still answers those that accept its age.
+    if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
+    else if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
     else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);
     const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner);

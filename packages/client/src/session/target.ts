@@ -33,6 +33,7 @@ export class Target {
   readonly #namedReplica: number;
   #returnsAt = 0;
   #isBehindUntil = 0;
+  #isSilentUntil = 0;
   #distrusted: Distrusted | undefined;
 
   /**
@@ -90,6 +91,12 @@ export class Target {
     return this.#replicaNode;
   }
 
+  /** The same for reads that accept any age. They stay with the named replica if it is only too old for other reads. */
+  anyAgeReplica(now: number): number {
+    const isAsked = this.#onlyLearner === undefined && now >= this.#isSilentUntil;
+    return isAsked && this.#reachable.includes(this.#namedReplica) ? this.#namedReplica : this.replica;
+  }
+
   /** Whether a linearizable read that may go to the replica should go there, and not to the leader. */
   prefersReplica(now: number): boolean {
     const node = this.#replicaNode;
@@ -102,7 +109,13 @@ export class Target {
     this.#isBehindUntil = now + returnMs;
   }
 
-  /** The replica that was asked did not answer. */
+  /** The replica did not even answer a read that accepts any age. */
+  replicaIsSilent(now: number): void {
+    if (now >= this.#isSilentUntil) this.#isSilentUntil = now + returnMs;
+    this.replicaUnanswered(now);
+  }
+
+  /** The replica that was asked did not answer. Its state may only be too old. */
   replicaUnanswered(now: number): void {
     this.#returnsAt = now + returnMs;
     this.#replicaNode = this.#anyBut(this.#replicaNode);
@@ -130,6 +143,7 @@ export class Target {
   avoid(learnerNode: number, now: number): void {
     this.#distrust(learnerNode, now);
     if (this.#learnerNode === learnerNode) this.#learnerNode = this.#anyBut(learnerNode);
+    if (this.#namedReplica === learnerNode) this.#isSilentUntil = now + returnMs;
     if (this.#replicaNode === learnerNode) this.replicaUnanswered(now);
   }
 
