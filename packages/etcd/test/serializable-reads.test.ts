@@ -2,7 +2,15 @@
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
-import { PutRequest, PutResponse, RangeRequest, RangeResponse, RangeStreamResponse } from "../src/messages/kv.ts";
+import {
+  CompactionRequest,
+  CompactionResponse,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  RangeStreamResponse,
+} from "../src/messages/kv.ts";
 import { RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
@@ -13,6 +21,7 @@ let asked: string[] = [];
 
 const store = {
   transact: async () => ({ revision: ++cluster.leader, succeeded: true, replies: [] }),
+  compact: async () => cluster.leader,
   range: async ({ staleMs }: { readonly staleMs?: number }, options?: { readonly staleMs?: number }) => {
     const isOwn = (staleMs ?? options?.staleMs) === Infinity;
     asked.push(isOwn ? "own" : "majority");
@@ -68,6 +77,11 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
     expect(await read()).toBe(1);
     expect(asked).toEqual(["own"]);
   });
+});
+
+test("a compaction is answered only after the replica has caught up", async () => {
+  await client.call("/etcdserverpb.KV/Compact", [CompactionRequest, CompactionResponse], { revision: 2 });
+  expect(cluster.own).toBe(2);
 });
 
 test("the writes of other nodes cost a read no further query", async () => {

@@ -102,7 +102,9 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
         const store = await backing.storeFor(call);
         // etcd treats 0 and negative numbers as revisions that were always compacted.
         if (revision <= 0) throw etcdError("compacted");
-        return { header: backing.header(await asked(store.compact(revision, optionsOf(call)))) };
+        const current = await asked(store.compact(revision, optionsOf(call)));
+        await backing.serializableReads.catchUp();
+        return { header: backing.header(current) };
       },
     ),
   ];

@@ -2,6 +2,7 @@
  * A member of etcd answers a write only after it has applied it, so its serializable reads miss nothing that it has answered. Here the
  * leader answers, and the node's own replica may be behind. So a serializable read first lets that replica catch up.
  */
+import { forwarded } from "@synod/client/internal";
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
@@ -25,7 +26,12 @@ export class SerializableReads {
   /** The `staleMs` of a read; undefined if the replica is so far behind that the read must be linearizable. Rejects with a GrpcError. */
   staleMsFor(call: Call): number | Promise<number | undefined> {
     const revision = this.#answered();
-    return revision <= this.#settled ? serializable.staleMs : this.#catchUp(revision, call);
+    return revision <= this.#settled ? serializable.staleMs : this.#reach(revision, call);
+  }
+
+  /** Lets the replica apply a write that has no revision of its own, such as a compaction. */
+  async catchUp(): Promise<void> {
+    await this.#reachesMajority();
   }
 
   /** Reads need not wait for the revisions up to this one. */
@@ -33,9 +39,8 @@ export class SerializableReads {
     this.#settled = Math.max(this.#settled, revision);
   }
 
-  async #catchUp(revision: number, call: Call): Promise<number | undefined> {
+  async #reach(revision: number, call: Call): Promise<number | undefined> {
     if (await this.#has(revision, call)) return serializable.staleMs;
-    // The answer to a linearizable read brings the commit point, which is all that the replica usually lacks.
     if (!(await this.#reachesMajority())) this.settle(revision);
     return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
   }
@@ -46,9 +51,10 @@ export class SerializableReads {
     return revision <= this.#settled;
   }
 
+  /** The node's replica answers this linearizable read, unless it is far behind. So it then has every acknowledged write. */
   async #reachesMajority(): Promise<boolean> {
     try {
-      await this.#store.range(revisionOnly, { deadlineMs: majorityMs });
+      await this.#store.range(revisionOnly, forwarded({ deadlineMs: majorityMs }));
       return true;
     } catch (failure) {
       const error = grpcErrorOf(failure);
