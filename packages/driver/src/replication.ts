@@ -197,6 +197,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     return new Comparisons(replica, comparing, {
       later,
       voters: () => this.#memberships?.latest.membership.mains ?? [],
+      isBehind: () => learner.isBehind === true,
       write: () => this.#writing.soon(),
       fetch: (node, after) => act((out) => learner.fetchReplacement?.(node, after, out)),
       failed: (failure) => this.#writing.machineFailed(failure),

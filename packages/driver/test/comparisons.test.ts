@@ -7,13 +7,15 @@ import { Comparisons } from "../src/comparison/comparisons.ts";
 function newNode(voters = [1, 2, 3]) {
   const replica = new Replica({ machine: newStore(), node: 1 });
   const own = [...replica.machine.snapshot()].reduce((sum, part) => crc32c(part, 0, part.length, sum), 0);
-  const seen = { nowMs: 0, proposals: 0, fetchedFrom: [] as number[], voters };
+  const seen = { nowMs: 0, proposals: 0, fetchedFrom: [] as number[], voters, isBehind: false };
+  const jobs: (() => void)[] = [];
   const ignore = (): void => undefined;
   const comparisons = new Comparisons(
     replica,
     { node: 1, intervalMs: 10_000, nowMs: () => seen.nowMs, propose: () => void (seen.proposals += 1) },
     {
-      later: ignore,
+      later: (job) => void jobs.push(job),
+      isBehind: () => seen.isBehind,
       write: ignore,
       failed: ignore,
       voters: () => seen.voters,
@@ -28,7 +30,7 @@ function newNode(voters = [1, 2, 3]) {
       ...equal.map((same, at) => ({ ...blank, step: "digest" as const, node: at + 2, slot, digest: same ? own : 1 })),
     ]);
   const askForSnapshot = (slot: number): void => comparisons.applied(slot, [{ ...blank, step: "snapshot" }]);
-  return { comparisons, seen, compare, askForSnapshot };
+  return { replica, jobs, comparisons, seen, compare, askForSnapshot };
 }
 
 test("a snapshot is sent after a comparison, which begins at once", () => {
@@ -46,6 +48,30 @@ test("a snapshot is sent without a comparison if too few replicas take part", ()
   compare(6);
   seen.nowMs += 1000;
   expect(comparisons.maySend(5, 3)).toBe(true);
+});
+
+test("a snapshot waits for one slow digest, and later digests neither delay nor interrupt it", () => {
+  const { replica, jobs, comparisons, seen, compare } = newNode();
+  replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));
+  const answers = [comparisons.maySend(5, 3)];
+  for (const slot of [6, 7, 8]) {
+    compare(slot);
+    seen.nowMs += 1500;
+    answers.push(comparisons.maySend(5, 3));
+    jobs.pop()?.();
+  }
+  expect(answers).toEqual([false, false, true, true]);
+});
+
+test("a replica that has just started asks for a comparison only when it has caught up", () => {
+  const { replica, comparisons, seen } = newNode();
+  Object.defineProperty(replica, "commandSlot", { value: 3 });
+  Object.assign(seen, { nowMs: 10_000, isBehind: true });
+  comparisons.tick();
+  expect(seen.proposals).toBe(0);
+  seen.isBehind = false;
+  comparisons.tick();
+  expect(seen.proposals).toBe(3);
 });
 
 test("while two replicas differ, they send only confirmed snapshots, so that the third can catch up and decide", () => {

@@ -29,6 +29,8 @@ interface Snapshots {
   readonly later: (job: () => void) => void;
   /** The nodes with a replica. */
   readonly voters: () => readonly number[];
+  /** Whether the replica lacks slots that are known to be chosen. */
+  readonly isBehind: () => boolean;
   readonly write: () => void;
   /** Fetches the snapshot of a node, if that is of a slot after `after`. */
   readonly fetch: (node: number, after: number) => void;
@@ -75,7 +77,7 @@ export class Comparisons {
   /** Snapshots before this slot are of a state that was replaced. */
   #firstSlot = 0;
   /** A snapshot that waits for a comparison, and when it is sent without one. */
-  #wanted: { readonly slot: number; until: number } | undefined;
+  #wanted: { readonly slot: number; until: number; isSent: boolean } | undefined;
   #repair: Repair | undefined;
   #repairedAt: readonly number[] = [];
   /** When to raise the alarm for a comparison that is still undecided then. */
@@ -133,13 +135,16 @@ export class Comparisons {
     if (2 * voters.filter((node) => node !== to).length <= voters.length) return true;
     const now = this.#options.nowMs();
     if (this.#wanted === undefined) {
-      this.#wanted = { slot, until: now + confirmationMs };
+      this.#wanted = { slot, until: now + confirmationMs, isSent: false };
       this.#proposedAt = -Infinity;
     }
-    // The other replicas need about as long for their digests as this one.
-    if (this.#digests.isBusy) this.#wanted.until = now + confirmationMs + this.#digests.lastMs;
+    const wanted = this.#wanted;
+    if (wanted.isSent) return true;
+    // The other replicas need about as long for their digests as this one. Those that missed a comparison will miss the next, too.
+    const isFirst = (this.#rounds.at(-2)?.slot ?? 0) < wanted.slot;
+    if (this.#digests.isBusy && isFirst) wanted.until = now + confirmationMs + this.#digests.lastMs;
     this.#proposeWhenDue(now);
-    return now >= this.#wanted.until;
+    return (wanted.isSent = now >= wanted.until);
   }
 
   /** Whether the snapshot of this slot must replace the state, even if it is older. */
@@ -232,6 +237,8 @@ export class Comparisons {
     const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
     if (!isDue || (commandSlot === 0 && !awaitsSending) || now < this.#proposedAt + Math.min(intervalMs, againMs))
       return;
+    // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
+    if (!isUrgent && this.#snapshots.isBehind()) return;
     this.#proposedAt = now;
     this.#propose({ step: "compare" }, isUnverified ? this.#snapshots.voters() : [node]);
   }

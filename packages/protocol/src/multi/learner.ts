@@ -177,6 +177,10 @@ export class Learner
     }
   }
 
+  get isBehind(): boolean {
+    return this.#known > this.#delivered;
+  }
+
   /** The learner beside the leader gets each chosen value at once anyway. */
   woke(): void {
     if (this.#leader !== this.#node) this.#staleReads?.woke();

@@ -98,6 +98,8 @@ export interface ReplicatedLearner<Message, Entry, Delivery> {
   fetchReplacement?(node: number, after: Slot, out: Output<Message, Entry, Delivery>): void;
   /** The host will install a snapshot that may be older than its state. The learner delivers the slots after it again. */
   rewind?(slot: Slot): void;
+  /** Whether it lacks slots that are known to be chosen. */
+  readonly isBehind?: boolean;
   /** A write has answered a client that waits for changes. */
   woke?(): void;
 }
