@@ -2,14 +2,17 @@
  * Tests connections to a node in another process, which the test simulates.
  */
 import { leaderAccess } from "@synod/protocol";
-import { endpointOfNode, NetworkTransport } from "@synod/transports/network";
+import { endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/network";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Closed, connect, Unreachable } from "../src/index.ts";
 import { ClientNetwork } from "../src/remote/network.ts";
 
 /** A node that accepts every client and then stays silent. Returns its address. */
-async function newNode(protocol: string): Promise<{ readonly node: NetworkTransport; readonly endpoints: string[] }> {
-  const about = { cluster: "one", protocol, access: leaderAccess([1]), may: "administer" };
+async function newNode(
+  protocol: string,
+  more = {},
+): Promise<{ readonly node: NetworkTransport; readonly endpoints: string[] }> {
+  const about = { cluster: "one", protocol, access: leaderAccess([1]), may: "administer", ...more };
   const node = new NetworkTransport({
     endpoint: endpointOfNode(1),
     instance: "first",
@@ -32,6 +35,16 @@ test("a cluster closes once, with all its clients, however often `close` is call
   for (const client of clients) await expect(client.put("city", "Vienna")).rejects.toBeInstanceOf(Closed);
   await expect(cluster.remove(1)).rejects.toBeInstanceOf(Closed);
   await expect.poll(() => node.connected.size).toBe(0);
+});
+
+test("clients ask no witness, even if it is the only node that they reach", async () => {
+  const [own, down] = await freePorts(2);
+  const nodes = { 1: `127.0.0.1:${own}`, 2: `127.0.0.1:${down}` };
+  const { endpoints } = await newNode("cheap", { nodes, access: { ...leaderAccess([2]), witnesses: [1] } });
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
+  onTestFinished(() => network.close());
+  expect(network.nodes).toEqual([1, 2]);
+  expect(network.access).toMatchObject({ nodes: [2], reachable: [2] });
 });
 
 test("a client has few requests under way over a network, so that each contains more calls", async () => {

@@ -38,9 +38,17 @@ test("a client of two nodes finds the one that is left, even if that one redirec
   wait();
   // Node 1 does not know yet that node 2 is down.
   target.follow(2, now);
-  let tries = 0;
-  for (; tries < 200 && (nodeOf(target.proposer) !== 1 || target.learner !== 1); tries++) wait();
-  expect(tries).toBeLessThan(50);
+  wait();
+  expect([nodeOf(target.proposer), target.learner]).toEqual([1, 1]);
+});
+
+test("a client of two nodes tries each pair of a proposer and a learner within six attempts", () => {
+  const target = new Target(leaderAccess([1, 2]), newRandom());
+  const pairs = [1, 2, 3, 4, 5, 6].map((times) => {
+    target.unanswered(250 * times, target.learner, times);
+    return `${nodeOf(target.proposer)}${target.learner}`;
+  });
+  expect(new Set(pairs)).toEqual(new Set(["11", "12", "21", "22"]));
 });
 
 test("after a request without an answer, the learner beside the leader is asked again, and less often if it stays silent", () => {

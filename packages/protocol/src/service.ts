@@ -98,6 +98,8 @@ export const everyReplica = 0;
 export interface Access {
   /** The nodes that currently have a proposer and a learner. */
   readonly nodes: readonly number[];
+  /** The nodes that have only an acceptor, and so answer no client. They never change. */
+  readonly witnesses?: readonly number[];
   /** The nodes that the client can reach now, if it knows them. It sends requests only to these. */
   readonly reachable?: readonly number[];
   /**

@@ -209,7 +209,7 @@ export class RemoteCluster implements AsyncDisposable {
     return leavable((signal) =>
       takeBackup({
         may,
-        nodes: this.#network.nodes,
+        nodes: this.#network.replicas,
         connect: (learner) => this.#connection({ learner }),
         questions: this.#network.questions,
         signal,

@@ -59,7 +59,7 @@ interface Known {
   readonly may: Permission;
 }
 
-type Order = Pick<ClientNetwork, "nodes" | "reachable">;
+type Order = Pick<ClientNetwork, "nodes" | "replicas" | "reachable">;
 
 /**
  * After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is
@@ -165,8 +165,13 @@ export class ClientNetwork {
     return (this.#order ??= this.#sorted()).nodes;
   }
 
+  /** The same without witnesses. */
+  get replicas(): readonly number[] {
+    return (this.#order ??= this.#sorted()).replicas;
+  }
+
   /**
-   * The connected nodes, or all known ones when none is connected, because nodes that have left the cluster remain
+   * The connected replicas, or all known ones when none is connected, because nodes that have left the cluster remain
    * known.
    */
   get reachable(): readonly number[] {
@@ -175,9 +180,10 @@ export class ClientNetwork {
 
   #sorted(): Order {
     const all = [...this.#nodes.keys()].sort((one, other) => one - other);
-    const connected = all.filter((node) => this.#isConnected(node));
-    const nodes = [...connected, ...all.filter((node) => !this.#isConnected(node))];
-    return { nodes, reachable: connected.length > 0 ? connected : nodes };
+    const nodes = [...all.filter((node) => this.#isConnected(node)), ...all.filter((node) => !this.#isConnected(node))];
+    const replicas = nodes.filter((node) => this.#known?.access.witnesses?.includes(node) !== true);
+    const connected = replicas.filter((node) => this.#isConnected(node));
+    return { nodes, replicas, reachable: connected.length > 0 ? connected : replicas };
   }
 
   get local(): LocalNode | undefined {
@@ -204,7 +210,7 @@ export class ClientNetwork {
 
   /** How clients use the protocol, with the present nodes. */
   get access(): Access {
-    const nodes = (): readonly number[] => this.nodes;
+    const nodes = (): readonly number[] => this.replicas;
     const reachable = (): readonly number[] => this.reachable;
     const { access } = this.cluster;
     return {

@@ -287,7 +287,7 @@ export class Session implements HostedActor<ServiceMessage> {
     else if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
     else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);
     const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
-    if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner);
+    if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
     if (late.length > 0) this.#resend(now, (batch) => isWaiting || late.includes(batch));

@@ -127,16 +127,17 @@ export class Target {
    * are ever used together.
    *
    * @param asked the node whose learner should have answered. The client may have returned to another one since
+   * @param times how often this request got no answer
    */
-  unanswered(now: number, asked = this.#learnerNode): void {
+  unanswered(now: number, asked = this.#learnerNode, times = 1): void {
     if (asked !== everyReplica) this.#learnerNode = asked;
     this.#distrust(this.#learnerNode, now);
     const nodes = this.#reachable;
-    // With only two nodes, a random other learner would always be the same one, and proposer and learner could swap nodes
-    // for ever.
-    const isFixed = nodes.length === 2 && nodeOf(this.proposer) !== this.#learnerNode;
-    this.#learnerNode = isFixed ? this.#any(nodes, this.#learnerNode) : this.#anyBut(this.#learnerNode);
-    this.proposer = addressOf("proposer", nodeAfter(nodes, nodeOf(this.proposer)));
+    const next = nodeAfter(nodes, nodeOf(this.proposer));
+    this.proposer = addressOf("proposer", next);
+    // If one of two nodes has failed, both roles must be on the other. Only if that fails on each node twice, the roles are mixed.
+    if (nodes.length === 2) this.#learnerNode = times % 6 < 4 ? next : nodeAfter(nodes, next);
+    else this.#learnerNode = this.#anyBut(this.#learnerNode);
   }
 
   /** Stops asking the learner of this node for a while. */

@@ -38,6 +38,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
   joiners: { roles: mainRoles, highestNode: identities },
   accessOf: ({ nodes, auxiliaries }) => ({
     ...leaderAccess(nodes.filter((node) => !auxiliaries.includes(node))),
+    witnesses: auxiliaries,
     staleReads: true,
     requestBytes: limits.largeValueBytes,
   }),
