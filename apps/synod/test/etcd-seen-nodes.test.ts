@@ -10,6 +10,7 @@ let leader = 3;
 
 beforeEach(() => {
   leader = 3;
+  questions.length = 0;
   vi.useFakeTimers();
 });
 afterEach(() => void vi.useRealTimers());
@@ -18,7 +19,13 @@ afterEach(() => void vi.useRealTimers());
 function nodesWith(...delaysMs: readonly number[]): SeenNodes {
   const ask = async (node: number): Promise<NodeStatus> => {
     await new Promise<void>((answer) => questions.push({ delayMs: delaysMs[node - 1] ?? 0, answer }));
-    const status = { state: node === 3 ? "leading" : "following", leader, ballot: 3, membership: 1, members: "1,2,3" };
+    const status = {
+      state: node === leader ? "leading" : "following",
+      leader,
+      ballot: 3,
+      membership: 1,
+      members: "1,2,3",
+    };
     const report = { node, role: "proposer", thread: 1, status } as const;
     const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
     return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
@@ -49,6 +56,19 @@ test("a follower that hangs delays the answers only briefly, and remains a membe
 test("a leader gets more time before it counts as missing", async () => {
   expect(await timed(nodesWith(10, 10, 900).status())).toMatchObject([{ leader: 3 }, 900]);
   expect(await timed(nodesWith(10, 10, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
+});
+
+test("if the others elect a new leader while the old one is silent, the answer names the new one", async () => {
+  const asked = nodesWith(10, 10, 5000).status();
+  const answerSoon = async (): Promise<void> => {
+    for (const { delayMs, answer } of questions.splice(0)) if (delayMs < 5000) answer();
+    await vi.advanceTimersByTimeAsync(200);
+  };
+  await answerSoon();
+  leader = 2;
+  await answerSoon();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await asked).toMatchObject({ leader: 2 });
 });
 
 test("a node without a majority answers quickly if it knows that there is no leader", async () => {

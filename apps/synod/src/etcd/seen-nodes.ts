@@ -73,7 +73,7 @@ export class SeenNodes {
     const statuses = new Map<number, NodeStatus>();
     const answers = (): readonly Answer[] => nodes.map((node) => ({ node, status: statuses.get(node) }));
     const late = Promise.withResolvers<void>();
-    let timer: ReturnType<typeof setTimeout> | undefined;
+    const timers = new Map<number, ReturnType<typeof setTimeout>>();
     let isOver = false;
     const hear = async (node: number): Promise<void> => {
       // A node that is down does not answer, and `member list` must still work.
@@ -88,12 +88,17 @@ export class SeenNodes {
       if (isOver || waitsForAll || !statuses.has(this.#node)) return;
       const hasLeader = statusOf(answers()).leader !== 0;
       const isEnough = hasLeader ? statuses.size > nodes.length / 2 : [...statuses.values()].every(knowsNoLeader);
-      clearTimeout(timer);
-      timer = setTimeout(late.resolve, isEnough ? remainingMs : leaderMs);
+      const waitMs = isEnough ? remainingMs : leaderMs;
+      if (!timers.has(waitMs)) timers.set(waitMs, setTimeout(late.resolve, waitMs));
     };
+    // While the old leader is silent, the others may elect a new one.
+    const askingAgain = setInterval(() => {
+      if (timers.has(leaderMs) && !timers.has(remainingMs)) for (const node of statuses.keys()) void hear(node);
+    }, remainingMs);
     await Promise.race([Promise.all(nodes.map(hear)), late.promise]);
     isOver = true;
-    clearTimeout(timer);
+    clearInterval(askingAgain);
+    timers.forEach((timer) => clearTimeout(timer));
     return answers();
   }
 
