@@ -16,6 +16,8 @@ export function whyNotReady(seen: Observation): string | undefined {
     if (failure !== undefined) return `its ${failure[0]} has stopped: ${failure[1]}`;
     if (!running) return `its ${plan.roles.join(", ")} do not run: they have ended, and are being started again`;
   }
+  if (actors.length === 0) return "it is not a member";
+  if (seen.threads.length === 0) return "its roles have not reported yet";
   if (ageSeconds > patienceSeconds) {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }

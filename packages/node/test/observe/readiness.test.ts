@@ -21,6 +21,8 @@ test.each([
   ],
   ["its acceptor has stopped: the disk has failed", { ...observed(), actors: [{ plan, running: true, failed }] }],
   ["its roles have not reported for 7 seconds", observed({ ageSeconds: 7 })],
+  ["its roles have not reported yet", { ...observed(), threads: [] }],
+  ["it is not a member", { ...observed(), actors: [], threads: [] }],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
   ["its damaged log", observed({ proposer: { leader: 0 }, acceptor: { state: "recovering" } })],
   ["it is not a member", observed({ proposer: { members: "2,3,11" } })],
