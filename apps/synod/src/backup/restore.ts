@@ -126,12 +126,16 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
   return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
 }
 
-/** Signs that the operator has named the wrong backup. */
+/** Signs that the operator has named the wrong backup, or too little. */
 function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target | undefined): readonly string[] {
   const doubts = all
     .filter(({ cluster, generation }) => cluster === archive.cluster && generation > archive.generation)
     .map(
       ({ name }) => `the cluster was restored or recovered later, and its writes since then are in --source ${name}`,
+    );
+  if (target !== undefined && "peer" in target && (target.peer.peers ?? []).length === 0)
+    doubts.push(
+      "without --peers, the command may not notice old peers that still run; their later writes would be lost",
     );
   const cluster = target !== undefined && "nodes" in target ? target.nodes[0].cluster : archive.cluster;
   if (cluster === archive.cluster) return doubts;

@@ -81,7 +81,8 @@ export function showKept({ folders }: NewGeneration): readonly string[] {
 }
 
 export function showNext(target: Target): string {
-  if ("peer" in target) return "next: start this peer and the others as before";
+  if ("peer" in target)
+    return "next: start this peer and the others as before; if they are started as etcd, add each other one with etcdctl member add";
   return target.nodes.length === 1
     ? "next: start the node as before, and add further ones with synod certificate node and synod members add"
     : "next: move each data folder to the machine of its node, and start the nodes as before";

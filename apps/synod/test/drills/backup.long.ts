@@ -86,7 +86,11 @@ test(
     await writerAmong(drill, [survivor], Date.now());
     await drill.lose([survivor]);
 
-    await drill.follow("Restore peers", { "/mnt/backup": "backup", "/var/lib/synod": drill.dataOf(1) });
+    const said = await drill.follow("Restore peers", { "/mnt/backup": "backup", "/var/lib/synod": drill.dataOf(1) });
+    expect(said).toContain("warning: without --peers");
+    // The restored peer calls these addresses, and stops old nodes there.
+    const { former } = JSON.parse(readFileSync(`${drill.dataOf(1)}/node-1/generation.json`, "utf8"));
+    expect(former).toEqual(all.map((index) => drill.addressOf(index)));
     await load.expectIn(load.cluster, knownMs);
     await load.advance();
   },

@@ -6,7 +6,7 @@
  *     former/        that of the node before, until the present one is a member
  *     tls/           the certificates that it has made from the secret
  */
-import { readGeneration } from "@synod/actors";
+import { readGeneration, writeGeneration } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
@@ -64,6 +64,14 @@ export class PeerFolder {
       if (isDamage(failure)) return false;
       throw failure;
     }
+  }
+
+  /** Its recovered node stops old nodes at these addresses, too. A restore into an empty folder knows none. @throws StorageError */
+  addFormerAddresses(addresses: readonly string[]): void {
+    const folder = this.folderOf(1);
+    const record = readGeneration(folder);
+    if (record !== undefined)
+      writeGeneration(folder, { ...record, former: [...new Set([...(record.former ?? []), ...addresses])] });
   }
 
   /** Leaves the cluster, and keeps its data for good. Returns where that is. */

@@ -16,6 +16,7 @@ import { locate, makeNodeFolder, Node, observationOf, revokedOf, type NodeOption
 import { serve } from "../observe/http.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
+import { keepCalling } from "./calls.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { isDamage, PeerFolder } from "./peer-folder.ts";
 import { PeerKeys } from "./peer-keys.ts";
@@ -56,6 +57,8 @@ export class Peer implements AsyncDisposable {
   readonly #startMs = performance.now();
   /** Whether an announced member did not answer in the last round, or was not asked yet. */
   #missesMember = false;
+  /** The addresses to call between the rounds: all, if one was silent in the last round. */
+  #toCall: readonly Place[] = [];
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
   /** Aborts with the reason when the peer ends. */
@@ -125,6 +128,12 @@ export class Peer implements AsyncDisposable {
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
     const stopWatching = this.#keys.watch(() => this.#woken.abort());
+    const stopCalling =
+      this.#announcements &&
+      keepCalling(
+        () => this.#toCall,
+        (place) => this.#ask([place]),
+      );
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
@@ -140,6 +149,7 @@ export class Peer implements AsyncDisposable {
       (this.#options.onGivenUp ?? ((why) => this.#tell(why, "threadEnded")))(errorMessage(failure));
     } finally {
       stopWatching();
+      stopCalling?.();
       await this.#releasePort();
     }
   }
@@ -149,16 +159,9 @@ export class Peer implements AsyncDisposable {
     this.#refreshKeys();
     if (this.#isLost && this.#node !== undefined) await this.#listen();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
-    const listed = this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
-    const asked = await askAll(
-      listed,
-      this.#keys.keys,
-      {
-        isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
-        announced: this.#node && this.#announcements && listed.map(showPlace),
-      },
-      this.#node && revokedOf(this.#node).keys,
-    );
+    const listed = this.#listed;
+    const asked = await this.#ask(listed);
+    this.#toCall = this.#node !== undefined && asked.some(({ answer }) => typeof answer === "string") ? listed : [];
     const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
     if (this.#node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
@@ -166,7 +169,7 @@ export class Peer implements AsyncDisposable {
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
-    await this.#followRecovery(answers, this.#own.name);
+    await this.#followRecovery(answers, this.#own.name, [...listed, ...asked.map(({ place }) => place)]);
     const { founders, node } = this.#folder.record;
     if (founders !== undefined && node !== undefined && this.#node === undefined && !this.#isLost)
       await this.#startNode(founders, node);
@@ -191,11 +194,29 @@ export class Peer implements AsyncDisposable {
     return this.#carryOut(step, step.kind === "claim" ? placesOf(step.founders) : places);
   }
 
-  /** The founder of a recovered cluster takes its name. Any other peer leaves the old cluster, and then joins the new one. */
-  async #followRecovery(answers: readonly PeerAnswer[], name: string): Promise<void> {
+  get #listed(): readonly Place[] {
+    return this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
+  }
+
+  #ask(places: readonly Place[]): Promise<readonly Asked[]> {
+    const question = {
+      isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
+      announced: this.#node && this.#announcements && this.#listed.map(showPlace),
+    };
+    return askAll(places, this.#keys.keys, question, this.#node && revokedOf(this.#node).keys);
+  }
+
+  /**
+   * The founder of a recovered cluster takes its name, and the addresses at which old nodes may run. Any other peer leaves the old
+   * cluster, and then joins the new one.
+   */
+  async #followRecovery(answers: readonly PeerAnswer[], name: string, places: readonly Place[]): Promise<void> {
     const { founders } = this.#folder.record;
     if (founders === undefined) return;
-    if (founders[0]?.name === "") this.#folder.keep({ name, founders: [{ ...founders[0], name }] });
+    if (founders[0]?.name === "") {
+      this.#folder.addFormerAddresses(places.map(showPlace));
+      this.#folder.keep({ name, founders: [{ ...founders[0], name }] });
+    }
     const own = this.#folder.record.founders ?? founders;
     if (!answers.some((each) => replaces(each.founders ?? [], own)) && !this.#folder.isReplaced) return;
     await this.#listen();
