@@ -7,7 +7,8 @@ import { bench } from "./programs.ts";
 import { inTurns, median, showProgress, withSpread } from "./series.ts";
 
 const placements = { role: "a thread per role", node: "a thread per node", cluster: "one thread" };
-const usual = { payloadBytes: 16, seconds: 2, durable: true };
+/** As long as `synod bench` measures by default. In a shorter run, much of the time goes into compiling. */
+const usual = { payloadBytes: 16, seconds: 5, durable: true };
 const charted = "1,024 clients";
 const loads: Readonly<Record<string, LibraryLoad>> = {
   "1 client": { ...usual, clients: 1 },
