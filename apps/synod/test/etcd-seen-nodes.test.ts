@@ -58,6 +58,21 @@ test("a leader gets more time before it counts as missing", async () => {
   expect(await timed(nodesWith(10, 10, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
 });
 
+test("a busy leader gets that time also if this node knows none, but another node names it", async () => {
+  const asked = nodesWith(0, 0, 0).status();
+  const [own, other, busy] = questions.splice(0);
+  for (const [question, named, waitMs] of [
+    [own, 0, 10],
+    [other, 3, 800],
+    [busy, 3, 0],
+  ] as const) {
+    leader = named;
+    question?.answer();
+    await vi.advanceTimersByTimeAsync(waitMs);
+  }
+  expect(await asked).toMatchObject({ leader: 3 });
+});
+
 test("if the others elect a new leader while the old one is silent, the answer names the new one", async () => {
   const asked = nodesWith(10, 10, 5000).status();
   const answerSoon = async (): Promise<void> => {

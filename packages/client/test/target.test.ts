@@ -118,3 +118,9 @@ test("silence counts against the learner that was asked, even if the client has 
   target.follow(1, 1011);
   expect([asked === 1, target.learner]).toEqual([false, 1]);
 });
+
+test("reads of any age leave a named replica that has halted", () => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom(), undefined, 2);
+  target.avoid(2, 0);
+  expect([target.anyAgeReplica(1) === 2, target.anyAgeReplica(10_000)]).toEqual([false, 2]);
+});

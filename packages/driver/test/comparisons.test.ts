@@ -63,6 +63,16 @@ test("a snapshot waits for one slow digest, and later digests neither delay nor 
   expect(answers).toEqual([false, false, true, true]);
 });
 
+test("a digest that begins late does not interrupt a snapshot that is being sent", () => {
+  const { replica, comparisons, seen, compare } = newNode();
+  replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));
+  comparisons.maySend(5, 3);
+  seen.nowMs += 1000;
+  expect(comparisons.maySend(5, 3)).toBe(true);
+  compare(6);
+  expect(comparisons.maySend(5, 3)).toBe(true);
+});
+
 test("a replica that has just started asks for a comparison only when it has caught up", () => {
   const { replica, comparisons, seen } = newNode();
   Object.defineProperty(replica, "commandSlot", { value: 3 });

@@ -1,6 +1,7 @@
 /** As in etcd, a serializable read sees all that its server has answered, although the node's replica may be behind the leader's. */
+import { forwarded } from "@synod/client/internal";
 import { once } from "node:events";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
 import {
   CompactionRequest,
@@ -80,8 +81,11 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
 });
 
 test("a compaction is answered only after the replica has caught up", async () => {
+  using reading = vi.spyOn(store, "range");
   await client.call("/etcdserverpb.KV/Compact", [CompactionRequest, CompactionResponse], { revision: 2 });
   expect(cluster.own).toBe(2);
+  // Any other linearizable read goes to the leader, and leaves the replica as it is.
+  expect(reading.mock.calls.map(([, options]) => options)).toContainEqual(forwarded({ deadlineMs: 1000 }));
 });
 
 test("the writes of other nodes cost a read no further query", async () => {

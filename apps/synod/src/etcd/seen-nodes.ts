@@ -73,7 +73,8 @@ export class SeenNodes {
     const statuses = new Map<number, NodeStatus>();
     const answers = (): readonly Answer[] => nodes.map((node) => ({ node, status: statuses.get(node) }));
     const late = Promise.withResolvers<void>();
-    const timers = new Map<number, ReturnType<typeof setTimeout>>();
+    let shortWait: ReturnType<typeof setTimeout> | undefined;
+    let longWait: ReturnType<typeof setTimeout> | undefined;
     let isOver = false;
     const hear = async (node: number): Promise<void> => {
       // A node that is down does not answer, and `member list` must still work.
@@ -88,17 +89,20 @@ export class SeenNodes {
       if (isOver || waitsForAll || !statuses.has(this.#node)) return;
       const hasLeader = statusOf(answers()).leader !== 0;
       const isEnough = hasLeader ? statuses.size > nodes.length / 2 : [...statuses.values()].every(knowsNoLeader);
-      const waitMs = isEnough ? remainingMs : leaderMs;
-      if (!timers.has(waitMs)) timers.set(waitMs, setTimeout(late.resolve, waitMs));
+      if (isEnough) return void (shortWait ??= setTimeout(late.resolve, remainingMs));
+      clearTimeout(shortWait);
+      shortWait = undefined;
+      longWait ??= setTimeout(late.resolve, leaderMs);
     };
     // While the old leader is silent, the others may elect a new one.
     const askingAgain = setInterval(() => {
-      if (timers.has(leaderMs) && !timers.has(remainingMs)) for (const node of statuses.keys()) void hear(node);
+      if (longWait !== undefined && shortWait === undefined) for (const node of statuses.keys()) void hear(node);
     }, remainingMs);
     await Promise.race([Promise.all(nodes.map(hear)), late.promise]);
     isOver = true;
     clearInterval(askingAgain);
-    timers.forEach((timer) => clearTimeout(timer));
+    clearTimeout(shortWait);
+    clearTimeout(longWait);
     return answers();
   }
 

@@ -282,7 +282,7 @@ export class Session implements HostedActor<ServiceMessage> {
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = late.some((each) => !isAwaited(each));
     const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
-    // The stricter a read is, the less follows from it: a replica without a majority still answers those that accept its age.
+    // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
     else if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
     else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);

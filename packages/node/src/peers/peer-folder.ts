@@ -14,6 +14,7 @@ import { randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
+import { formerAddresses } from "../recovery/former-nodes.ts";
 import { readJson, recordOf } from "./peer-state.ts";
 
 /** The peer's name and address at its last start, for a start at which it does not find itself. */
@@ -71,7 +72,7 @@ export class PeerFolder {
     const folder = this.folderOf(1);
     const record = readGeneration(folder);
     if (record !== undefined)
-      writeGeneration(folder, { ...record, former: [...new Set([...(record.former ?? []), ...addresses])] });
+      writeGeneration(folder, { ...record, former: formerAddresses([...(record.former ?? []), ...addresses]) });
   }
 
   /** Leaves the cluster, and keeps its data for good. Returns where that is. */

@@ -14,6 +14,14 @@ const pause = "1 second";
 /** A call that is answered costs a TLS handshake. */
 const pauseAfterAnswer = "5 seconds";
 
+/** Each node calls these addresses every second. */
+const maxFormer = 32;
+
+/** The addresses to call, of all that are known. */
+export function formerAddresses(known: readonly string[]): readonly string[] {
+  return [...new Set(known)].filter((each) => !each.includes(".invalid:")).slice(0, maxFormer);
+}
+
 export interface Caller {
   readonly cluster: string;
   readonly tls: TlsKeys | undefined;

@@ -19,7 +19,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
-import { nodeAt } from "./former-nodes.ts";
+import { formerAddresses, nodeAt } from "./former-nodes.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
 import { foldersOf, keysOf, settingsOf, type Target } from "./target.ts";
 
@@ -40,9 +40,6 @@ export interface NewGeneration {
   readonly folders: readonly { readonly node: number; readonly data: string; readonly kept: string | undefined }[];
 }
 
-/** Each node calls these addresses every second. */
-const maxFormer = 32;
-
 /** Deletes nothing, and can be repeated after an interruption. A data folder may be missing, but must not be in use. */
 export const writeNewCluster = Effect.fnUntraced(function* (
   backup: Backup,
@@ -61,7 +58,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   const old = (yield* Effect.forEach(foldersOf(target), lockAndRead)).flat();
   const cluster = isPeer ? (old[0]?.marker.cluster ?? backup.about.cluster) : target.nodes[0].cluster;
   const known = [...addressesOf(target), ...told, ...old.flatMap(({ addresses }) => addresses)];
-  const former = [...new Set(known)].filter((each) => !each.includes(".invalid:")).slice(0, maxFormer);
+  const former = formerAddresses(known);
   if (!mayReplaceRunning) yield* requireStopped(target, cluster, former);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const latest = Math.max(latestGeneration, ...old.map((each) => each.generation));

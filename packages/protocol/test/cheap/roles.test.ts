@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { addressOf, encodeMembership, Memberships, membershipOf, newOutput, unchanged } from "../../src/index.ts";
+import { definition } from "../../src/cheap/definition.ts";
 import * as cheap from "../../src/cheap/index.ts";
 import * as multi from "../../src/multi/index.ts";
 
@@ -210,4 +211,9 @@ describe("a proposer", () => {
     expect(out.deliver).toEqual([]);
     expect(role.status().members).toBe("1,3");
   });
+});
+
+test("clients are told which nodes are witnesses", () => {
+  const access = definition.accessOf(cheap.configurationOf(3, 2));
+  expect(access).toMatchObject({ nodes: [1, 2, 3], witnesses: [4, 5] });
 });

@@ -81,3 +81,12 @@ test("a learner has no entries of its own, so it continues after any loss of its
   step(role, acceptor(1), chosen(1, ["a"]));
   expect([role.checkpoint(), role.lost()]).toEqual([[], true]);
 });
+
+test("a learner is behind while it lacks a slot before a chosen one", () => {
+  const role = new Learner(configurationOf(3), ownNode);
+  const behind = [2, 1].map((slot) => {
+    step(role, proposer(ownNode), { kind: "Learned", slot, value: value("a") });
+    return role.isBehind;
+  });
+  expect(behind).toEqual([true, false]);
+});
