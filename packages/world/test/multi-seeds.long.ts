@@ -46,5 +46,12 @@ test("the checkers find an acceptor that passes on the read index of a replaced 
     }
   }
   const careless = simulationOf(newMultiProtocol({ ...separateNodes, acceptor: (...given) => new Careless(...given) }));
-  expect(careless.run({ seed: 37 }).violation?.message).toMatch(/confirms ballot \d+ after it has promised/);
+  const trigger = { reached: "reads-confirmed", after: 1000, part: "leader" } as const;
+  const late = { name: "late-frames", microseconds: 1_500_000, nodes: [], amount: 0, trigger };
+  const schedule = [0, 1, 2].map((index) => ({ ...late, index, at: index * late.microseconds }));
+  // About one seed in four shows it. A fixed seed would get another run from each change of the protocol.
+  let violation;
+  for (let seed = 1; seed <= 60 && violation === undefined; seed++)
+    ({ violation } = careless.run({ seed, nodes: 3, seconds: 5, schedule }));
+  expect(violation?.message).toMatch(/confirms ballot \d+ after it has promised/);
 });
