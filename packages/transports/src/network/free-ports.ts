@@ -1,6 +1,14 @@
 /** Chooses ports for nodes that run on one machine. */
 import { createServer } from "node:net";
 
+const [firstPort, pairs] = [10_000, 11_000];
+
+/**
+ * A returned port may stay unused for long, and look free to the next caller. So a process takes consecutive ports: it
+ * repeats none, and meets the ports of another process less often than with random ones.
+ */
+let nextPair: number | undefined;
+
 /**
  * Returns free ports on loopback; the port after each is free, too. They are below the range from which systems choose
  * ports for outgoing connections. Otherwise such a connection could take the port of a node while the node restarts.
@@ -8,8 +16,9 @@ import { createServer } from "node:net";
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const port = 10_000 + 2 * Math.floor(Math.random() * 11_000);
-    if (await isFree(port)) ports.add(port);
+    nextPair ??= Math.floor(Math.random() * pairs);
+    const port = firstPort + 2 * (nextPair++ % pairs);
+    if ((await isFree(port)) && (await isFree(port + 1))) ports.add(port);
   }
   return [...ports];
 }
