@@ -109,6 +109,9 @@ class ControlPlane {
       expect(await this.page(member, "/readyz")).toBe(200);
       const metrics = await metricsAt(this.urlsOf(member).metrics);
       expect([metrics.get("synod_members"), metrics.get("synod_ready")]).toEqual([count, 1]);
+    }).catch((cause: unknown) => {
+      const notice = this.members.logs.get(`cp${member}`)?.trim().split("\n").at(-1);
+      throw new Error(`cp${member} is not one of ${count} voters; its last notice: ${notice}`, { cause });
     });
   }
 }
