@@ -1,28 +1,27 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
-import { runPromise, type NoticeEvent } from "@synod/actors";
+import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import * as Exit from "effect/Exit";
-import * as Scope from "effect/Scope";
+import type * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
-import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
-import { locate, makeNodeFolder, Node, observationOf, revokedOf, type NodeOptions } from "../node.ts";
-import { serve } from "../observe/http.ts";
+import type { PeerConfig } from "../config/node-config.ts";
+import { locate, observationOf, revokedOf, type Node, type NodeOptions } from "../node.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
-import { isDamage, PeerFolder } from "./peer-folder.ts";
+import { PeerFolder } from "./peer-folder.ts";
+import { PeerHost } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
-import { nodeConfigOf, viewOf, withCluster } from "./peer-node.ts";
+import { viewOf, withCluster } from "./peer-node.ts";
 import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
-import { askAll, listenForPeers, type Asked } from "./questions.ts";
+import { askAll, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
   /** Runs beside each node of the peer, until that node stops. */
@@ -52,6 +51,7 @@ export class Peer implements AsyncDisposable {
   readonly #options: PeerOptions;
   readonly #folder: PeerFolder;
   readonly #keys: PeerKeys;
+  readonly #host: PeerHost;
   readonly #role: PeerRole;
   readonly #announcements: Announcements | undefined;
   readonly #startMs = performance.now();
@@ -66,10 +66,6 @@ export class Peer implements AsyncDisposable {
   /** Ends the present pause. */
   #woken = new AbortController();
   #own: OwnPlace | undefined;
-  /** Contains what has the port: the node, or else the peer's own listener. */
-  #scope: Scope.Closeable | undefined;
-  #node: Node | undefined;
-  #isLost = false;
   #waiting: { readonly reason: string; readonly since: number; tellAt: number } | undefined;
   #ended: Promise<void> = Promise.resolve();
 
@@ -80,6 +76,16 @@ export class Peer implements AsyncDisposable {
     this.#keys = new PeerKeys(config);
     this.#role = new PeerRole({ mayFound: options.mayFound ?? true, isAnnounced: options.announced !== undefined });
     this.#announcements = options.announced && new Announcements(options.announced);
+    this.#host = new PeerHost({
+      ...{ config, options, folder: this.#folder, keys: this.#keys, answer: this.#answer },
+      whyNotReady: () => this.#waiting?.reason ?? "it is starting",
+      beside: (node, founders) => this.#beside(node, founders),
+      onNotice: (notice, event) => this.#hear(notice, event),
+      onLost: () => {
+        this.#announcements?.lose();
+        this.#woken.abort();
+      },
+    });
   }
 
   /** Resolves when the peer answers other peers. Rejects with a ConfigurationError or a StorageError. */
@@ -88,7 +94,7 @@ export class Peer implements AsyncDisposable {
     const lock = lockFolder(config.data);
     try {
       const peer = new Peer(config, options);
-      await peer.#listen();
+      await peer.#host.listen();
       peer.#ended = peer.#run().finally(() => lock.release());
       return peer;
     } catch (cause) {
@@ -100,7 +106,7 @@ export class Peer implements AsyncDisposable {
 
   /** The number of its node; 0 while it has none. */
   get node(): number {
-    return this.#node?.config.node ?? 0;
+    return this.#host.node?.config.node ?? 0;
   }
 
   /**
@@ -108,7 +114,7 @@ export class Peer implements AsyncDisposable {
    * the next instance of a service as soon as this one serves.
    */
   async connection(): Promise<{ readonly endpoints: readonly string[]; readonly tls: TlsKeys | "plain" }> {
-    while (this.#node === undefined || !hasJoined(await observationOf(this.#node))) {
+    while (this.#host.node === undefined || !hasJoined(await observationOf(this.#host.node))) {
       await pause(minPauseMs, this.#over.signal);
       this.#over.signal.throwIfAborted();
     }
@@ -150,20 +156,21 @@ export class Peer implements AsyncDisposable {
     } finally {
       stopWatching();
       stopCalling?.();
-      await this.#releasePort();
+      await this.#host.releasePort();
     }
   }
 
   /** Returns why the peer is not settled; undefined if it is. */
   async #round(): Promise<string | undefined> {
     this.#refreshKeys();
-    if (this.#isLost && this.#node !== undefined) await this.#listen();
+    if (this.#host.isLost && this.#host.node !== undefined) await this.#host.listen();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
     const listed = this.#listed;
     const asked = await this.#ask(listed);
-    this.#toCall = this.#node !== undefined && asked.some(({ answer }) => typeof answer === "string") ? listed : [];
+    this.#toCall =
+      this.#host.node !== undefined && asked.some(({ answer }) => typeof answer === "string") ? listed : [];
     const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
-    if (this.#node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
+    if (this.#host.node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
     const answered = asked.flatMap(({ answer, place }) =>
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
@@ -171,27 +178,27 @@ export class Peer implements AsyncDisposable {
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
     await this.#followRecovery(answers, this.#own.name, [...listed, ...asked.map(({ place }) => place)]);
     const { founders, node } = this.#folder.record;
-    if (founders !== undefined && node !== undefined && this.#node === undefined && !this.#isLost)
-      await this.#startNode(founders, node);
+    if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost)
+      await this.#host.start(this.#own, founders, node);
     const running = answers.filter((each) => each.view !== undefined && each.instance !== this.#instance);
     const own = await this.#state();
     const ofCluster = (cluster: readonly Founder[] = []) =>
       running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
-    if (this.#node !== undefined)
-      await locate(this.#node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
+    if (this.#host.node !== undefined)
+      await locate(this.#host.node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
     if (own.founders === undefined && needsSize(this.#config))
       return "its one name may not lead to all peers; set size to the number of peers";
     if (own.founders === undefined && this.#mayBeCalled(listed)) return "it waits for calls of an earlier cluster";
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(show);
     const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
-    const round: Round = { own, answers, silent, isLost: this.#isLost, nowMs: performance.now() };
+    const round: Round = { own, answers, silent, isLost: this.#host.isLost, nowMs: performance.now() };
     const isJoining = own.view?.members.includes(own.node ?? 0) === false;
     const places = [this.#own.address, ...placesOf(founders)];
     const names = isJoining && !this.#announcements ? await this.#names(placesOf(founders), founders ?? []) : undefined;
     const announced = own.view && (await this.#announced(places));
     this.#missesMember = announced !== undefined && (silent.length > 0 || announced.length !== listed.length);
     const step = this.#role.step({ ...round, names, announced });
-    return this.#carryOut(step, step.kind === "claim" ? placesOf(step.founders) : places);
+    return this.#carryOut(step, this.#own, step.kind === "claim" ? placesOf(step.founders) : places);
   }
 
   get #listed(): readonly Place[] {
@@ -200,10 +207,10 @@ export class Peer implements AsyncDisposable {
 
   #ask(places: readonly Place[]): Promise<readonly Asked[]> {
     const question = {
-      isSettled: this.#node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
-      announced: this.#node && this.#announcements && this.#listed.map(showPlace),
+      isSettled: this.#host.node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
+      announced: this.#host.node && this.#announcements && this.#listed.map(showPlace),
     };
-    return askAll(places, this.#keys.keys, question, this.#node && revokedOf(this.#node).keys);
+    return askAll(places, this.#keys.keys, question, this.#host.node && revokedOf(this.#host.node).keys);
   }
 
   /**
@@ -219,7 +226,7 @@ export class Peer implements AsyncDisposable {
     }
     const own = this.#folder.record.founders ?? founders;
     if (!answers.some((each) => replaces(each.founders ?? [], own)) && !this.#folder.isReplaced) return;
-    await this.#listen();
+    await this.#host.listen();
     this.#announcements?.lose();
     this.#tell(
       `the cluster was recovered without this peer, which now joins it anew; its old data stays in ${this.#folder.setAside()}, and may have writes that the new cluster lacks`,
@@ -232,7 +239,7 @@ export class Peer implements AsyncDisposable {
     return this.#announcements !== undefined && listed.length === 1 && performance.now() < this.#startMs + aloneMs;
   }
 
-  async #carryOut(step: PeerStep, places: readonly Place[]): Promise<string | undefined> {
+  async #carryOut(step: PeerStep, own: OwnPlace, places: readonly Place[]): Promise<string | undefined> {
     const { signal } = this.#stopping;
     switch (step.kind) {
       case "rest":
@@ -241,18 +248,18 @@ export class Peer implements AsyncDisposable {
       case "wait":
         return step.reason;
       case "retire":
-        this.#lose("it is not a member any more");
+        this.#host.lose("it is not a member any more");
         return "its node has stopped";
       case "found":
-        await this.#newNode(step.founders, step.node);
+        await this.#host.create(own, step.founders, step.node);
         this.#tell(
-          `${step.founders.map(({ name }) => name).join(", ")} have formed the cluster ${clusterOf(step.founders)}`,
+          `the cluster ${clusterOf(step.founders)} was formed by ${step.founders.map(({ name }) => name).join(", ")}`,
           "members",
         );
         return "its node is starting";
       case "claim": {
         const { members, highest } = step.view;
-        const claim = { cluster: clusterOf(step.founders), name: this.#own?.name ?? "", members, highest };
+        const claim = { cluster: clusterOf(step.founders), name: own.name, members, highest };
         const claimed = await withCluster(places, this.#keys.keys, async (cluster) => {
           const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
           if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
@@ -260,7 +267,7 @@ export class Peer implements AsyncDisposable {
           return client.claimAnnounced({ ...claim, ...announcements.ofCluster(step.founders), peerUrls }, { signal });
         }).catch(errorMessage);
         if (typeof claimed === "string") return `the cluster has not given it a number: ${claimed}`;
-        await this.#newNode(step.founders, claimed.node, claimed.id);
+        await this.#host.create(own, step.founders, claimed.node, claimed.id);
         return "its node is starting";
       }
       case "change": {
@@ -299,100 +306,18 @@ export class Peer implements AsyncDisposable {
     ).catch(() => undefined);
   }
 
-  async #newNode(founders: readonly Founder[], node: number, member?: number): Promise<void> {
-    this.#folder.makeRoom();
-    await runPromise(makeNodeFolder(this.#nodeConfig(founders, node)));
-    // From here on, a missing folder is a lost one.
-    this.#folder.keep({ founders, node, member, name: this.#own?.name, hasOldData: undefined });
-    this.#isLost = false;
-    await this.#startNode(founders, node);
-  }
-
-  async #startNode(founders: readonly Founder[], number: number): Promise<void> {
-    const config = this.#nodeConfig(founders, number);
-    if (this.#folder.record.address !== showPlace(config.advertise))
-      this.#folder.keep({ address: showPlace(config.advertise) });
-    const scope = await this.#takePort();
-    const lose = (why: string): void => void (this.#scope === scope && this.#lose(why));
-    const options = {
-      ...this.#options,
-      onNotice: (notice: string, event: NoticeEvent): void => {
-        // The member may return with an empty folder, and then needs a call at once.
-        if (event === "disconnected" && this.#announcements !== undefined) this.#woken.abort();
-        // A recovery may have replaced the node.
-        if (event === "storageFailed") this.#woken.abort();
-        this.#tell(notice, event);
-      },
-      onRemoved: () => lose("it was removed"),
-      peer: { answer: this.#answer, onLost: lose },
-    };
-    try {
-      this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
-    } catch (failure) {
-      if (!isDamage(failure)) throw failure;
-      lose(errorMessage(failure));
-    }
-    if (this.#isLost || this.#node === undefined) return this.#listen();
-    const { member: id = number } = this.#folder.record;
+  #beside(node: Node, founders: readonly Founder[]): Effect.Effect<void, never, Scope.Scope> {
+    const { member: id = node.config.node } = this.#folder.record;
     const announced = this.#announcements && { ...this.#announcements.ofCluster(founders), id };
-    const peer = { name: this.#own?.name ?? "", founders, announced };
-    await runPromise(Scope.provide(this.#options.beside?.(this.#node, peer) ?? Effect.void, scope));
-    this.#tell(
-      `${this.#own?.name} runs node ${number} at ${showPlace(config.advertise)}, with its data in ${config.data}`,
-      "started",
-    );
+    return this.#options.beside?.(node, { name: this.#own?.name ?? "", founders, announced }) ?? Effect.void;
   }
 
-  #nodeConfig(founders: readonly Founder[], node: number): NodeConfig {
-    const advertise = this.#own?.address ?? this.#config.listen;
-    return nodeConfigOf(this.#config, {
-      founders,
-      node,
-      advertise,
-      data: this.#folder.folderOf(node),
-      tls: this.#keys.files,
-    });
-  }
-
-  /** The folder stays as it is until the cluster has given the peer a new number, because it may be the last copy. */
-  #lose(why: string): void {
-    if (!this.#isLost) this.#tell(`node ${this.#folder.record.node} cannot continue: ${why}`, "members");
-    this.#isLost = true;
-    this.#announcements?.lose();
-    this.#woken.abort();
-  }
-
-  /** Answers other peers and health checks while there is no node. */
-  async #listen(): Promise<void> {
-    const scope = await this.#takePort();
-    const listener = await listenForPeers(this.#config.listen, this.#keys.keys, this.#answer);
-    const pages = {
-      "/healthz": () => ({ status: 200, text: "ok" }) as const,
-      "/readyz": () => ({ status: 503, text: `not ready: ${this.#waiting?.reason ?? "it is starting"}` }) as const,
-    };
-    await runPromise(
-      Scope.addFinalizer(
-        scope,
-        Effect.sync(() => listener.close()),
-      ),
-    );
-    await runPromise(
-      Scope.provide(
-        serve(this.#config.observe, pages, (why) => this.#tell(why, "observe")),
-        scope,
-      ),
-    );
-  }
-
-  async #takePort(): Promise<Scope.Closeable> {
-    await this.#releasePort();
-    return (this.#scope = Scope.makeUnsafe());
-  }
-
-  async #releasePort(): Promise<void> {
-    const scope = this.#scope;
-    this.#scope = this.#node = undefined;
-    if (scope !== undefined) await runPromise(Scope.close(scope, Exit.void));
+  #hear(notice: string, event: NoticeEvent): void {
+    // The member may return with an empty folder, and then needs a call at once.
+    if (event === "disconnected" && this.#announcements !== undefined) this.#woken.abort();
+    // A recovery may have replaced the node.
+    if (event === "storageFailed") this.#woken.abort();
+    this.#tell(notice, event);
   }
 
   /** A running node follows the files by itself. */
@@ -412,7 +337,7 @@ export class Peer implements AsyncDisposable {
 
   /** Its name is empty until it has found itself. */
   async #state(): Promise<PeerAnswer> {
-    const node = this.#isLost ? undefined : this.#node;
+    const node = this.#host.isLost ? undefined : this.#host.node;
     const view = node && (await viewOf(node, this.#folder.metBy(node.config.node)));
     const { name = "", address = this.#config.listen } = this.#own ?? {};
     const { listed, proposal } = this.#role;
@@ -424,7 +349,7 @@ export class Peer implements AsyncDisposable {
       listed,
       proposal,
     };
-    return { ...this.#folder.record, ...own, view: node === this.#node ? view : undefined };
+    return { ...this.#folder.record, ...own, view: node === this.#host.node ? view : undefined };
   }
 
   /** Logs a reason that lasts. Returns how long the peer has had it. */

@@ -1,0 +1,131 @@
+/** Starts and stops what has the port of a peer: its node, or a listener while it has none. */
+import { runPromise, type NoticeEvent } from "@synod/actors";
+import type { Founder } from "@synod/protocol/internal";
+import { errorMessage } from "@synod/storage";
+import { showPlace } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import * as Exit from "effect/Exit";
+import * as Scope from "effect/Scope";
+import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
+import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
+import { serve } from "../observe/http.ts";
+import type { OwnPlace } from "./own-place.ts";
+import { isDamage, type PeerFolder } from "./peer-folder.ts";
+import type { PeerKeys } from "./peer-keys.ts";
+import { nodeConfigOf } from "./peer-node.ts";
+import type { PeerAnswer } from "./peer-state.ts";
+import { listenForPeers } from "./questions.ts";
+
+export interface HostParts {
+  readonly config: PeerConfig;
+  readonly folder: PeerFolder;
+  readonly keys: PeerKeys;
+  readonly options: Omit<NodeOptions, "onRemoved" | "peer">;
+  /** Answers another peer. */
+  readonly answer: (question: unknown) => Promise<PeerAnswer>;
+  readonly whyNotReady: () => string;
+  /** Runs beside each node, until that node stops. */
+  readonly beside: (node: Node, founders: readonly Founder[]) => Effect.Effect<void, never, Scope.Scope>;
+  readonly onNotice: (notice: string, event: NoticeEvent) => void;
+  readonly onLost: () => void;
+}
+
+export class PeerHost {
+  readonly #parts: HostParts;
+  #scope: Scope.Closeable | undefined;
+  #node: Node | undefined;
+  #isLost = false;
+
+  constructor(parts: HostParts) {
+    this.#parts = parts;
+  }
+
+  get node(): Node | undefined {
+    return this.#node;
+  }
+
+  /** Whether the node in the folder cannot continue. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** Starts a node with an empty folder. @param member its id among the announced members */
+  async create(own: OwnPlace, founders: readonly Founder[], node: number, member?: number): Promise<void> {
+    const { folder } = this.#parts;
+    folder.makeRoom();
+    await runPromise(makeNodeFolder(this.#nodeConfig(own, founders, node)));
+    // From here on, a missing folder is a lost one.
+    folder.keep({ founders, node, member, name: own.name, hasOldData: undefined });
+    this.#isLost = false;
+    await this.start(own, founders, node);
+  }
+
+  async start(own: OwnPlace, founders: readonly Founder[], number: number): Promise<void> {
+    const { folder, answer, beside, onNotice } = this.#parts;
+    const config = this.#nodeConfig(own, founders, number);
+    const address = showPlace(own.address);
+    if (folder.record.address !== address) folder.keep({ address });
+    const scope = await this.#takePort();
+    const lose = (why: string): void => void (this.#scope === scope && this.lose(why));
+    const options = {
+      ...this.#parts.options,
+      onNotice,
+      onRemoved: () => lose("it was removed"),
+      peer: { answer, onLost: lose },
+    };
+    try {
+      this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
+    } catch (failure) {
+      if (!isDamage(failure)) throw failure;
+      lose(errorMessage(failure));
+    }
+    if (this.#isLost || this.#node === undefined) return this.listen();
+    await runPromise(Scope.provide(beside(this.#node, founders), scope));
+    onNotice(`${own.name} runs node ${number} at ${address}, with its data in ${config.data}`, "started");
+  }
+
+  /** The folder stays as it is until the cluster has given the peer a new number, because it may be the last copy. */
+  lose(why: string): void {
+    const { folder, onNotice, onLost } = this.#parts;
+    if (!this.#isLost) onNotice(`node ${folder.record.node} cannot continue: ${why}`, "members");
+    this.#isLost = true;
+    onLost();
+  }
+
+  /** Stops the node, and answers other peers and health checks in its place. */
+  async listen(): Promise<void> {
+    const { config, keys, answer, whyNotReady, onNotice } = this.#parts;
+    const scope = await this.#takePort();
+    const listener = await listenForPeers(config.listen, keys.keys, answer);
+    const pages = {
+      "/healthz": () => ({ status: 200, text: "ok" }) as const,
+      "/readyz": () => ({ status: 503, text: `not ready: ${whyNotReady()}` }) as const,
+    };
+    const closing = Effect.sync(() => listener.close());
+    await runPromise(Scope.addFinalizer(scope, closing));
+    const serving = serve(config.observe, pages, (why) => onNotice(why, "observe"));
+    await runPromise(Scope.provide(serving, scope));
+  }
+
+  async releasePort(): Promise<void> {
+    const scope = this.#scope;
+    this.#scope = this.#node = undefined;
+    if (scope !== undefined) await runPromise(Scope.close(scope, Exit.void));
+  }
+
+  async #takePort(): Promise<Scope.Closeable> {
+    await this.releasePort();
+    return (this.#scope = Scope.makeUnsafe());
+  }
+
+  #nodeConfig(own: OwnPlace, founders: readonly Founder[], node: number): NodeConfig {
+    const { config, folder, keys } = this.#parts;
+    return nodeConfigOf(config, {
+      founders,
+      node,
+      advertise: own.address,
+      data: folder.folderOf(node),
+      tls: keys.files,
+    });
+  }
+}
