@@ -11,10 +11,11 @@ import { ClientNetwork } from "../src/remote/network.ts";
 async function newNode(
   protocol: string,
   more = {},
+  number = 1,
 ): Promise<{ readonly node: NetworkTransport; readonly endpoints: string[] }> {
   const about = { cluster: "one", protocol, access: leaderAccess([1]), may: "administer", ...more };
   const node = new NetworkTransport({
-    endpoint: endpointOfNode(1),
+    endpoint: endpointOfNode(number),
     instance: "first",
     tls: undefined,
     gate: { introduce: () => ({}), admit: () => ({ about }), recognise: () => undefined },
@@ -45,6 +46,21 @@ test("clients ask no witness, even if it is the only node that they reach", asyn
   onTestFinished(() => network.close());
   expect(network.nodes).toEqual([1, 2]);
   expect(network.access).toMatchObject({ nodes: [2], reachable: [2] });
+});
+
+test("a user's client changes to the recovered cluster, and that of a peer stays with its own", async () => {
+  const recovered = await newNode("multi", { generation: 306 }, 2);
+  const { endpoints } = await newNode("multi", { nodes: { 2: recovered.endpoints[0] } });
+  const settings = { endpoints, tls: undefined, token: undefined, deadlineMs: 5000 };
+  const [ofUser, ofPeer] = [
+    await ClientNetwork.open(settings),
+    await ClientNetwork.open({ ...settings, generation: 0 }),
+  ];
+  onTestFinished(() => [ofUser, ofPeer].forEach((network) => network.close()));
+  await expect.poll(() => [...ofUser.endpoints]).toEqual([endpointOfNode(2)]);
+  expect([...ofPeer.endpoints]).toEqual([endpointOfNode(1)]);
+  const direct = { ...settings, endpoints: recovered.endpoints, generation: 0, deadlineMs: 1000 };
+  await expect(ClientNetwork.open(direct)).rejects.toBeInstanceOf(Unreachable);
 });
 
 test("a client has few requests under way over a network, so that each contains more calls", async () => {

@@ -1,7 +1,7 @@
 /** The server for clients of etcd, as a service in the thread of a node's roles. It is a client of the cluster. */
 import type { LocalNode, Remote, Service } from "@synod/actors/internal";
 import type { RemoteCluster } from "@synod/client";
-import { connectBeside } from "@synod/client/internal";
+import { connectWith } from "@synod/client/internal";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
 import type { NodeConfig } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
@@ -81,7 +81,7 @@ export const service: Service<ServerMain, ServerControl> = (local, main) => {
     async connect(plan) {
       const own = plan.keys.own && new RenewableKeys(plan.keys.own);
       const options = { endpoints: [showPlace(plan.config.advertise)], tls: own ?? ("plain" as const) };
-      const cluster = await connectBeside(local, options).catch(() => undefined);
+      const cluster = await connectWith(options, { local }).catch(() => undefined);
       server = cluster && new NodeServer(plan, own, cluster, local, main);
       return server !== undefined;
     },

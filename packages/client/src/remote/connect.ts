@@ -25,8 +25,7 @@ import { clusterStatusOf, membersIn, type ClusterStatus, type RoleState } from "
 import { takeBackup } from "./backup.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
 import { whileCopying, type JoiningOptions } from "./joining.ts";
-import type { LocalNode } from "./local-node.ts";
-import type { ClientNetwork } from "./network.ts";
+import type { ClientNetwork, NetworkSettings } from "./network.ts";
 
 export interface ConnectOptions {
   /** `HOST:PORT` of some nodes. One that answers is enough; it names the others. */
@@ -53,11 +52,14 @@ const connectOptions: Known<ConnectOptions> = { endpoints: true, tls: true, toke
  */
 export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
   await inProgramOnly();
-  return connectBeside(undefined, options);
+  return connectWith(options, {});
 }
 
-/** `connect` in the thread of a node. Its clients reach that node without a socket or a copy. */
-export async function connectBeside(local: LocalNode | undefined, options: ConnectOptions): Promise<RemoteCluster> {
+/** `connect` with the settings of a node or a peer. Clients reach a local node without a socket or a copy. */
+export async function connectWith(
+  options: ConnectOptions,
+  own: Pick<NetworkSettings, "local" | "generation">,
+): Promise<RemoteCluster> {
   requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;
   requireNode();
@@ -68,7 +70,7 @@ export async function connectBeside(local: LocalNode | undefined, options: Conne
     tls: tls === "plain" ? undefined : tls,
     token,
     deadlineMs: admit({ deadlineMs }),
-    local,
+    ...own,
   };
   // This module is loaded only here, because programs with a cluster in their own process need no sockets.
   const { ClientNetwork } = await import("./network.ts");

@@ -47,6 +47,8 @@ export interface NetworkSettings {
   readonly deadlineMs: number;
   /** A node of this thread, to which all `endpoints` lead. */
   readonly local?: LocalNode | undefined;
+  /** The only generation of the cluster to use. By default it is that of `local`, or else the latest that a node names. */
+  readonly generation?: number | undefined;
 }
 
 /** What the first node that answered has reported about its cluster. */
@@ -92,8 +94,8 @@ export class ClientNetwork {
   readonly #failures = new Map<string, string>();
   readonly #firstNumber = drawClientNumbers(Math.random);
   #known: Known | undefined;
-  /** The latest generation of the cluster that a node has named. Each recovery begins a later one. */
-  #generation = 0;
+  /** The generation of the cluster that is used. Each recovery begins a later one. */
+  #generation: number | undefined;
   #host: ClientHost<{ readonly kind: string }> | undefined;
   #layout: readonly Layout[] = [];
   /** The clients that have not closed, by their numbers, and the number that was given last. */
@@ -106,6 +108,7 @@ export class ClientNetwork {
 
   private constructor(settings: NetworkSettings) {
     this.#settings = settings;
+    this.#generation = settings.generation;
     this.#transport = new NetworkTransport({
       endpoint: addressOf("client", this.#firstNumber),
       instance: randomUUID(),
@@ -331,11 +334,16 @@ export class ClientNetwork {
     };
   }
 
-  /** Nodes that were lost before a recovery may reappear. The client uses only those of the latest generation. */
+  /**
+   * Nodes that were lost before a recovery may reappear. A user's client changes to the latest generation. The client of
+   * an old node or peer must not, because it would change the members of the new cluster according to those of the old one.
+   */
   #checkGeneration(generation: unknown): void {
-    if (typeof generation !== "number" || generation === this.#generation) return;
+    if (typeof generation !== "number" || generation === (this.#generation ??= generation)) return;
     const why = "it belongs to the cluster as it was before its recovery";
     if (generation < this.#generation) throw new Refused(why);
+    if (this.#settings.generation !== undefined || this.#settings.local !== undefined)
+      throw new Refused("the cluster was recovered without this node");
     this.#generation = generation;
     for (const endpoint of this.#transport.connected.keys()) this.#transport.disconnect(endpoint, why);
   }

@@ -1,5 +1,6 @@
 /** The present node of a peer, with a client through which the peer changes the members. */
-import { connect, type RemoteCluster } from "@synod/client";
+import type { RemoteCluster } from "@synod/client";
+import { connectWith } from "@synod/client/internal";
 import type { Founder, NodeView } from "@synod/protocol/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import type { CertificateFiles, NodeConfig, PeerConfig } from "../config/node-config.ts";
@@ -35,12 +36,15 @@ export async function viewOf(node: Node, met: readonly number[]): Promise<NodeVi
   return { membership: Number(status["membership"]), members, highest: Number(status["highestNode"]), met };
 }
 
+/** Never uses the cluster that has replaced the one with these founders, although its nodes may have the same addresses. */
 export async function withCluster<Result>(
-  endpoints: readonly Place[],
+  founders: readonly Founder[],
+  places: readonly Place[],
   tls: TlsKeys | undefined,
   use: (cluster: RemoteCluster) => Promise<Result>,
 ): Promise<Result> {
-  const cluster = await connect({ endpoints: endpoints.map(showPlace), tls: tls ?? "plain" });
+  const { generation } = lineageOf(founders);
+  const cluster = await connectWith({ endpoints: places.map(showPlace), tls: tls ?? "plain" }, { generation });
   try {
     return await use(cluster);
   } finally {

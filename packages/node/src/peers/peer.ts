@@ -260,7 +260,7 @@ export class Peer implements AsyncDisposable {
       case "claim": {
         const { members, highest } = step.view;
         const claim = { cluster: clusterOf(step.founders), name: own.name, members, highest };
-        const claimed = await withCluster(places, this.#keys.keys, async (cluster) => {
+        const claimed = await withCluster(step.founders, places, this.#keys.keys, async (cluster) => {
           const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
           if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
           const { peerUrls } = announcements.settings;
@@ -278,7 +278,7 @@ export class Peer implements AsyncDisposable {
             : remove === 0
               ? `node ${add} was added to the members`
               : `node ${add} has replaced node ${remove}`;
-        const failure = await withCluster(places, this.#keys.keys, (cluster) =>
+        const failure = await withCluster(this.#folder.record.founders ?? [], places, this.#keys.keys, (cluster) =>
           cluster.replace(remove, add, { signal }),
         ).then(() => undefined, errorMessage);
         if (add === remove) return "it is a learner, and votes after `etcdctl member promote`";
@@ -291,7 +291,7 @@ export class Peer implements AsyncDisposable {
   /** Undefined if the cluster does not answer. The role then says so. */
   #names(places: readonly Place[], founders: readonly Founder[]): Promise<ReadonlyMap<number, string> | undefined> {
     const { signal } = this.#stopping;
-    return withCluster(places, this.#keys.keys, (cluster) =>
+    return withCluster(founders, places, this.#keys.keys, (cluster) =>
       cluster.clientOf(peerNames).names(clusterOf(founders), { signal }),
     ).catch(() => undefined);
   }
@@ -301,7 +301,7 @@ export class Peer implements AsyncDisposable {
     const [announcements, { founders, node }] = [this.#announcements, this.#folder.record];
     if (announcements === undefined || founders === undefined || node === undefined) return undefined;
     const own = { founders, node, name: this.#own?.name ?? "" };
-    return withCluster(places, this.#keys.keys, (cluster) =>
+    return withCluster(founders, places, this.#keys.keys, (cluster) =>
       announcements.read(cluster, own, this.#stopping.signal),
     ).catch(() => undefined);
   }
