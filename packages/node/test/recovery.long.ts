@@ -2,15 +2,20 @@ import { jsonCodec } from "@synod/client";
 import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { cpSync } from "node:fs";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
+import { PeerFolder } from "../src/peers/peer-folder.ts";
+import { PeerHost } from "../src/peers/peer-host.ts";
+import { PeerKeys } from "../src/peers/peer-keys.ts";
+import { nodeAt } from "../src/recovery/former-nodes.ts";
+import { newFolder } from "./folders.ts";
 import { changed, patient, soon, startNode } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";
 
-async function recover(target: Target, from: readonly string[] = []) {
+async function recover(target: Target, from: readonly string[] = [], mayReplaceRunning = false) {
   const { backup, former, findings } = await Effect.runPromise(planRecovery(target, { from }));
-  await Effect.runPromise(writeNewCluster(backup, target, { former }));
+  await Effect.runPromise(writeNewCluster(backup, target, { former, mayReplaceRunning }));
   return findings;
 }
 
@@ -57,12 +62,32 @@ test("a single survivor serves at once and grows, and a node that joined later c
   await cluster.client().append("order", "4", patient);
   const elsewhere = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
   const copy = { ...fourth, data: `${fourth.data}-copy`, listen: elsewhere, advertise: elsewhere };
+  const forced = recover({ nodes: [{ ...copy, joined: { 4: place } }] }, [], true);
+  await expect(forced).rejects.toThrow("already recovered without this folder, and runs node 4");
   await using _old = await startNode(copy, quiet);
   await using both = await world.connect([showPlace(elsewhere), showPlace(place)]);
   const client = both.client();
   await vi.waitFor(async () => expect(await client.get("order", patient)).toBe("1234"), soon);
   await client.append("order", "5", patient);
   expect(await cluster.client().get("order", patient)).toBe("12345");
+});
+
+test("the joining node of a peer has the generation of its cluster before it meets any node", async () => {
+  const [port = 0] = await freePorts(1);
+  const address = { host: "127.0.0.1", port };
+  const config = {
+    ...{ data: newFolder(), peers: [address], listen: address, observe: { ...address, port: 0 } },
+    ...({ protocol: "multi", tls: "plain", clients: { tokens: [] } } as const),
+  };
+  const host = new PeerHost({
+    ...{ config, folder: new PeerFolder(config.data), keys: new PeerKeys(config), options: {}, ...quiet },
+    ...{ answer: vi.fn(), whyNotReady: () => "", beside: () => Effect.void, onLost: () => undefined },
+  });
+  onTestFinished(() => host.releasePort());
+  const recovered = { cluster: "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11", generation: 306 };
+  await host.create({ name: "b", address }, [{ name: "a", token: "t", recovered }], 2);
+  const found = () => nodeAt(showPlace(address), { cluster: recovered.cluster, tls: undefined });
+  await expect.poll(found).toEqual({ node: 2, generation: 306 });
 });
 
 test("a cluster with a witness and a state machine of its own is recovered from one of its two machines", async () => {

@@ -108,6 +108,14 @@ describe("a peer without a node beside a cluster", () => {
       roundOf(fresh("c1"), [fresh("a1", { hasOldData: true }), fresh("b1")]),
       waits("a has data"),
     ],
+    "does not advise a recovery from data that a recovery has replaced": [
+      roundOf(fresh("c1", { hasOldData: true, isReplaced: true }), [fresh("b1")]),
+      waits("it reaches no member of the new one"),
+    ],
+    "does not name replaced data as a survivor": [
+      roundOf(fresh("c1"), [member("a0", 1), fresh("b1", { hasOldData: true, isReplaced: true })]),
+      waits("of which a has data"),
+    ],
     "counts two copies of a folder as one member": [
       roundOf(fresh("c1"), [member("a0", 1), member("b0", 1)]),
       waits("only 1 of its 3"),

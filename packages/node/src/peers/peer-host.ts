@@ -1,5 +1,5 @@
 /** Starts and stops what has the port of a peer: its node, or a listener while it has none. */
-import { runPromise, type NoticeEvent } from "@synod/actors";
+import { runPromise, writeGeneration, type NoticeEvent } from "@synod/actors";
 import type { Founder } from "@synod/protocol/internal";
 import { errorMessage } from "@synod/storage";
 import { showPlace } from "@synod/transports/network";
@@ -13,7 +13,7 @@ import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf } from "./peer-node.ts";
-import type { PeerAnswer } from "./peer-state.ts";
+import { lineageOf, type PeerAnswer } from "./peer-state.ts";
 import { listenForPeers } from "./questions.ts";
 
 export interface HostParts {
@@ -54,8 +54,10 @@ export class PeerHost {
     const { folder } = this.#parts;
     folder.makeRoom();
     await runPromise(makeNodeFolder(this.#nodeConfig(own, founders, node)));
+    // Otherwise a joining node would take the generation of the first node that it meets, which may be of another one.
+    writeGeneration(folder.folderOf(node), { generation: lineageOf(founders).generation });
     // From here on, a missing folder is a lost one.
-    folder.keep({ founders, node, member, name: own.name, hasOldData: undefined });
+    folder.keep({ founders, node, member, name: own.name, hasOldData: undefined, isReplaced: undefined });
     this.#isLost = false;
     await this.start(own, founders, node);
   }

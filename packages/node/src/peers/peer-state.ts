@@ -31,9 +31,10 @@ function isFounder(value: unknown): value is Founder {
 }
 
 export function recordOf(said: unknown): PeerRecord | undefined {
-  const { token, founders, node, hasOldData } = Object(said);
+  const { token, founders, node, hasOldData, isReplaced } = Object(said);
   if (!isText(token)) return undefined;
-  if (founders === undefined && node === undefined) return { token, hasOldData: hasOldData === true };
+  if (founders === undefined && node === undefined)
+    return { token, hasOldData: hasOldData === true, ...(isReplaced === true && { isReplaced }) };
   return isListOf(founders, isFounder) && isCount(node) ? { token, founders, node } : undefined;
 }
 

@@ -28,7 +28,7 @@ export interface NewClusterOptions {
   readonly former?: readonly string[];
   /** The latest generation that is known from elsewhere than the data folders, which may be lost. */
   readonly latestGeneration?: number;
-  /** By default, nothing is written while a node of the old cluster runs. */
+  /** By default, nothing is written while a node of the old cluster runs. Nodes of a later recovery must always be stopped. */
   readonly mayReplaceRunning?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -59,9 +59,9 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   const cluster = isPeer ? (old[0]?.marker.cluster ?? backup.about.cluster) : target.nodes[0].cluster;
   const known = [...addressesOf(target), ...told, ...old.flatMap(({ addresses }) => addresses)];
   const former = formerAddresses(known);
-  if (!mayReplaceRunning) yield* requireStopped(target, cluster, former);
-  // The slot comes from the clock, which may be behind that of an earlier recovery.
   const latest = Math.max(latestGeneration, ...old.map((each) => each.generation));
+  yield* requireStopped(target, cluster, former, mayReplaceRunning ? latest : undefined);
+  // The slot comes from the clock, which may be behind that of an earlier recovery.
   const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
@@ -113,13 +113,29 @@ function addressesOf(target: Target): readonly string[] {
     .map(showPlace);
 }
 
-/** Otherwise, a trial with a copy of a folder would stop the real cluster. */
-const requireStopped = Effect.fnUntraced(function* (target: Target, cluster: string, addresses: readonly string[]) {
+/**
+ * Otherwise, a trial with a copy of a folder would stop the real cluster.
+ *
+ * @param replaceable the latest generation whose nodes may run; undefined if none may
+ */
+const requireStopped = Effect.fnUntraced(function* (
+  target: Target,
+  cluster: string,
+  addresses: readonly string[],
+  replaceable: number | undefined,
+) {
   const tls = yield* attempt(settingsOf(target).data, () => keysOf(target));
   const found = yield* Effect.promise(() => Promise.all(addresses.map((each) => nodeAt(each, { cluster, tls }))));
-  const running = found.flatMap((each, index) => (each ? [`node ${each.node} at ${addresses[index]}`] : []));
+  const mayRun = (generation: unknown): boolean =>
+    replaceable !== undefined && (generation === "open" || Number(generation) <= replaceable);
+  const running = found.flatMap((each, index) =>
+    each && !mayRun(each.generation) ? [`node ${each.node} at ${addresses[index]}`] : [],
+  );
   if (running.length === 0) return;
-  const message = `the old cluster still runs ${running.join(" and ")}; stop all its nodes first, because they may have newer writes`;
+  const message =
+    replaceable === undefined
+      ? `the old cluster still runs ${running.join(" and ")}; stop all its nodes first, because they may have newer writes`
+      : `the cluster was already recovered without this folder, and runs ${running.join(" and ")}; join it, or stop it first if its writes may be lost`;
   return yield* new ConfigurationError({ message });
 });
 
