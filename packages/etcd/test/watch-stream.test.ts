@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { expect, test } from "vitest";
 import { LeaseKeepAliveRequest } from "../src/messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -50,6 +51,42 @@ test("a stream creates its watches together, and answers in the order of the req
   expect(answers).toMatchObject([{ watch_id: "7" }, { watch_id: "3" }, { watch_id: "9" }]);
   closing.abort();
   feed.close();
+  await serving;
+});
+
+test("a watch without a revision never needs earlier changes, which a compaction may have removed", async () => {
+  const closing = new AbortController();
+  const { signal } = closing;
+  const asked = Promise.withResolvers<number>();
+  const backing = {
+    revision: async () => 5,
+    // The feed continues while the permission is checked.
+    access: { of: () => feed.reach(9).then(() => ({ requireRead: () => undefined })) },
+    header: (revision: number) => ({ revision }),
+    store: {
+      changes: ({ from }: { from: number }) => ({
+        requestProgress: () => undefined,
+        async *[Symbol.asyncIterator]() {
+          asked.resolve(from);
+          await once(signal, "abort");
+        },
+      }),
+    },
+  } as unknown as Backing;
+  const feed: Feed = new Feed(backing);
+  const [method] = watchMethods(backing, feed);
+  if (method?.kind !== "stream") throw new Error("Watch is a stream");
+
+  async function* requests() {
+    yield { create_request: { key: btoa("a") } };
+  }
+  const answers: unknown[] = [];
+  const send = (answer: unknown): undefined => void answers.push(answer);
+  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  expect(await asked.promise).toBe(10);
+  expect(answers).toMatchObject([{ created: true, header: { revision: "9" } }]);
+  feed.close();
+  closing.abort();
   await serving;
 });
 

@@ -127,10 +127,11 @@ class WatchStream {
 
   async #create(request: Message<typeof WatchCreateRequest>, isPastCompacted: boolean): Promise<void> {
     const { start_revision: start } = request;
-    const { position } = this.#feed;
     const reason =
       start < 0 ? etcdError("compacted").message : ((await this.#accessRefusal(request)) ?? this.#refusal(request));
     if (this.#isClosed) return;
+    // The feed has continued meanwhile, and a compaction may have removed the changes before its position.
+    const { position } = this.#feed;
     if (reason !== undefined) {
       const refused = { watch_id: noWatch, created: true, canceled: true, cancel_reason: reason };
       return this.#write(position, refused);
