@@ -27,6 +27,15 @@ test("a barrier lets clients pass in complete groups, again and again, without t
   expect(await answerTo(store.leases())).toEqual([]);
 });
 
+test("clients that come at once pass in the order of their calls, with few transactions each", async () => {
+  using store = newStore();
+  const transact = vi.spyOn(store, "transact");
+  const calls = Array.from({ length: 100 }, () => store.barrier("start", { size: 5 }));
+  expect(await answerTo(Promise.all(calls))).toEqual(calls.map((_, index) => index % 5));
+  // One to add its key, and one for a group.
+  expect(transact.mock.calls.length).toBeLessThanOrEqual(2 * calls.length);
+});
+
 test("a client whose key has expired comes again, and one with another size is refused", async () => {
   using store = newStore();
   const waiting = store.barrier("start", { size: 2, ttlMs });

@@ -7,7 +7,6 @@ import type { KeyRecord } from "@synod/machines";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeValue } from "../base/texts.ts";
 import { BarrierMissed, SessionExpired } from "../errors.ts";
-import type { LeaseQueue } from "./lease-queue.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { requireSize } from "./semaphore.ts";
@@ -35,7 +34,7 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   for (;;) {
     const key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
     try {
-      await openIfFull(place.store, key.queue, size, untilThere);
+      await openIfFull(place.store, key, size, untilThere);
       const number = await numberOf(place.store, name, key, untilThere);
       if (number !== undefined) return number;
     } finally {
@@ -44,17 +43,29 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   }
 }
 
-/** Lets each complete group pass. @throws RangeError if an earlier client waits for a group of another size */
-async function openIfFull(store: StoreClient, queue: LeaseQueue, size: number, untilThere: CallOptions): Promise<void> {
+/**
+ * Lets each complete group pass that ends with this client or before it. The last group comes first: if all clients began with
+ * the first one, all but one of their transactions would fail.
+ *
+ * @throws RangeError if an earlier client waits for a group of another size
+ */
+async function openIfFull(
+  store: StoreClient,
+  { queue, token }: LeasedKey,
+  size: number,
+  untilThere: CallOptions,
+): Promise<void> {
   for (;;) {
     // A key that was written once belongs to a client that still waits.
-    const all = (await queue.list({}, untilThere)).records.filter(({ version }) => version === 1);
+    const all = (await queue.list({ through: token }, untilThere)).records.filter(({ version }) => version === 1);
     const [first] = all;
     if (first !== undefined && read(first).size !== size) {
       throw new RangeError(`size: another client waits at this barrier with ${read(first).size}, got ${size}`);
     }
-    const group = all.filter((record) => read(record).size === size).slice(0, size);
-    if (group.length < size) return;
+    const waiting = all.filter((record) => read(record).size === size);
+    const end = waiting.length - (waiting.length % size);
+    if (end === 0) return;
+    const group = waiting.slice(end - size, end);
     const compare = group.map(({ key, modRevision }) => {
       return { key, target: "modRevision", is: "equal", operand: modRevision } as const;
     });
@@ -93,6 +104,8 @@ async function numberOf(
   }
 }
 
+const decoder = new TextDecoder();
+
 function read({ value }: Pick<KeyRecord, "value">): Waiting {
-  return JSON.parse(new TextDecoder().decode(value));
+  return JSON.parse(decoder.decode(value));
 }

@@ -74,9 +74,20 @@ export class LeaseQueue {
     return { key, token: record?.createRevision ?? revision, earlierValue: succeeded ? record?.value : undefined };
   }
 
-  /** The entries, the oldest first. */
-  list({ limit }: { readonly limit?: number }, options?: CallOptions): ReturnType<QueueStore["range"]> {
-    return this.#store.range({ ...this.#range, order: { by: "createRevision" }, ...(limit && { limit }) }, options);
+  /** The entries, the oldest first. @param through the token of the last one to list */
+  list(
+    { limit, through }: { readonly limit?: number; readonly through?: number },
+    options?: CallOptions,
+  ): ReturnType<QueueStore["range"]> {
+    return this.#store.range(
+      {
+        ...this.#range,
+        order: { by: "createRevision" },
+        ...(limit && { limit }),
+        ...(through && { maxCreateRevision: through }),
+      },
+      options,
+    );
   }
 
   /**
