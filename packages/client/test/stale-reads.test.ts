@@ -94,16 +94,19 @@ test("reads of any age stay with the named replica when it is too old for other 
   expect(asks(500)).not.toBe(2);
 });
 
-test("without a majority, a read of any age goes on until it finds a replica that answers", async () => {
-  const { cluster, asked, get } = newCluster(2);
-  const answer = get({ staleMs: Infinity });
-  cluster.turn();
-  expect(cluster.wait(300)).toMatchObject([{ message: { kind: "Read" } }]);
-  expect(cluster.wait(300)).toEqual([]);
-  expect(asked.map(({ to }) => nodeOf(to) === 2)).toEqual([true, false]);
-  cluster.answer(...cluster.answersTo((asked.at(-1) as Asked).message.query));
-  expect(await answer).toBeUndefined();
-});
+test.for([60_000, Infinity])(
+  "without a majority, a read with staleMs %d goes on until a replica answers",
+  async (staleMs) => {
+    const { cluster, asked, get } = newCluster(2);
+    const answer = get({ staleMs });
+    cluster.turn();
+    expect(cluster.wait(300)).toMatchObject([{ message: { kind: "Read" } }]);
+    expect(cluster.wait(300)).toEqual([]);
+    expect(asked.map(({ to }) => nodeOf(to) === 2)).toEqual([true, false]);
+    cluster.answer(...cluster.answersTo((asked.at(-1) as Asked).message.query));
+    expect(await answer).toBeUndefined();
+  },
+);
 
 test("a forwarded list is linearizable at the client's replica, which is not blamed if there is no majority", async () => {
   const { cluster, asked, get } = newCluster(2);

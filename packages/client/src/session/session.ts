@@ -267,12 +267,13 @@ export class Session implements HostedActor<ServiceMessage> {
   }
 
   /**
-   * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts any age needs
-   * no majority, so it goes to replicas and to the leader in turns.
+   * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts older answers
+   * may need no majority, so it goes to replicas and to the leader in turns.
    */
   #asksReplica({ staleMs, timesSent, isPatient }: Retried): boolean {
     if (this.#options.askReplica === undefined || staleMs === undefined) return false;
-    return staleMs === anyAgeMs ? timesSent % 2 === 1 : timesSent <= (isPatient ? 2 : 1);
+    if (isPatient) return timesSent <= 2;
+    return staleMs === 0 ? timesSent <= 1 : timesSent % 2 === 1;
   }
 
   #sendLateAgain(now: number, readUntil = now): void {
