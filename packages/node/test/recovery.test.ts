@@ -1,17 +1,21 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
+import { readGeneration } from "@synod/actors";
 import { addressOf, unchanged } from "@synod/protocol";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeDue } from "@synod/replica/internal";
 import { FileLog } from "@synod/storage";
 import { encodePut } from "@synod/store";
+import { freePorts } from "@synod/transports/network";
 import { ByteWriter, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster } from "../src/internal.ts";
-import { replaces } from "../src/peers/peer-state.ts";
+import { PeerFolder } from "../src/peers/peer-folder.ts";
+import { lineageOf, replaces } from "../src/peers/peer-state.ts";
+import { listenForPeers } from "../src/peers/questions.ts";
 import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
 import { newFolder } from "./folders.ts";
 
@@ -150,6 +154,45 @@ test("of two peers that begin with copies of one recovered folder, exactly one g
     false,
   ]);
   expect(replaces(founder("a", 8), [{ name: "a", token: "of another cluster" }])).toBe(false);
+});
+
+test("copies of a recovered folder begin different generations, and each replaces a copy that has not begun", async () => {
+  const { backup } = await plan(await nodeWith(1, [accept(1, 1, "a")]));
+  const data = newFolder();
+  await Effect.runPromise(writeNewCluster(backup, { peer: { data, tls: "plain" } }));
+  const [founder = { name: "", token: "" }] = new PeerFolder(data).record.founders ?? [];
+  const generations = ["a", "b", "c"].map((name) => {
+    const copy = newFolder();
+    cpSync(data, copy, { recursive: true });
+    new PeerFolder(copy).beginRecovered(founder, name, []);
+    const { founders = [] } = new PeerFolder(copy).record;
+    expect([replaces(founders, [founder]), replaces([founder], founders)]).toEqual([true, false]);
+    expect(readGeneration(join(copy, "node-1"))?.generation).toBe(lineageOf(founders).generation);
+    return lineageOf(founders).generation;
+  });
+  expect(new Set(generations).size).toBeGreaterThan(1);
+});
+
+test("a restored peer is refused while the other peers run a cluster that they have formed since", async () => {
+  const { backup } = await plan(await nodeWith(1, [accept(1, 1, "a")]));
+  const [port = 0] = await freePorts(1);
+  const other = { host: "127.0.0.1", port };
+  const state = {
+    token: "t",
+    name: "b",
+    instance: "1",
+    address: "",
+    listed: [],
+    node: 1,
+    founders: [{ name: "b", token: "t" }],
+  };
+  const listener = await listenForPeers(other, undefined, async () => state);
+  onTestFinished(() => listener.close());
+  const restore = () =>
+    Effect.runPromise(writeNewCluster(backup, { peer: { data: newFolder(), peers: [other], tls: "plain" } }));
+  await expect(restore()).rejects.toThrow(`another cluster runs at 127.0.0.1:${port}`);
+  listener.close();
+  expect(await restore()).toMatchObject({ cluster });
 });
 
 test("a recovery that was interrupted between two nodes can be repeated, and each generation is later", async () => {

@@ -1,6 +1,6 @@
 /**
  * A recovered cluster keeps its name, because the certificates contain it. Its generation tells it from the cluster before:
- * the slot at which it began, or 0 if it was never recovered. Nodes of different generations refuse each other, and the
+ * about the slot at which it began, or 0 if it was never recovered. Nodes of different generations refuse each other, and the
  * one of the earlier generation stops for good.
  */
 import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";

@@ -10,12 +10,15 @@ import { readGeneration, writeGeneration } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
-import { randomUUID } from "node:crypto";
+import { randomInt, randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
-import { readJson, recordOf } from "./peer-state.ts";
+import { lineageOf, readJson, recordOf } from "./peer-state.ts";
+
+/** Generations are microseconds, so these are all below that of the next recovery. */
+const generationsOfCopies = 100_000;
 
 /** The peer's name and address at its last start, for a start at which it does not find itself. */
 export interface KeptRecord extends PeerRecord {
@@ -67,12 +70,19 @@ export class PeerFolder {
     }
   }
 
-  /** Its recovered node stops old nodes at these addresses, too. A restore into an empty folder knows none. @throws StorageError */
-  addFormerAddresses(addresses: readonly string[]): void {
-    const folder = this.folderOf(1);
-    const record = readGeneration(folder);
-    if (record !== undefined)
-      writeGeneration(folder, { ...record, former: formerAddresses([...(record.former ?? []), ...addresses]) });
+  /**
+   * Completes a recovered folder before its first start. The folder may have been copied to other peers, which would write different
+   * logs to the same backup, so each copy gets a generation of its own.
+   *
+   * @param addresses its node stops old nodes there, too. A restore into an empty folder knows none
+   * @throws StorageError
+   */
+  beginRecovered(founder: Founder, name: string, addresses: readonly string[]): void {
+    const { cluster, generation: first } = lineageOf([founder]);
+    const [folder, generation] = [this.folderOf(1), first + randomInt(generationsOfCopies)];
+    const former = formerAddresses([...(readGeneration(folder)?.former ?? []), ...addresses]);
+    if (isThere(folder)) writeGeneration(folder, { generation, former });
+    this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }] });
   }
 
   /** Leaves the cluster, and keeps its data for good. Returns where that is. */

@@ -66,7 +66,7 @@ export function replaces(founders: readonly Founder[], others: readonly Founder[
   const [own, other] = [lineageOf(founders), lineageOf(others)];
   if (own.cluster !== other.cluster) return false;
   if (own.generation !== other.generation) return own.generation > other.generation;
-  // A recovered folder was copied to several peers, and each has named itself as the founder. Only one may stay.
+  // Copies of a recovered folder may get the same generation. Only one may stay, and one that has not begun has no name.
   return (founders[0]?.name ?? "") > (others[0]?.name ?? "");
 }
 

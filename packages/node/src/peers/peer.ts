@@ -214,18 +214,16 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * The founder of a recovered cluster takes its name, and the addresses at which old nodes may run. Any other peer leaves the old
+   * The founder of a recovered cluster begins it, unless a peer with a copy of its folder has done so. Any other peer leaves the old
    * cluster, and then joins the new one.
    */
   async #followRecovery(answers: readonly PeerAnswer[], name: string, places: readonly Place[]): Promise<void> {
     const { founders } = this.#folder.record;
     if (founders === undefined) return;
-    if (founders[0]?.name === "") {
-      this.#folder.addFormerAddresses(places.map(showPlace));
-      this.#folder.keep({ name, founders: [{ ...founders[0], name }] });
+    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced) {
+      if (founders[0]?.name === "") this.#folder.beginRecovered(founders[0], name, places.map(showPlace));
+      return;
     }
-    const own = this.#folder.record.founders ?? founders;
-    if (!answers.some((each) => replaces(each.founders ?? [], own)) && !this.#folder.isReplaced) return;
     await this.#host.listen();
     this.#announcements?.lose();
     this.#tell(

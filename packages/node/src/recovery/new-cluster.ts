@@ -18,10 +18,12 @@ import { keepsMemberships } from "../backup/memberships.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
+import { lineageOf } from "../peers/peer-state.ts";
+import { askAll } from "../peers/questions.ts";
 import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
 import { formerAddresses, nodeAt } from "./former-nodes.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
-import { foldersOf, keysOf, settingsOf, type Target } from "./target.ts";
+import { foldersOf, keysOf, settingsOf, type PeerTarget, type Target } from "./target.ts";
 
 export interface NewClusterOptions {
   /** Further addresses of old nodes. The new cluster stops nodes that reappear there. */
@@ -61,6 +63,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   const former = formerAddresses(known);
   const latest = Math.max(latestGeneration, ...old.map((each) => each.generation));
   yield* requireStopped(target, cluster, former, mayReplaceRunning ? latest : undefined);
+  if (isPeer && !mayReplaceRunning) yield* requireNoOtherCluster(target, cluster);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
@@ -136,6 +139,20 @@ const requireStopped = Effect.fnUntraced(function* (
     replaceable === undefined
       ? `the old cluster still runs ${running.join(" and ")}; stop all its nodes first, because they may have newer writes`
       : `the cluster was already recovered without this folder, and runs ${running.join(" and ")}; join it, or stop it first if its writes may be lost`;
+  return yield* new ConfigurationError({ message });
+});
+
+/** Peers that restart with empty disks form a new cluster. They would never leave it, and two clusters would serve the clients. */
+const requireNoOtherCluster = Effect.fnUntraced(function* (target: { readonly peer: PeerTarget }, cluster: string) {
+  const { data, peers = [] } = target.peer;
+  const tls = yield* attempt(data, () => keysOf(target));
+  const asked = yield* Effect.promise(() => askAll(peers, tls, { isSettled: true }));
+  const others = asked.filter(
+    ({ answer }) =>
+      typeof answer !== "string" && answer.founders !== undefined && lineageOf(answer.founders).cluster !== cluster,
+  );
+  if (others.length === 0) return;
+  const message = `another cluster runs at ${others.map(({ place }) => showPlace(place)).join(" and ")}, whose peers would not join this one; stop them, and empty their data folders`;
   return yield* new ConfigurationError({ message });
 });
 

@@ -54,7 +54,7 @@ export async function verify(archive: Archive, options: VerifyOptions = {}): Pro
   const isEqual = 2 * nodes.length > reports.length;
   if (digest === undefined) {
     problems.push(
-      "the backup has no digest of this state yet; the cluster records one every 10 seconds, or less often for a large state, so try again",
+      "the backup has no digest of this state yet; the cluster records one every 10 seconds, or less often for a large state, so try again; if the cluster is gone, the backup can be restored without a digest",
     );
   } else if (!isEqual) {
     const others = reports.flatMap(([node, each]) => (each === digest ? [] : node)).join(" and ");
