@@ -1,4 +1,4 @@
-import { leaderAccess, nodeOf } from "@synod/protocol";
+import { addressOf, leaderAccess, nodeOf } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { Target } from "../src/session/target.ts";
 import { nodesOf, ScriptedCluster, ticketOf } from "./scripted-cluster.ts";
@@ -117,6 +117,18 @@ test("silence counts against the learner that was asked, even if the client has 
   target.unanswered(1010, asked);
   target.follow(1, 1011);
   expect([asked === 1, target.learner]).toEqual([false, 1]);
+});
+
+test.for([2, 3])("after the leader's node has failed, the third attempt reaches the new leader %d", (leader) => {
+  for (const draw of [0, 0.99]) {
+    const target = new Target(leaderAccess([1, 2, 3]), () => draw);
+    target.unanswered(250, 1, 1);
+    // The election is not over yet.
+    target.follow(1, 250);
+    target.unanswered(750, target.learner, 2);
+    if (target.proposer !== addressOf("proposer", leader)) target.follow(leader, 750);
+    expect([target.proposer, target.learner]).toEqual([addressOf("proposer", leader), leader]);
+  }
 });
 
 test("reads of any age leave a named replica that has halted", () => {

@@ -122,9 +122,9 @@ export class Target {
   }
 
   /**
-   * There was no answer, so the proposer, the learner or the path to them may have failed. The next proposer and a
-   * random other learner are used. If both followed a fixed order, redirects could prevent that the two working ones
-   * are ever used together.
+   * There was no answer, so the proposer, the learner or the path to them may have failed. The next proposer is used.
+   * Usually a whole node has failed, so the first repetitions use the learner beside that proposer. Later ones use a random
+   * learner, because with a fixed order, redirects could prevent that the two working ones are ever used together.
    *
    * @param asked the node whose learner should have answered. The client may have returned to another one since
    * @param times how often this request got no answer
@@ -137,7 +137,7 @@ export class Target {
     this.proposer = addressOf("proposer", next);
     // If one of two nodes has failed, both roles must be on the other. Only if that fails on each node twice, the roles are mixed.
     if (nodes.length === 2) this.#learnerNode = times % 6 < 4 ? next : nodeAfter(nodes, next);
-    else this.#learnerNode = this.#anyBut(this.#learnerNode);
+    else this.#learnerNode = this.followsLeader && times <= 2 ? next : this.#anyBut(this.#learnerNode);
   }
 
   /** Stops asking the learner of this node for a while. */
@@ -181,7 +181,9 @@ export class Target {
     if (!this.#access.nodes.includes(leader)) return;
     this.proposer = addressOf("proposer", leader);
     const isDistrusted = this.#distrusted?.node === leader && now < this.#distrusted.until;
-    this.#learnerNode = isDistrusted ? this.#anyBut(leader) : leader;
+    if (!isDistrusted) this.#learnerNode = leader;
+    // A random one could be on the node whose failure has caused the redirect.
+    else if (this.#learnerNode === leader) this.#learnerNode = this.#anyBut(leader);
   }
 
   #distrust(node: number, now: number): void {
