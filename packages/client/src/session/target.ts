@@ -183,7 +183,7 @@ export class Target {
     const isDistrusted = this.#distrusted?.node === leader && now < this.#distrusted.until;
     if (!isDistrusted) this.#learnerNode = leader;
     // A random one could be on the node whose failure has caused the redirect.
-    else if (this.#learnerNode === leader) this.#learnerNode = this.#anyBut(leader);
+    else if (this.#learnerNode === leader || !this.followsLeader) this.#learnerNode = this.#anyBut(leader);
   }
 
   #distrust(node: number, now: number): void {
