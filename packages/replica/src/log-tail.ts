@@ -91,7 +91,10 @@ export class LogTail {
       spare = this.#chunks.shift()?.writer;
       this.#sizeBytes -= spare?.memory.length ?? 0;
     }
-    const writer = spare !== undefined && spare.memory.length >= needed ? spare : new ByteWriter(needed);
+    // The chunk of a large value could exceed the limit when it is filled with small ones.
+    const fits = (length: number): boolean =>
+      length >= needed && this.#sizeBytes + length <= Math.max(needed, this.#maxBytes);
+    const writer = spare !== undefined && fits(spare.memory.length) ? spare : new ByteWriter(needed);
     writer.clear();
     this.#chunks.push({ first: slot, writer });
     this.#sizeBytes += writer.memory.length;

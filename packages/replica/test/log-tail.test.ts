@@ -22,7 +22,7 @@ test("it returns the newest values without a gap, and keeps no more than its lim
     expect(tail.read(lengths.length, 0)).toBeUndefined();
     expect(tail.read(after, bytes.length + 1)).toBeUndefined();
   });
-  fc.assert(property, { numRuns: 40 });
+  fc.assert(property, { numRuns: 40, examples: [[[1_500_000, 300_000, 300_000, 300_000, 300_000, 0], 0]] });
 });
 
 test("after a snapshot it begins anew", () => {
