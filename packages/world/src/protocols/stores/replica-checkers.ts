@@ -136,6 +136,8 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
         const number = this.#unordered?.numberOf(node, slot) ?? slot;
         this.delivery.applies(node, slot);
         this.#store?.leases.applies(node, slot);
+        // The failure of the machine is reported next, and explains why the rest of the slot has not run.
+        if (replica.halted?.method === "apply") return;
         this.#once.applied(node, number, applied);
         this.#replicas.answers(node, number, applied);
       },
