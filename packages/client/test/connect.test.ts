@@ -3,8 +3,10 @@
  */
 import { leaderAccess } from "@synod/protocol";
 import { endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/network";
+import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Closed, connect, Unreachable } from "../src/index.ts";
+import type { LocalNode } from "../src/remote/local-node.ts";
 import { ClientNetwork } from "../src/remote/network.ts";
 
 /** A node that accepts every client and then stays silent. Returns its address. */
@@ -61,6 +63,20 @@ test("a user's client changes to the recovered cluster, and that of a peer stays
   expect([...ofPeer.endpoints]).toEqual([endpointOfNode(1)]);
   const direct = { ...settings, endpoints: recovered.endpoints, generation: 0, deadlineMs: 1000 };
   await expect(ClientNetwork.open(direct)).rejects.toBeInstanceOf(Unreachable);
+});
+
+test("a client in the thread of an old node does not change to the recovered cluster", async () => {
+  const recovered = await newNode("multi", { generation: 306 }, 2);
+  const { node, endpoints } = await newNode("multi", { nodes: { 2: recovered.endpoints[0] } });
+  const openPort = () => {
+    const { port1, port2 } = new MessageChannel();
+    node.accept(port2);
+    return port1;
+  };
+  const local = { node: 1, openPort } as LocalNode;
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000, local });
+  onTestFinished(() => network.close());
+  expect([...network.endpoints]).toEqual([endpointOfNode(1)]);
 });
 
 test("a client has few requests under way over a network, so that each contains more calls", async () => {

@@ -131,6 +131,15 @@ test.for([2, 3])("after the leader's node has failed, the third attempt reaches 
   }
 });
 
+test("a client finds the only learner that works, even if each attempt is redirected to the leader", () => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom());
+  for (let times = 1; times <= 20 && target.learner !== 3; times++) {
+    target.unanswered(500 * times, target.learner, times);
+    target.follow(1, 500 * times);
+  }
+  expect(target.learner).toBe(3);
+});
+
 test("reads of any age leave a named replica that has halted", () => {
   const target = new Target(leaderAccess([1, 2, 3]), newRandom(), undefined, 2);
   target.avoid(2, 0);

@@ -1,11 +1,11 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
 import { readGeneration } from "@synod/actors";
-import { addressOf, unchanged } from "@synod/protocol";
+import { addressOf, leaderAccess, unchanged } from "@synod/protocol";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeDue } from "@synod/replica/internal";
 import { FileLog } from "@synod/storage";
 import { encodePut } from "@synod/store";
-import { freePorts } from "@synod/transports/network";
+import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/network";
 import { ByteWriter, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -14,6 +14,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
+import { withCluster } from "../src/peers/peer-node.ts";
 import { lineageOf, replaces } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
@@ -171,6 +172,28 @@ test("copies of a recovered folder begin different generations, and each replace
     return lineageOf(founders).generation;
   });
   expect(new Set(generations).size).toBeGreaterThan(1);
+});
+
+test("a peer still knows after a restart that its data was set aside", () => {
+  const data = newFolder();
+  new PeerFolder(data).setAside();
+  expect(new PeerFolder(data).record).toMatchObject({ hasOldData: true, isSetAside: true });
+});
+
+test("the client of an old peer does not follow the addresses of its node into the recovered cluster", async () => {
+  const start = async (node: number, generation: number, nodes = {}) => {
+    const about = { cluster, protocol: "multi", access: leaderAccess([node]), generation, nodes };
+    const gate = { introduce: () => ({}), admit: () => ({ about }), recognise: () => undefined };
+    const transport = new NetworkTransport({ endpoint: endpointOfNode(node), instance: "first", tls: undefined, gate });
+    onTestFinished(() => transport.close());
+    return transport.listen(place);
+  };
+  const recovered = await start(1, 306, { 7: `127.0.0.1:${(await freePorts(1))[0]}` });
+  const old = await start(4, 0, { 2: showPlace(recovered) });
+  const known = await withCluster([{ name: "a", token: "t" }], [old], undefined, async ({ nodes }) => [
+    ...nodes.keys(),
+  ]);
+  expect(known).toEqual([2]);
 });
 
 test("a restored peer is refused while the other peers run a cluster that they have formed since", async () => {

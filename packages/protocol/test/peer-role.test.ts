@@ -109,11 +109,11 @@ describe("a peer without a node beside a cluster", () => {
       waits("a has data"),
     ],
     "does not advise a recovery from data that a recovery has replaced": [
-      roundOf(fresh("c1", { hasOldData: true, isReplaced: true }), [fresh("b1")]),
+      roundOf(fresh("c1", { hasOldData: true, isSetAside: true }), [fresh("b1")]),
       waits("it reaches no member of the new one"),
     ],
     "does not name replaced data as a survivor": [
-      roundOf(fresh("c1"), [member("a0", 1), fresh("b1", { hasOldData: true, isReplaced: true })]),
+      roundOf(fresh("c1"), [member("a0", 1), fresh("b1", { hasOldData: true, isSetAside: true })]),
       waits("of which a has data"),
     ],
     "counts two copies of a folder as one member": [

@@ -88,7 +88,7 @@ export class PeerFolder {
   /** Leaves the cluster, and keeps its data for good. Returns where that is. */
   setAside(): string | undefined {
     const { name, address } = this.record;
-    const record = { token: randomUUID(), hasOldData: true, isReplaced: true, name, address };
+    const record = { token: randomUUID(), hasOldData: true, isSetAside: true, name, address };
     writeRecord(beginSwap(this.#path), record);
     this.record = record;
     return commitSwap(this.#path);

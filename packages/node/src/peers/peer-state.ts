@@ -31,10 +31,10 @@ function isFounder(value: unknown): value is Founder {
 }
 
 export function recordOf(said: unknown): PeerRecord | undefined {
-  const { token, founders, node, hasOldData, isReplaced } = Object(said);
+  const { token, founders, node, hasOldData, isSetAside } = Object(said);
   if (!isText(token)) return undefined;
   if (founders === undefined && node === undefined)
-    return { token, hasOldData: hasOldData === true, ...(isReplaced === true && { isReplaced }) };
+    return { token, hasOldData: hasOldData === true, ...(isSetAside === true && { isSetAside }) };
   return isListOf(founders, isFounder) && isCount(node) ? { token, founders, node } : undefined;
 }
 

@@ -36,7 +36,7 @@ export interface PeerRecord {
   /** Whether the folder has data of a cluster that is not known any more, because the record was damaged. */
   readonly hasOldData?: boolean | undefined;
   /** Whether its old data was set aside instead, because the cluster was recovered without this peer. */
-  readonly isReplaced?: boolean | undefined;
+  readonly isSetAside?: boolean | undefined;
 }
 
 /** What a running node knows about its cluster. */

@@ -83,7 +83,7 @@ export class PeerRole {
       seen.find((each) => isLateFounder(round, each))?.founders;
     if (isNew && begun !== undefined) return { kind: "found", founders: begun, node: placeOf(own, begun) };
     const cluster = seen.find(({ members, view }) => 2 * members.length > view.members.length);
-    if (own.isReplaced === true && clusters.length === 0)
+    if (own.isSetAside === true && clusters.length === 0)
       return wait(
         `the cluster was recovered without it, and it reaches no member of the new one; ${this.#rules.isAnnounced === true ? "announce it there with `etcdctl member add`" : "start them, or add their addresses to its list of peers"}`,
       );
@@ -164,7 +164,7 @@ function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boole
 
 function noMajority({ answers }: Round, cluster: Seen | undefined): string {
   const survivors = answers
-    .filter(({ founders, hasOldData, isReplaced }) => founders !== undefined || (hasOldData && isReplaced !== true))
+    .filter(({ founders, hasOldData, isSetAside }) => founders !== undefined || (hasOldData && isSetAside !== true))
     .map(({ name }) => name);
   const running =
     cluster === undefined
