@@ -223,9 +223,8 @@ export class StoredEntries implements Keys {
   ): number {
     const number = this.#arena.add(wordsFor(keyEnd - keyStart + valueEnd - valueStart));
     this.sizeBytes += entryBytes + keyEnd - keyStart + valueEnd - valueStart;
-    const version = this.#present(number);
-    version.chunk.words.fill(0, version.word + stampAt, version.word + startWords);
-    writeKey(version, bytes, keyStart, keyEnd);
+    const version = beginVersion(this.#arena.chunks, this.#arena.place(number), bytes, keyStart, keyEnd);
+    for (let word = stampAt; word < startWords; word++) version.chunk.words[version.word + word] = 0;
     writeValue(version, 0, value, valueStart, valueEnd);
     return number;
   }
@@ -311,8 +310,7 @@ export class StoredEntries implements Keys {
   /** Stores a version that was never an entry here. */
   keepVersion(mark: number, { bytes, keyBytes, stamp }: VersionElsewhere): number {
     const place = this.#arena.addLasting(mark, wordsFor(bytes.length));
-    const version = versionAt(this.#arena.chunks, place);
-    writeKey(version, bytes, 0, keyBytes);
+    const version = beginVersion(this.#arena.chunks, place, bytes, 0, keyBytes);
     writeValue(version, 0, bytes, keyBytes, bytes.length);
     writeStamp(version, stamp);
     return place;
@@ -419,12 +417,15 @@ function roomOf({ chunk, word }: Version): number {
   return word < chunk.captured ? 0 : (chunk.words[word + 1] ?? 0);
 }
 
-function writeKey(version: Version, bytes: Uint8Array, start: number, end: number): void {
-  const { chunk, word, key } = version;
-  version.keyBytes = end - start;
-  version.value = key + version.keyBytes;
-  chunk.words[word + headWords] = version.keyBytes;
-  copyBytes(bytes, start, end, chunk.bytes, key);
+/** Turns a new piece, which may contain any bytes, into a version with this key and an empty value. */
+function beginVersion(chunks: Chunks, place: number, bytes: Uint8Array, start: number, end: number): Version {
+  const { words } = chunks[place >>> placeBits] ?? noChunk;
+  const at = (place & wordMask) + headWords;
+  words[at] = end - start;
+  words[at + 1] = 0;
+  const version = versionAt(chunks, place);
+  copyBytes(bytes, start, end, version.chunk.bytes, version.key);
+  return version;
 }
 
 /** Writes the value after its first `kept` bytes. */
