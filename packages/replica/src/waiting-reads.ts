@@ -53,6 +53,7 @@ export class WaitingReads {
 
   /** Removes and returns a read if it waits. */
   take(read: Pick<WaitingRead, "client" | "sequence">): WaitingRead | undefined {
+    if (this.size === 0) return undefined;
     const name = nameOf(read);
     const waiting = this.#reads.get(name);
     if (waiting === undefined) return undefined;

@@ -25,12 +25,19 @@ export function replicaPages(replica: LocalReplica, ask: ReadPage): ReadPage {
   };
 }
 
-function readNow(replica: LocalReplica, request: PageRequest): RangePage | undefined {
-  const query = new ByteWriter();
+const query = new ByteWriter();
+
+/**
+ * A page of the replica's present state; undefined if the replica gives none.
+ *
+ * @param read by default, the records are valid only until the next query of the replica
+ */
+export function readNow(replica: LocalReplica, request: PageRequest, read = viewRangePage): RangePage | undefined {
+  query.clear();
   encodeRange(query, request);
   const reply = replica.query(query.view());
   try {
-    return reply && viewRangePage(new ByteReader(reply));
+    return reply && read(new ByteReader(reply));
   } catch (failure) {
     // The session reports the refusal, unless this replica is only behind.
     if (failure instanceof StoreError) return undefined;

@@ -14,9 +14,9 @@ export interface Peer {
 const known = new WeakMap<Socket, Peer>();
 
 export function peerOf(socket: Socket): Peer {
-  const found = known.get(socket) ?? readPeer(socket as Partial<TLSSocket>);
-  known.set(socket, found);
-  return found;
+  let peer = known.get(socket);
+  if (peer === undefined) known.set(socket, (peer = readPeer(socket as Partial<TLSSocket>)));
+  return peer;
 }
 
 function readPeer(socket: Partial<TLSSocket>): Peer {
