@@ -49,12 +49,16 @@ export class AnnouncedMembers implements Membership {
   }
 
   async add(peerUrls: readonly string[], needsPromotion: boolean): Promise<string> {
-    const learners = (await this.members(true)).filter(({ isLearner }) => isLearner);
+    const learners = await this.#learners();
     const isAgain = learners.some((each) => each.peerUrls.some((url) => peerUrls.includes(url)));
     if (needsPromotion && !isAgain && learners.length >= this.#maxLearners) throw etcdError("tooManyLearners");
     const id = await this.#log.announce({ ...this.#ofCluster, peerUrls, needsPromotion }, changing);
     if (id === "taken") throw etcdError("peerUrlsExist");
-    return String(id);
+    // Other nodes may have announced learners meanwhile. The first ones stay.
+    const earlier = needsPromotion ? (await this.#learners()).filter(({ key }) => Number(key) < id) : undefined;
+    if (earlier === undefined || earlier.length < this.#maxLearners) return String(id);
+    await this.#log.withdraw({ ...this.#ofCluster, id }, changing);
+    throw etcdError("tooManyLearners");
   }
 
   async update({ key }: MemberView, peerUrls: readonly string[]): Promise<void> {
@@ -78,9 +82,13 @@ export class AnnouncedMembers implements Membership {
     const remaining = voters.filter((each) => each !== node);
     const running = remaining.filter((each) => roles.some((role) => role.node === each && role.running));
     if (2 * running.length <= remaining.length) throw etcdError("notEnoughStarted");
+    // This comes first, because the leader may still refuse it. If only the withdrawal fails, the member heals and stays.
+    if (voters.includes(node)) await this.#cluster.remove(node, changing);
     const result = await this.#log.withdraw({ ...this.#ofCluster, id: Number(key) }, changing);
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
-    // The peers would do this, too, but the caller may stop the member as soon as it has the answer.
-    if (voters.includes(node)) await this.#cluster.remove(node, changing);
+  }
+
+  async #learners(): Promise<readonly SeenMember[]> {
+    return (await this.members(true)).filter(({ isLearner }) => isLearner);
   }
 }
