@@ -1,5 +1,6 @@
 /** A backup in a bucket of an S3-compatible server. Only the given endpoint is ever contacted. */
 import { errorCode, errorMessage } from "@synod/storage";
+import { setTimeout } from "node:timers/promises";
 import type { S3mini } from "s3mini";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { BackupError } from "./backup-error.ts";
@@ -8,6 +9,11 @@ import type { Target } from "./target.ts";
 export const credentialVariables = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] as const;
 /** The limit for one request, which carries about 8 MiB at most. */
 const timeoutMs = 30_000;
+/** The pauses before a failed read is repeated. A restore reads thousands of files, so some requests fail even on a good server. */
+const pausesMs = [100, 400, 1600];
+/** With other characters, it depends on the server whether signatures and lists work. */
+const plainPrefix = /^[\w./-]*$/;
+const usePlainPrefix = "use only letters, digits and - _ . / in the prefix";
 
 interface Bucket {
   readonly name: string;
@@ -52,15 +58,17 @@ class S3Target implements Target {
 
   list(folder: string): Promise<readonly string[]> {
     return this.#ask(folder === "" ? "" : `${folder}/`, "read", async (prefix) => {
-      const objects = await this.#client.listObjects("/", prefix, undefined, { delimiter: "/" });
+      const objects = await repeated(() => this.#client.listObjects("/", prefix, undefined, { delimiter: "/" }));
       if (objects === null) throw new Error("there is no such bucket; create it first");
+      const other = objects.find(({ Key }) => !Key.startsWith(prefix));
+      if (other !== undefined) throw new Error(`the server lists it as ${other.Key}; ${usePlainPrefix}`);
       return objects.map(({ Key }) => Key.slice(prefix.length).replace(/\/$/, "")).filter((name) => name !== "");
     });
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
     return this.#ask(name, "read", async (key) => {
-      const bytes = await this.#client.getObjectArrayBuffer(key);
+      const bytes = await repeated(() => this.#client.getObjectArrayBuffer(key));
       return bytes === null ? undefined : new Uint8Array(bytes);
     });
   }
@@ -91,9 +99,27 @@ class S3Target implements Target {
     const { status, cause, name } = Object(failure);
     const { origin } = this.#client.endpoint;
     if (name === "TimeoutError") return `${origin} has not answered within ${timeoutMs / 1000} s`;
-    if (status === 403) return `${errorMessage(failure)}; check ${credentialVariables.join(", ")} and the region`;
+    const orPrefix = plainPrefix.test(this.#bucket.prefix) ? "" : `, and ${usePlainPrefix}`;
+    if (status === 403)
+      return `${errorMessage(failure)}; check ${credentialVariables.join(", ")} and the region${orPrefix}`;
     if (status === 301) return `${errorMessage(failure)}; check the endpoint and the region`;
     if (status !== undefined || !(cause instanceof Error)) return errorMessage(failure);
-    return `${origin} cannot be reached: ${errorCode(cause) ?? errorCode(failure) ?? cause.message}`;
+    const code = errorCode(cause) ?? errorCode(failure) ?? cause.message;
+    return code === "UND_ERR_SOCKET" ? `${origin} has closed the connection` : `${origin} cannot be reached: ${code}`;
   }
+}
+
+/** Repeats a request after an error of the server or of the connection, but not after a timeout. */
+async function repeated<Result>(request: () => Promise<Result>): Promise<Result> {
+  for (const pauseMs of pausesMs) {
+    try {
+      return await request();
+    } catch (failure) {
+      const { status, cause } = Object(failure);
+      const mayPass = status === undefined ? cause instanceof Error : status === 429 || status >= 500;
+      if (!mayPass) throw failure;
+      await setTimeout(pauseMs);
+    }
+  }
+  return request();
 }

@@ -1,0 +1,40 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { openTarget } from "../src/backup/continuous/open.ts";
+
+const fails = (status) => (response) => response.writeHead(status).end();
+const isCut = (response) => response.writeHead(200, { "content-length": 9 }).write("half", () => response.destroy());
+const gives = (text) => (response) => response.end(text);
+const lists = (key) => gives(`<ListBucketResult><Contents><Key>${key}</Key></Contents></ListBucketResult>`);
+
+/** A bucket whose server gives these answers, one for each request. */
+async function bucket(prefix, ...answers) {
+  const server = createServer((_, response) => answers.shift()(response)).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  vi.stubEnv("AWS_ACCESS_KEY_ID", "user");
+  vi.stubEnv("AWS_SECRET_ACCESS_KEY", "secret");
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    server.close().closeAllConnections();
+  });
+  return openTarget({ target: `s3://backups/${prefix}`, endpoint: `http://127.0.0.1:${server.address().port}` });
+}
+
+test("a read and a list are repeated after an error of the server or of the connection", async () => {
+  const target = await bucket("one", fails(503), isCut, gives("contents"), fails(500), lists("one/file"));
+  expect(await target.read("file")).toEqual(new TextEncoder().encode("contents"));
+  expect(await target.list("")).toEqual(["file"]);
+});
+
+test("a read fails with the reason of its fourth attempt, and at once if it is refused", async () => {
+  const target = await bucket("one", fails(503), fails(429), fails(500), isCut, fails(403));
+  await expect(target.read("file")).rejects.toThrow("has closed the connection");
+  await expect(target.read("file")).rejects.toThrow(/403.*and the region$/);
+});
+
+test("errors name the prefix if it has characters with which servers fail", async () => {
+  const target = await bucket(`bob's "a"`, fails(403), lists("bob's &#34;a&#34;/file"));
+  await expect(target.list("")).rejects.toThrow(/403.*use only letters/);
+  await expect(target.list("")).rejects.toThrow(/the server lists it as .*use only letters/);
+});
