@@ -3,7 +3,7 @@ import { encodeCompact, encodePut, encodeRange, newStore, readRangePage, Replica
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { answerTo, promiseOf } from "../src/base/routine.ts";
-import { replicaPages } from "../src/key-value/replica-pages.ts";
+import { readAtOnce, replicaPages } from "../src/key-value/replica-pages.ts";
 import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
 
 const keys = ["a", "b", "c", "d", "e"];
@@ -51,7 +51,8 @@ function listed() {
     return seen;
   }
   for (const key of keys) put(key, "1");
-  return { state, put, apply, list };
+  const read = (request) => readAtOnce({ query }, request);
+  return { state, put, apply, list, read };
 }
 
 test("all pages come from the replica, as of one revision, although keys change and are compacted meanwhile", async () => {
@@ -63,6 +64,22 @@ test("all pages come from the replica, as of one revision, although keys change 
   };
   expect(await list()).toEqual(["a1", "b1", "c1", "d1", "e1"]);
   expect(state.askedPages).toBe(0);
+});
+
+test("a key is read at once, and the next query does not overwrite its value", async () => {
+  const { put, read } = listed();
+  put("b", "2");
+  const pages = await Promise.all(["a", "b"].map((key) => read({ key: Buffer.from(key) })));
+  expect(pages.map(({ records: [{ key, value }] }) => `${Buffer.from([...key, value.at(-1)])}`)).toEqual(["a1", "b2"]);
+});
+
+test("a range, a revision that the replica lacks, and a state in doubt are not read at once", async () => {
+  const { state, read } = listed();
+  const key = Buffer.from("a");
+  expect([read({ key, end: Buffer.from("z") }), read({ key, revision: 100 })]).toEqual([undefined, undefined]);
+  await expect(read({ key, revision: -1 })).rejects.toThrow(RangeError);
+  state.isLocalTrusted = false;
+  expect(read({ key })).toBeUndefined();
 });
 
 test("a replica that is behind does not answer", async () => {

@@ -2,7 +2,7 @@
  * Reads the pages of a range straight from the replica in the client's own thread. A reply through the session would be a copy, and
  * the garbage of a few long lists makes V8 collect the whole heap.
  */
-import { encodeRange, StoreError, type PageRequest, type RangePage } from "@synod/machines";
+import { encodeRange, readRangePage, StoreError, type PageRequest, type RangePage } from "@synod/machines";
 import { viewRangePage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { LocalReplica } from "../session/connection.ts";
@@ -25,14 +25,19 @@ export function replicaPages(replica: LocalReplica, ask: ReadPage): ReadPage {
   };
 }
 
+/** Reads one key from the replica's present state, however old that is. Undefined for a range, and if the replica gives no answer. */
+export function readAtOnce(replica: LocalReplica, request: PageRequest): Promise<RangePage> | undefined {
+  try {
+    const page = request.end === undefined ? readNow(replica, request, readRangePage) : undefined;
+    return page && Promise.resolve(page);
+  } catch (failure) {
+    return Promise.reject(failure);
+  }
+}
+
 const query = new ByteWriter();
 
-/**
- * A page of the replica's present state; undefined if the replica gives none.
- *
- * @param read by default, the records are valid only until the next query of the replica
- */
-export function readNow(replica: LocalReplica, request: PageRequest, read = viewRangePage): RangePage | undefined {
+function readNow(replica: LocalReplica, request: PageRequest, read = viewRangePage): RangePage | undefined {
   query.clear();
   encodeRange(query, request);
   const reply = replica.query(query.view());

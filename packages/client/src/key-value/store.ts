@@ -40,7 +40,7 @@ import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { isForwarded, pageTakerOf } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
-import { onlyRevision, readNow, replicaPages } from "./replica-pages.ts";
+import { onlyRevision, readAtOnce, replicaPages } from "./replica-pages.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
@@ -100,9 +100,8 @@ export class StoreClient {
     const isComplete = isForwarded(options) && query.prefix === undefined && this.#connection.hasRevisions;
     if (!isComplete) return this.#checkedRange(query, options);
     const { localReplica } = this.#connection;
-    const needsNoWait = localReplica !== undefined && query.staleMs === Infinity && query.end === undefined;
-    const present = needsNoWait ? readNow(localReplica, query as RangeRequest, readRangePage) : undefined;
-    if (present !== undefined) return Promise.resolve(present);
+    const present = query.staleMs === Infinity && localReplica && readAtOnce(localReplica, query as RangeRequest);
+    if (present) return present;
     const asked = query.staleMs === undefined ? options : { ...options, staleMs: query.staleMs };
     return this.earlier.run((attempt) => this.#range(query as RangeRequest, attempt), asked, "revisions");
   }
