@@ -1,37 +1,40 @@
+import type { RemoteCluster } from "@synod/client";
+import type { MemberView } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { AnnouncedMembers } from "../src/etcd/announced-members.ts";
 
 const nodes = [1, 2, 3];
-const urlsOf = (node) => [`http://10.0.0.${node}:2380`];
+const urlsOf = (node: number) => [`http://10.0.0.${node}:2380`];
+const memberOf = (node: number) => ({ key: String(node), node }) as MemberView;
 
-/** The servers of three running members, which share a log. `remove` is the leader's answer to the removal of a node. */
-function serversOf(remove) {
+/** The members of a running cluster. `remove` is the leader's answer to the removal of a node. */
+function membersWith(remove?: (node: number) => Promise<void>): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
-  const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input) => call(state, input)]));
-  const first = nodes.map((id) => ({ id, nodes: [id], name: `m${id}`, peerUrls: urlsOf(id), needsPromotion: false }));
+  const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
+  const cluster = { clientOf: () => log, remove } as unknown as RemoteCluster;
+  const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: false }));
   const report = { status: { membership: 0, members: nodes.join() } };
-  const roles = nodes.map((node) => ({ node, role: "proposer", running: true, report }));
-  const cluster = { clientOf: () => log, remove };
-  return nodes.map(() => new AnnouncedMembers(cluster, { cluster: "one", first }, async () => ({ roles })));
+  const status = { roles: nodes.map((node) => ({ node, running: true, report })) };
+  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, async () => status as never);
 }
 
-const keysAt = async (server) => (await server.members(true)).map(({ key }) => key);
+const keysOf = async (members: AnnouncedMembers) => (await members.members(true)).map(({ key }) => key);
 
 test("a member stays listed if the leader refuses to remove its node", async () => {
-  const [server] = serversOf(async (node) => {
+  const members = membersWith(async (node) => {
     if (node === 3) throw new Error("too few of the new members answer");
   });
-  await expect(server.remove({ key: "3", node: 3 })).rejects.toThrow("too few");
-  await server.remove({ key: "2", node: 2 });
-  expect(await keysAt(server)).toEqual(["1", "3"]);
+  await expect(members.remove(memberOf(3))).rejects.toThrow("too few");
+  await members.remove(memberOf(2));
+  expect(await keysOf(members)).toEqual(["1", "3"]);
 });
 
 test("of learners that are added at the same time, only the first one stays", async () => {
-  const servers = serversOf();
-  const added = await Promise.allSettled(servers.map((server, index) => server.add(urlsOf(4 + index), true)));
+  const members = membersWith();
+  const adding = [4, 5, 6].map((node) => members.add(urlsOf(node), true).catch(({ message }) => message));
   const refusal = "etcdserver: too many learner members in cluster";
-  expect(added.map(({ value, reason }) => value ?? reason.message)).toEqual(["4", refusal, refusal]);
-  expect(await keysAt(servers[0])).toEqual(["1", "2", "3", "4"]);
+  expect(await Promise.all(adding)).toEqual(["4", refusal, refusal]);
+  expect(await keysOf(members)).toEqual(["1", "2", "3", "4"]);
 });

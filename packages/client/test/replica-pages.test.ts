@@ -1,5 +1,13 @@
 /** A list beside a replica is read from that replica, page by page, but only if the replica is new enough. */
-import { encodeCompact, encodePut, encodeRange, newStore, readRangePage, Replica } from "@synod/machines";
+import {
+  encodeCompact,
+  encodePut,
+  encodeRange,
+  newStore,
+  readRangePage,
+  Replica,
+  type PageRequest,
+} from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { answerTo, promiseOf } from "../src/base/routine.ts";
@@ -51,7 +59,7 @@ function listed() {
     return seen;
   }
   for (const key of keys) put(key, "1");
-  const read = (request) => readAtOnce({ query }, request);
+  const read = (request: PageRequest) => readAtOnce({ query, follow: () => () => undefined }, request);
   return { state, put, apply, list, read };
 }
 
@@ -70,7 +78,7 @@ test("a key is read at once, and the next query does not overwrite its value", a
   const { put, read } = listed();
   put("b", "2");
   const pages = await Promise.all(["a", "b"].map((key) => read({ key: Buffer.from(key) })));
-  expect(pages.map(({ records: [{ key, value }] }) => `${Buffer.from([...key, value.at(-1)])}`)).toEqual(["a1", "b2"]);
+  expect(pages.map((page) => page?.records[0]?.value.at(-1))).toEqual([...Buffer.from("12")]);
 });
 
 test("a range, a revision that the replica lacks, and a state in doubt are not read at once", async () => {

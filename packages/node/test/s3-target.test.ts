@@ -1,16 +1,20 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { openTarget } from "../src/backup/continuous/open.ts";
 
-const fails = (status) => (response) => response.writeHead(status).end();
-const isCut = (response) => response.writeHead(200, { "content-length": 9 }).write("half", () => response.destroy());
-const gives = (text) => (response) => response.end(text);
-const lists = (key) => gives(`<ListBucketResult><Contents><Key>${key}</Key></Contents></ListBucketResult>`);
+type Answer = (response: ServerResponse) => unknown;
+
+const fails = (status: number) => (response: ServerResponse) => response.writeHead(status).end();
+const isCut: Answer = (response) =>
+  response.writeHead(200, { "content-length": 9 }).write("half", () => response.destroy());
+const gives = (text: string) => (response: ServerResponse) => response.end(text);
+const lists = (key: string) => gives(`<ListBucketResult><Contents><Key>${key}</Key></Contents></ListBucketResult>`);
 
 /** A bucket whose server gives these answers, one for each request. */
-async function bucket(prefix, ...answers) {
-  const server = createServer((_, response) => answers.shift()(response)).listen(0, "127.0.0.1");
+async function bucket(prefix: string, ...answers: Answer[]) {
+  const server = createServer((_, response) => answers.shift()?.(response)).listen(0, "127.0.0.1");
   await once(server, "listening");
   vi.stubEnv("AWS_ACCESS_KEY_ID", "user");
   vi.stubEnv("AWS_SECRET_ACCESS_KEY", "secret");
@@ -18,7 +22,8 @@ async function bucket(prefix, ...answers) {
     vi.unstubAllEnvs();
     server.close().closeAllConnections();
   });
-  return openTarget({ target: `s3://backups/${prefix}`, endpoint: `http://127.0.0.1:${server.address().port}` });
+  const { port } = server.address() as AddressInfo;
+  return openTarget({ target: `s3://backups/${prefix}`, endpoint: `http://127.0.0.1:${port}` });
 }
 
 test("a read and a list are repeated after an error of the server or of the connection", async () => {
