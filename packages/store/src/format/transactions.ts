@@ -209,10 +209,10 @@ export function readKeyRange(reader: ByteReader): KeyRange {
 /** A number of 64 bits that is not negative. @throws RangeError */
 export function writeNumber(writer: ByteWriter, value: bigint, field: string): void {
   if (value === 0n) return writer.integer(0);
-  if (value < 0n || value >> 64n !== 0n)
+  if (BigInt.asUintN(64, value) !== value)
     throw new RangeError(`${field}: expected an integer of 64 bits from 0, got ${value}`);
-  writer.u32(Number(value & 0xffffffffn));
-  writer.u32(Number(value >> 32n));
+  const at = writer.reserve(8);
+  writer.numbers.setBigUint64(at, value, true);
 }
 
 export function readNumber(reader: ByteReader, field: string): bigint {
@@ -222,7 +222,8 @@ export function readNumber(reader: ByteReader, field: string): bigint {
 
 /** Joins the two halves of a number. */
 export function numberOf(low: number, high: number): bigint {
-  return low === 0 && high === 0 ? 0n : (BigInt(high) << 32n) | BigInt(low);
+  if (high === 0) return low === 0 ? 0n : BigInt(low);
+  return (BigInt(high) << 32n) | BigInt(low);
 }
 
 function readList<Item>(reader: ByteReader, field: string, read: (reader: ByteReader) => Item): Item[] {

@@ -8,7 +8,7 @@ import { readNumber, writeNumber } from "../format/transactions.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
-import type { Lease } from "./leases.ts";
+import { expiryOf, type Lease } from "./leases.ts";
 
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
 export class LeaseCalls {
@@ -23,9 +23,10 @@ export class LeaseCalls {
 
   /** Each lease ends unless it is renewed. */
   *expiries(): Generator<DueCommand, undefined> {
-    for (const { id, ttlSeconds, renewal, expiry } of this.#revisions.leases.each()) {
+    for (const lease of this.#revisions.leases.each()) {
+      const { id, ttlSeconds, renewal } = lease;
       const write = (command: ByteWriter): void => encodeExpire(command, id, renewal);
-      yield { name: expiry, afterMs: 1000 * ttlSeconds, write };
+      yield { name: expiryOf(lease), afterMs: 1000 * ttlSeconds, write };
     }
     return undefined;
   }
@@ -73,7 +74,7 @@ export class LeaseCalls {
     const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
     query.end("lease");
     const lease = this.#lease(id);
-    this.#write(lease, withKeys, reply, recent.ageMs?.(lease.expiry));
+    this.#write(lease, withKeys, reply, recent.ageMs?.(expiryOf(lease)));
   }
 
   /** Answers with the next keys of a lease that has too many for one answer. */

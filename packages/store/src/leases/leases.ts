@@ -8,8 +8,8 @@ export interface Lease {
   readonly ttlSeconds: number;
   /** The unique number of its last renewal, or of its grant. */
   renewal: number;
-  /** Identifies the expiry that is valid unless the lease is renewed. */
-  expiry: string;
+  /** The last result of `expiryOf`, unless the lease was renewed since. */
+  expiry: string | undefined;
   /** The entries of its keys, by number. */
   readonly entries: Set<number>;
 }
@@ -52,7 +52,7 @@ export class Leases {
       id,
       ttlSeconds,
       renewal,
-      expiry: expiryOf(id, renewal),
+      expiry: undefined,
       entries: this.#waiting.get(id) ?? new Set(),
     });
     this.#waiting.delete(id);
@@ -60,7 +60,7 @@ export class Leases {
 
   renew(lease: Lease): void {
     lease.renewal = this.renewals += 1;
-    lease.expiry = expiryOf(lease.id, lease.renewal);
+    lease.expiry = undefined;
   }
 
   delete(id: bigint): void {
@@ -81,6 +81,7 @@ export class Leases {
   }
 }
 
-function expiryOf(id: bigint, renewal: number): string {
-  return `lease ${id}, renewal ${renewal}`;
+/** Identifies the expiry that is valid unless the lease is renewed. */
+export function expiryOf(lease: Lease): string {
+  return (lease.expiry ??= `lease ${lease.id}, renewal ${lease.renewal}`);
 }
