@@ -15,6 +15,7 @@ import { shortageOf, type Shortage } from "../quorum.ts";
 import { isMade } from "../reconfiguration/change.ts";
 import { isFormer, isMembershipValue } from "../reconfiguration/memberships.ts";
 import type { Membership, Memberships, Period } from "../reconfiguration/memberships.ts";
+import type { ChangeRefusal } from "../reconfiguration/messages.ts";
 import type { Value } from "../value.ts";
 import { Audience } from "./audience.ts";
 import { Changing, refusal } from "./changing.ts";
@@ -223,7 +224,7 @@ export class Leadership {
       return void out.send.push({ to: client, message: refusal(sequence, "it changes nothing") });
     }
     if (this.#changing?.isSame(change) === true) return this.#changing.asks(client, sequence);
-    if (isMade(membership, change)) {
+    if (isMade(membership, change) && this.#keepOut(remove, out)) {
       if (!isInForce) this.#begin(new Changing(change, undefined), client, sequence);
       else if (!this.#handover.isOver) this.#handover.awaitedBy({ client, sequence });
       else out.send.push({ to: client, message: { kind: "Reconfigured", sequence, number: membership.number, from } });
@@ -232,6 +233,14 @@ export class Leadership {
     const next = this.mayChange ? this.#roster.changed(membership, change) : "another change is under way";
     if (typeof next === "string") out.send.push({ to: client, message: refusal(sequence, next) });
     else this.#begin(new Changing(change, next), client, sequence);
+  }
+
+  /** A node that is removed while it joins must not become a member afterwards. Returns false if that is proposed already. */
+  #keepOut(node: number, out: Output): boolean {
+    if (node === 0 || this.#changing?.change.add !== node) return true;
+    if (this.#changing.joiner === 0) return false;
+    this.#refuseChange("the node was removed while it joined", out);
+    return true;
   }
 
   acknowledged(node: number, answered: HeartbeatAck, out: Output): void {
@@ -324,8 +333,11 @@ export class Leadership {
   #judgeChange(changing: Changing, out: Output): void {
     const { timing, limits } = this.#configuration;
     const refused = changing.tick(timing, this.window.commitPoint, limits.windowSlots);
-    if (refused === undefined) return;
-    changing.refuse(refused, out);
+    if (refused !== undefined) this.#refuseChange(refused, out);
+  }
+
+  #refuseChange(reason: ChangeRefusal, out: Output): void {
+    this.#changing?.refuse(reason, out);
     this.#changing = undefined;
     this.#govern();
   }

@@ -108,6 +108,7 @@ export const changeRefusals = [
   "too few of the new members have the whole state yet",
   "the successor has not caught up in time",
   "the successor has not begun to lead in time",
+  "the node was removed while it joined",
 ] as const;
 
 export type ChangeRefusal = (typeof changeRefusals)[number];

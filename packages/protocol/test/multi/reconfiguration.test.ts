@@ -20,6 +20,28 @@ test("a joining node gets heartbeats and must answer before the change is propos
   expect(accepts.every((each) => isMembershipValue(each.value))).toBe(true);
 });
 
+test("a node that is removed while it catches up does not become a member", () => {
+  const role = leader();
+  reconfigure(role, 4, 0);
+  const told = reconfigure(role, 0, 4, 2);
+  expect(sentKind(told, "ChangeRefused").map(({ sequence, reason }) => [sequence, changeRefusals[reason]])).toEqual([
+    [1, "the node was removed while it joined"],
+  ]);
+  expect(sentKind(told, "Reconfigured")).toMatchObject([{ sequence: 2 }]);
+  acknowledge(role, 4);
+  flush(role);
+  for (const node of [1, 2, 4]) acknowledge(role, node, 0, 1000);
+  expect(sentKind(flush(role), "Accept")).toEqual([]);
+});
+
+test("the removal of a node must wait if its joining is proposed", () => {
+  const told = reconfigure(replacing(), 0, 4, 2);
+  expect(sentKind(told, "Reconfigured")).toEqual([]);
+  expect(sentKind(told, "ChangeRefused").map(({ reason }) => changeRefusals[reason])).toEqual([
+    "another change is under way",
+  ]);
+});
+
 test("a change is refused if the joining node never answers, or never catches up", () => {
   const role = leader();
   for (let slot = 1; slot <= 9; slot++) {
