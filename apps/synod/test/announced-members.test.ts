@@ -8,16 +8,16 @@ const nodes = [1, 2, 3];
 const urlsOf = (node: number) => [`http://10.0.0.${node}:2380`];
 const memberOf = (node: number) => ({ key: String(node), node }) as MemberView;
 
-/** The members of a running cluster. `remove` is the leader's answer to the removal of a node. */
-function membersWith(remove?: (node: number) => Promise<void>): AnnouncedMembers {
+/** The members of a running cluster, the third of which began as a learner. `remove` is the leader's answer to the removal of a node. */
+function membersWith(remove?: (node: number) => Promise<unknown>, voters = nodes): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
   const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
   const cluster = { clientOf: () => log, remove } as unknown as RemoteCluster;
-  const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: false }));
-  const report = { status: { membership: 0, members: nodes.join() } };
-  const status = { roles: nodes.map((node) => ({ node, running: true, report })) };
-  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, async () => status as never);
+  const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
+  const report = () => ({ status: { membership: 0, members: voters.join() } });
+  const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });
+  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, status as never);
 }
 
 const keysOf = async (members: AnnouncedMembers) => (await members.members(true)).map(({ key }) => key);
@@ -29,6 +29,20 @@ test("a member stays listed if the leader refuses to remove its node", async () 
   await expect(members.remove(memberOf(3))).rejects.toThrow("too few");
   await members.remove(memberOf(2));
   expect(await keysOf(members)).toEqual(["1", "3"]);
+});
+
+test("a promoted member does not become a learner again if its removal is interrupted", async () => {
+  const voters = [...nodes];
+  const members = membersWith(() => Promise.reject(new Error(`node ${voters.pop()} is removed`)), voters);
+  await expect(members.remove(memberOf(3))).rejects.toThrow("node 3 is removed");
+  expect(await members.members(true)).toMatchObject(nodes.map(() => ({ isLearner: false })));
+});
+
+test("the node of a member that does not vote yet is removed, too, because it may be joining", async () => {
+  const removed: number[] = [];
+  const members = membersWith(async (node) => removed.push(node), [1, 2]);
+  await members.remove(memberOf(3));
+  expect([removed, await keysOf(members)]).toEqual([[3], ["1", "2"]]);
 });
 
 test("of learners that are added at the same time, only the first one stays", async () => {

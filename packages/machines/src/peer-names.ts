@@ -42,7 +42,7 @@ interface Claim extends OfCluster {
 }
 
 type Announcement = OfCluster & Pick<AnnouncedMember, "peerUrls" | "needsPromotion">;
-type Update = OfCluster & Pick<AnnouncedMember, "id"> & Partial<Omit<AnnouncedMember, "nodes" | "needsPromotion">>;
+type Update = OfCluster & Pick<AnnouncedMember, "id"> & Partial<Omit<AnnouncedMember, "nodes">>;
 
 const initial = (): Names => ({ cluster: "", last: 0, byNode: new Map(), announced: [], lastId: 0 });
 

@@ -82,10 +82,17 @@ export class AnnouncedMembers implements Membership {
     const remaining = voters.filter((each) => each !== node);
     const running = remaining.filter((each) => roles.some((role) => role.node === each && role.running));
     if (2 * running.length <= remaining.length) throw etcdError("notEnoughStarted");
-    // This comes first, because the leader may still refuse it. If only the withdrawal fails, the member heals and stays.
-    if (voters.includes(node)) await this.#cluster.remove(node, changing);
-    const result = await this.#log.withdraw({ ...this.#ofCluster, id: Number(key) }, changing);
+    const member = { ...this.#ofCluster, id: Number(key) };
+    const newest = this.#known.find(({ id }) => id === member.id)?.nodes.at(-1);
+    // This comes first, because the leader may still refuse it. If only the withdrawal fails, the member heals and votes again.
+    if (voters.includes(node)) {
+      await this.#log.update({ ...member, needsPromotion: false }, changing);
+      await this.#cluster.remove(node, changing);
+    }
+    const result = await this.#log.withdraw(member, changing);
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
+    // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
+    if (newest !== undefined && !voters.includes(newest)) await this.#cluster.remove(newest, changing);
   }
 
   async #learners(): Promise<readonly SeenMember[]> {
