@@ -77,7 +77,7 @@ test("all pages come from the replica, as of one revision, although keys change 
 test("a key is read at once, and the next query does not overwrite its value", async () => {
   const { put, read } = listed();
   put("b", "2");
-  const pages = await Promise.all(["a", "b"].map((key) => read({ key: Buffer.from(key) })));
+  const pages = await Promise.all(["a", "b"].map(async (key) => read({ key: Buffer.from(key) })));
   expect(pages.map((page) => page?.records[0]?.value.at(-1))).toEqual([...Buffer.from("12")]);
 });
 
