@@ -180,6 +180,12 @@ test("a peer still knows after a restart that its data was set aside", () => {
   expect(new PeerFolder(data).record).toMatchObject({ hasOldData: true, isSetAside: true });
 });
 
+test("a peer reads the mark with which an earlier release has set its data aside", () => {
+  const data = newFolder();
+  writeFileSync(join(data, "peer.json"), '{"token":"t","hasOldData":true,"isReplaced":true}');
+  expect(new PeerFolder(data).record).toMatchObject({ hasOldData: true, isSetAside: true });
+});
+
 test("the client of an old peer does not follow the addresses of its node into the recovered cluster", async () => {
   const start = async (node: number, generation: number, nodes = {}) => {
     const about = { cluster, protocol: "multi", access: leaderAccess([node]), generation, nodes };

@@ -31,7 +31,8 @@ function isFounder(value: unknown): value is Founder {
 }
 
 export function recordOf(said: unknown): PeerRecord | undefined {
-  const { token, founders, node, hasOldData, isSetAside } = Object(said);
+  // In the files and answers of an earlier release, `isSetAside` is named `isReplaced`.
+  const { token, founders, node, hasOldData, isReplaced, isSetAside = isReplaced } = Object(said);
   if (!isText(token)) return undefined;
   if (founders === undefined && node === undefined)
     return { token, hasOldData: hasOldData === true, ...(isSetAside === true && { isSetAside }) };
