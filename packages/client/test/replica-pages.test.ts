@@ -10,8 +10,10 @@ import {
 } from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
+import { forwarded } from "../src/base/forwarded.ts";
 import { answerTo, promiseOf } from "../src/base/routine.ts";
 import { readAtOnce, replicaPages } from "../src/key-value/replica-pages.ts";
+import { StoreClient } from "../src/key-value/store.ts";
 import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
 
 const keys = ["a", "b", "c", "d", "e"];
@@ -60,7 +62,7 @@ function listed() {
   }
   for (const key of keys) put(key, "1");
   const read = (request: PageRequest) => readAtOnce({ query, follow: () => () => undefined }, request);
-  return { state, put, apply, list, read };
+  return { state, put, apply, list, read, query };
 }
 
 test("all pages come from the replica, as of one revision, although keys change and are compacted meanwhile", async () => {
@@ -88,6 +90,16 @@ test("a range, a revision that the replica lacks, and a state in doubt are not r
   await expect(read({ key, revision: -1 })).rejects.toThrow(RangeError);
   state.isLocalTrusted = false;
   expect(read({ key })).toBeUndefined();
+});
+
+test("only a read that accepts any age skips the session", async () => {
+  const { query } = listed();
+  const session = { query: async () => ({ revision: 99 }) };
+  const store = new StoreClient({ hasRevisions: true, localReplica: { query }, session } as never);
+  const reads = [undefined, 0, 60_000, Infinity].map((staleMs) =>
+    store.range({ key: Buffer.from("a"), staleMs }, forwarded({})),
+  );
+  expect((await Promise.all(reads)).map(({ revision }) => revision)).toEqual([99, 99, 99, 6]);
 });
 
 test("a replica that is behind does not answer", async () => {
