@@ -159,3 +159,26 @@ describe("a member", () => {
     "keeps a member that the DNS lacks": [roundOf(member("a0", 1, unreached), [member("b0", 2, unreached)]), rest],
   });
 });
+
+describe("after a restart of all nodes, whose views begin with the founders", () => {
+  const restarted = { view: { ...view, lacksLeader: true } };
+  const announced = [[1], [2], [4, 5]].map((nodes) => ({ nodes, needsPromotion: false }));
+  const stepOf = (own: PeerState, others: readonly PeerState[]) =>
+    new PeerRole({ mayFound: true, isAnnounced: true }).step(roundOf(own, others, { announced }));
+  const later = (...members: number[]) => ({
+    view: { ...view, membership: 2, members, highest: Math.max(...members) },
+  });
+
+  test("a joining node waits for the present members, among which its former self may be", () => {
+    expect(stepOf(member("c2", 5, restarted), both(restarted))).toEqual(waits("does not answer"));
+    expect(stepOf(member("c2", 5, restarted), both(later(1, 2, 4)))).toEqual(change(5, 4));
+    const grown = roundOf(member("d1", 5, { ...restarted, size: 4 }), both(restarted), { names: new Map([[4, "d"]]) });
+    expect(newRole().step(grown)).toEqual(waits("does not answer"));
+  });
+
+  test("an announced member keeps one vote, that of its newest node which is a member", () => {
+    expect(stepOf(member("a0", 1, later(1, 2, 4, 5)), [])).toEqual(change(0, 4));
+    expect(stepOf(member("a0", 1, later(1, 2, 4)), [])).toEqual(rest);
+    expect(stepOf(member("a0", 1, later(1, 2, 5)), [])).toEqual(rest);
+  });
+});

@@ -33,7 +33,14 @@ export async function viewOf(node: Node, met: readonly number[]): Promise<NodeVi
   const status = (await node.status()).roles.find(({ role }) => role === "proposer")?.report?.status;
   if (status === undefined) return undefined;
   const members = String(status["members"]).split(",").map(Number);
-  return { membership: Number(status["membership"]), members, highest: Number(status["highestNode"]), met };
+  const lacksLeader = status["leader"] === 0;
+  return {
+    membership: Number(status["membership"]),
+    members,
+    highest: Number(status["highestNode"]),
+    met,
+    lacksLeader,
+  };
 }
 
 /** Never uses the cluster that has replaced the one with these founders, although its nodes may have the same addresses. */

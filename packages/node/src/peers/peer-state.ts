@@ -40,9 +40,9 @@ export function recordOf(said: unknown): PeerRecord | undefined {
 }
 
 function viewOf(said: unknown): NodeView | undefined {
-  const { membership, members, highest, met } = Object(said);
+  const { membership, members, highest, met, lacksLeader } = Object(said);
   const isValid = isCount(membership) && isCount(highest) && isListOf(members, isCount) && isListOf(met, isCount);
-  return isValid ? { membership, members, highest, met } : undefined;
+  return isValid ? { membership, members, highest, met, lacksLeader: lacksLeader === true } : undefined;
 }
 
 export function answerOf(said: unknown): PeerAnswer | undefined {

@@ -47,6 +47,8 @@ export interface NodeView {
   readonly highest: number;
   /** The other nodes with which it has ever been connected. */
   readonly met: readonly number[];
+  /** Whether it knows no leader. After a restart, it shows the first members until it hears of later ones. */
+  readonly lacksLeader?: boolean;
 }
 
 export interface PeerState extends PeerRecord {

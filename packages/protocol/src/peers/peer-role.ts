@@ -23,6 +23,8 @@ interface Seen {
   readonly founders: readonly Founder[];
   /** The newest view. */
   readonly view: NodeView;
+  /** Whether some node knows a leader. Otherwise the view may lack members. */
+  readonly isCurrent: boolean;
   /** The peers whose nodes run, and those among them that are members. */
   readonly running: readonly PeerState[];
   readonly members: readonly PeerState[];
@@ -146,7 +148,8 @@ function seenIn({ own, answers }: Round, founders: readonly Founder[]): Seen | u
   const [view] = running.flatMap((each) => each.view ?? []).toSorted((one, other) => other.membership - one.membership);
   // Two processes with copies of one folder are one member.
   const members = view?.members.flatMap((member) => running.find(({ node }) => node === member) ?? []) ?? [];
-  return view && { founders, view, running, members };
+  const isCurrent = running.some((each) => each.view?.lacksLeader !== true);
+  return view && { founders, view, isCurrent, running, members };
 }
 
 /**
@@ -180,7 +183,7 @@ function noMajority({ answers }: Round, cluster: Seen | undefined): string {
 function enter(round: Round, cluster: Seen, add: number): PeerStep {
   const { own, answers, names } = round;
   const { members } = cluster.view;
-  if (names === undefined) return wait("the cluster does not answer");
+  if (names === undefined || !cluster.isCurrent) return wait("the cluster does not answer");
   const nameOf = (node: number): string | undefined => cluster.founders[node - 1]?.name ?? names.get(node);
   const former = members.find((node) => nameOf(node) === own.name);
   if (former !== undefined) return { kind: "change", add, remove: former };
@@ -212,11 +215,12 @@ function shrink(round: Round, { view, members }: Seen): PeerStep {
   return remove === undefined ? rest : { kind: "change", add: 0, remove };
 }
 
-/** Adds this peer's node if it was announced, and removes a member that was withdrawn. */
-function followAnnouncements({ announced }: Round, { view: { members } }: Seen, node: number): PeerStep {
-  if (announced === undefined) return wait("the cluster does not answer");
+/** Adds this peer's node if it was announced. Removes a node whose member was withdrawn, or votes with a later node. */
+function followAnnouncements({ announced }: Round, { view: { members }, isCurrent }: Seen, node: number): PeerStep {
+  if (announced === undefined || !isCurrent) return wait("the cluster does not answer");
   if (members.includes(node)) {
-    const remove = members.find((member) => !announced.some(({ nodes }) => nodes.includes(member)));
+    const voters = announced.map(({ nodes }) => nodes.findLast((each) => members.includes(each)));
+    const remove = members.find((member) => !voters.includes(member));
     return remove === undefined ? rest : { kind: "change", add: 0, remove };
   }
   const own = announced.find(({ nodes }) => nodes.includes(node));
