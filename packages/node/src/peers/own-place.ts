@@ -13,16 +13,33 @@ export interface OwnPlace {
   readonly address: Place;
 }
 
-/** Undefined while the peer cannot know them. */
-export function ownPlaceOf(config: PeerConfig, record: KeptRecord, found: Asked | undefined): OwnPlace | undefined {
+/** Undefined while the peer cannot know them. @param instance identifies its own answer among those of the round */
+export function ownPlaceOf(
+  config: PeerConfig,
+  record: KeptRecord,
+  instance: string,
+  round: readonly Asked[] = [],
+): OwnPlace | undefined {
+  const answered = round.flatMap(({ answer, ...asked }) =>
+    typeof answer === "string" ? [] : [{ ...asked, isOwn: answer.instance === instance }],
+  );
+  const found = answered.find(({ isOwn }) => isOwn);
+  const isShared = answered.some(({ entry, isOwn }) => entry === found?.entry && !isOwn);
   const address = config.advertise ?? found?.place ?? stillValid(readPlace(record.address));
-  const name = config.name ?? record.name ?? (found && nameOf(found, config));
+  const name = config.name ?? record.name ?? (found && nameOf(found, isShared, config));
   return address === undefined || name === undefined ? undefined : { name, address };
 }
 
-/** If a name in the list has several addresses, these may change, and only the host's own name stays. */
-function nameOf({ entry, place }: Asked, { peers }: PeerConfig): string {
-  const host = (peers.length > 1 && place === entry) || isIP(entry.host) !== 0 ? entry.host : hostname();
+/**
+ * If a name in the list stands for several peers, their addresses may change, and only the host's own name stays. The name of one
+ * peer may have several addresses too, for example while that peer moves.
+ *
+ * @param isShared whether another peer has answered under the same name
+ */
+function nameOf({ entry, place }: Omit<Asked, "answer">, isShared: boolean, config: PeerConfig): string {
+  const { length } = config.peers;
+  const isOwnEntry = length > 1 && (place === entry || (sizeOf(config) === length && !isShared));
+  const host = isOwnEntry || isIP(entry.host) !== 0 ? entry.host : hostname();
   return (entry.port === defaultPort ? host : showPlace({ host, port: entry.port })).toLowerCase();
 }
 

@@ -164,13 +164,12 @@ export class Peer implements AsyncDisposable {
   async #round(): Promise<string | undefined> {
     this.#refreshKeys();
     if (this.#host.isLost && this.#host.node !== undefined) await this.#host.listen();
-    this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, undefined);
+    this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, this.#instance);
     const listed = this.#listed;
     const asked = await this.#ask(listed);
     this.#toCall =
       this.#host.node !== undefined && asked.some(({ answer }) => typeof answer === "string") ? listed : [];
-    const self = asked.find(({ answer }) => typeof answer !== "string" && answer.instance === this.#instance);
-    if (this.#host.node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, self);
+    if (this.#host.node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, this.#instance, asked);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
     const answered = asked.flatMap(({ answer, place }) =>
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],

@@ -13,12 +13,12 @@ import {
   showPlace,
 } from "@synod/transports/network";
 import type { Peer, Place, TlsKeys } from "@synod/transports/network";
+import { lookups } from "@synod/transports/network/internal";
 import { randomUUID } from "node:crypto";
-import { lookup } from "node:dns/promises";
 import { clearTimeout, setTimeout } from "node:timers";
 import { answerOf, readJson, type PeerAnswer } from "./peer-state.ts";
 
-/** How long an address may take to answer, in milliseconds. */
+/** How long the DNS, and then an address, may take to answer, in milliseconds. */
 const answerMs = 2000;
 
 /** The answer at one address of an entry in the list, or why there is none. */
@@ -44,7 +44,7 @@ export async function askAll(
   revoked: readonly string[] = [],
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
-    const hosts = await addressesOf(entry.host).catch(errorMessage);
+    const hosts = await hostsOf(entry.host);
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
     return Promise.all(
@@ -54,9 +54,11 @@ export async function askAll(
   return (await Promise.all(peers.map(askEntry))).flat();
 }
 
-/** A host may have an address of each family, so only one family counts. */
-async function addressesOf(host: string): Promise<readonly string[]> {
-  const all = await lookup(host, { all: true });
+/** The addresses of a name, or why there are none. A host may have an address of each family, so only one family counts. */
+async function hostsOf(name: string): Promise<readonly string[] | string> {
+  const deadline = AbortSignal.timeout(answerMs);
+  const all = await lookups.addressesOf(name, deadline).catch(errorMessage);
+  if (typeof all === "string") return deadline.aborted ? "the DNS has not answered for this name" : all;
   const family = all.some((each) => each.family === 4) ? 4 : 6;
   return [...new Set(all.filter((each) => each.family === family).map(({ address }) => address))];
 }

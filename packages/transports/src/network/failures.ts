@@ -7,6 +7,7 @@ type Words = Readonly<Record<string, string>>;
 
 /** Errors of connections that this end opened. */
 const dialled: Words = {
+  EAI_AGAIN: "the DNS gives no answer for its name (EAI_AGAIN)",
   ECONNREFUSED: "nothing listens there (ECONNREFUSED): is it started?",
   ECONNRESET: "it closed the connection (ECONNRESET)",
   ENOTFOUND: "there is no host with this name (ENOTFOUND)",

@@ -4,9 +4,9 @@
  * Node itself gives up each address after 250 ms and tries the next one, so over a long distance only the last one
  * could answer.
  */
-import { lookup } from "node:dns/promises";
 import { connect, type Socket } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
+import { lookups } from "./lookups.ts";
 
 /**
  * If an address has not answered after this many milliseconds, the next one is tried at the same time (RFC 8305,
@@ -19,18 +19,9 @@ export type Begin = (address: string) => Socket;
 
 /** Rejects when the host has no address, when no address answers, or when `signal` aborts, with its reason. */
 export async function connectToHost(host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const addresses = await unlessAborted(lookup(host, { all: true }), signal);
+  const addresses = await lookups.addressesOf(host, signal);
   const begin: Begin = (address) => connect({ host: address, port, noDelay: true });
   return firstSocket(inTurns(addresses), begin, signal);
-}
-
-/** Stops waiting when the signal aborts, because a system may take many seconds to look up a name. */
-function unlessAborted<Found>(looking: Promise<Found>, signal: AbortSignal): Promise<Found> {
-  const { promise, resolve, reject } = Promise.withResolvers<Found>();
-  const abort = (): void => reject(signal.reason);
-  signal.addEventListener("abort", abort);
-  looking.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  return promise;
 }
 
 /**

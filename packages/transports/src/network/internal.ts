@@ -1,6 +1,7 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
 export { revocationListsIn } from "./crl.ts";
+export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, Trust } from "./trust.ts";
 export { RenewableKeys } from "./renewable-keys.ts";
