@@ -1,6 +1,6 @@
 /** How the flags, variables and file of etcd become the settings of a peer. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { readGiven } from "../src/as-etcd/given.ts";
 import { memberConfigOf } from "../src/as-etcd/member-config.ts";
@@ -58,6 +58,30 @@ test("a file replaces flags and variables, however it was saved", () => {
     expect.stringMatching(/client-auth in .*no such setting/),
     expect.stringMatching(/allowed-cn in .*accepts every certificate/),
   ]);
+});
+
+test.each([
+  "Name: a\nData-Dir: /data\nQuota-Backend-Bytes: 8000000",
+  "usual: &usual\n  data-dir: /data\n<<: *usual\nname: a\nquota-backend-bytes: 8_000_000",
+  "name: b\ndata-dir: /data\nname: a\nquota-backend-bytes: 8000000",
+  "{ name: a, data-dir: /data, quota-backend-bytes: 8000000, force-new-cluster: no, Client-Transport-Security: { Auto-TLS: off } }",
+])("the file %j means what it means to etcd", (text) => {
+  const file = join(newFolder(), "etcd.yaml");
+  writeFileSync(file, text);
+  expect(configOf("", { ETCD_CONFIG_FILE: `${file}\r` })).toMatchObject({
+    peer: { name: "a", data: resolve("/data"), quotaBytes: 8_000_000 },
+    forcesNewCluster: false,
+    faults: [],
+  });
+});
+
+test.each([
+  ["--initial-cluster ,default=http://localhost:2380,", {}],
+  ["--listen-client-urls http://localhost:2379,http://localhost:2379", {}],
+  ["--listen-client-urls HTTP://localhost:2379 --", {}],
+  ["", { ETCD_AUTO_TLS: "false\r", ETCD_AUTH_TOKEN: "simple " }],
+])("%s %j is the same as the defaults", (line, variables) => {
+  expect({ ...configOf(line, variables), notices: [] }).toEqual(configOf(""));
 });
 
 test.each([

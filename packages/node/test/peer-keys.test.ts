@@ -1,6 +1,6 @@
 import { runPromise } from "@synod/actors";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -25,6 +25,15 @@ test("a peer that cannot write a new certificate starts with that of its last st
 
 test("an alias with a port is refused", async () => {
   await expect(load({ data: "data", aliases: "a.example:2379" })).rejects.toThrow("without a port");
+});
+
+test("a file may list aliases with commas, as it may list peers", async () => {
+  const data = mkdtempSync(join(tmpdir(), "synod-keys-"));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const file = join(data, "peer.yaml");
+  writeFileSync(file, "peers: a, b, c\ndata: data\naliases: one.test, two.test,");
+  const { aliases } = await runPromise(loadPeerConfig({ environment: {}, file }, "a secret for this test"));
+  expect(aliases).toEqual(["one.test", "two.test"]);
 });
 
 test("a secret gives the same authority, however its file was saved", () => {

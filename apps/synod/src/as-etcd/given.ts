@@ -5,6 +5,7 @@ import { errorMessage } from "@synod/storage";
 import { allFlags, switches } from "./flags.ts";
 
 export interface GivenValue {
+  /** Without spaces and line ends around it. */
   readonly text: string;
   /** The flag, variable or key, as the user wrote it. */
   readonly where: string;
@@ -40,7 +41,7 @@ function readVariables(environment: Readonly<Record<string, string | undefined>>
     if (!where.startsWith("ETCD_") || text === "") continue;
     const name = flagOf(where.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
     // Images use ETCD_VERSION for the version that they contain.
-    if (allFlags.includes(name) && name !== "version") values.set(name, { text, where });
+    if (allFlags.includes(name) && name !== "version") values.set(name, { text: text.trim(), where });
     else unknown.push(where);
   }
   if (unknown.length > 0)
@@ -48,7 +49,7 @@ function readVariables(environment: Readonly<Record<string, string | undefined>>
 }
 
 function readFlags(words: readonly string[], { values, faults }: Given): void {
-  const rest = [...words];
+  const rest = words.at(-1) === "--" ? words.slice(0, -1) : [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [, typed, attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
     if (typed === undefined)
@@ -62,7 +63,7 @@ function readFlags(words: readonly string[], { values, faults }: Given): void {
     }
     const text = attached ?? (switches.includes(name) ? "true" : rest.shift());
     if (text === undefined) faults.push(`--${typed}: expected a value`);
-    else values.set(name, { text, where: `--${typed}` });
+    else values.set(name, { text: text.trim(), where: `--${typed}` });
   }
 }
 
@@ -81,22 +82,30 @@ function readFile(file: string, { values, notices, faults }: Given): void {
   }
   if (!isRecord(content)) return void faults.push(`${file}: expected settings such as "name: default"`);
   const take = (name: string, value: unknown, key: string, isOfTls = false): void => {
-    // A duration is a number of nanoseconds there.
-    const unit = name === "watch-progress-notify-interval" && typeof value === "number" ? "ns" : "";
-    const [text, where] = [`${String(value ?? "")}${unit}`, `${key} in ${file}`];
+    const [text, where] = [textOf(name, value), `${key} in ${file}`];
     if (text === "") return;
     if (allFlags.includes(name)) values.set(name, { text, where });
     else if (isOfTls) faults.push(`${where}: etcd has no such setting`);
     else notices.push(`${where} is no setting of etcd, and is ignored`);
   };
+  // etcd ignores the letter case of keys.
   for (const [key, value] of Object.entries(content)) {
-    const prefix = sections.get(key);
-    if (prefix === undefined) take(flagOf(key), value, key);
+    const prefix = sections.get(key.toLowerCase());
+    if (prefix === undefined) take(flagOf(key.toLowerCase()), value, key);
     else if (value !== null && !isRecord(value)) faults.push(`${key} in ${file}: expected settings such as cert-file`);
     else
       for (const [inner, each] of Object.entries(value ?? {}))
-        take(tlsFlagOf(prefix, inner), each, `${key}.${inner}`, true);
+        take(tlsFlagOf(prefix, inner.toLowerCase()), each, `${key}.${inner}`, true);
   }
+}
+
+/** A value of the file, as a flag would have it. */
+function textOf(name: string, value: unknown): string {
+  const text = String(value ?? "").trim();
+  // A duration is a number of nanoseconds there.
+  if (name === "watch-progress-notify-interval" && typeof value === "number") return `${text}ns`;
+  // etcd reads YAML 1.1, which has more words for true and false.
+  return switches.includes(name) ? text.replace(/^(y|yes|on)$/i, "true").replace(/^(n|no|off)$/i, "false") : text;
 }
 
 function tlsFlagOf(prefix: string, key: string): string {

@@ -48,7 +48,7 @@ class Reader {
 
   /** Undefined if the value is missing, empty or invalid. */
   get<Value>(flag: SupportedFlag, { expected, read }: Form<Value>): Value | undefined {
-    const text = this.#given.values.get(flag)?.text.trim() ?? "";
+    const text = this.#given.values.get(flag)?.text ?? "";
     const value = text === "" ? undefined : read(text);
     if (text !== "" && value === undefined) this.fault(flag, `expected ${expected}; got ${text}`);
     return value;

@@ -23,7 +23,10 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): For
 export function wholeNumber(min: number): Form<number> {
   return {
     expected: min === -Infinity ? "a whole number" : `a whole number of at least ${min}`,
-    read: (text) => (/^-?\d+$/.test(text) && Number(text) >= min ? Number(text) : undefined),
+    read(text) {
+      const number = Number(text.replaceAll("_", ""));
+      return /^-?\d+(_\d+)*$/.test(text) && number >= min ? number : undefined;
+    },
   };
 }
 
@@ -48,13 +51,16 @@ function listOf<Item>(expected: string, read: (text: string) => Item | undefined
   return {
     expected,
     read(text) {
-      const [first, ...others] = text.split(",").map((each) => read(each.trim()));
+      const items = new Set(text.split(",").map((each) => each.trim()));
+      items.delete("");
+      const [first, ...others] = Array.from(items, (each) => read(each));
       return first !== undefined && others.every((each) => each !== undefined) ? [first, ...others] : undefined;
     },
   };
 }
 
-function readUrl(text: string): Url | undefined {
+function readUrl(typed: string): Url | undefined {
+  const text = typed.replace(/^\w+:/, (scheme) => scheme.toLowerCase());
   const [, scheme, address] = /^(https?):\/\/([^/?#@]+)$/.exec(text) ?? [];
   const place = readPlace(address?.toLowerCase().replace(/^:/, "[::]:"));
   return place && { ...place, text, isPlain: scheme === "http" };

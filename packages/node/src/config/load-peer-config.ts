@@ -32,22 +32,14 @@ const {
 
 const peerFields = {
   ...sharedFields,
-  peers: Schema.Union([Schema.Array(written(expectedPeers, readPeer)), written(expectedPeers, readPeers)]).pipe(
-    Schema.annotateKey({ messageMissingKey: expectedPeers }),
-  ),
+  peers: listOf(expectedPeers, readPeer).pipe(Schema.annotateKey({ messageMissingKey: expectedPeers })),
   name: Schema.optional(
     written("expected up to 253 letters, digits and . : _ -", (said) =>
       /^[\w.:-]{1,253}$/.test(said) ? said : undefined,
     ),
   ),
   size: Schema.optional(wholeNumber(1, maxAcceptors)),
-  aliases: Schema.optional(
-    Schema.Array(
-      written("expected a host name or an address, without a port", (said) =>
-        /^[\w.-]{1,253}$/.test(said) || isIP(said) !== 0 ? said : undefined,
-      ),
-    ),
-  ),
+  aliases: Schema.optional(listOf("expected a host name or an address, without a port", readAlias)),
   secretFile: Schema.optional(text("expected the file with the secret")),
   tls: Schema.optional(nodeFields.tls),
   protocol: Schema.optional(oneOf(["multi"])),
@@ -59,12 +51,17 @@ function readPeer(said: string): Place | undefined {
   return place?.port === 0 || place?.host.includes("/") ? undefined : place;
 }
 
-function readPeers(said: string): readonly Place[] | undefined {
-  const places = said
-    .split(",")
-    .filter((each) => each.trim() !== "")
-    .map((each) => readPeer(each.trim()));
-  return places.every((each) => each !== undefined) ? places : undefined;
+function readAlias(said: string): string | undefined {
+  return /^[\w.-]{1,253}$/.test(said) || isIP(said) !== 0 ? said : undefined;
+}
+
+/** A list of YAML, or a text with commas. */
+function listOf<Item>(expected: string, read: (said: string) => Item | undefined) {
+  const readAll = (said: string): readonly Item[] | undefined => {
+    const items = said.split(",").flatMap((each) => (each.trim() === "" ? [] : [read(each.trim())]));
+    return items.every((each) => each !== undefined) ? items : undefined;
+  };
+  return Schema.Union([Schema.Array(written(expected, read)), written(expected, readAll)]);
 }
 
 /** Whether the settings are those of a peer, and not of a node from `synod init`. */

@@ -13,9 +13,9 @@ export function readTextFile(path: string): string {
   return decodeText(readFileSync(path));
 }
 
-/** The content of a file in YAML or JSON. @throws Error */
+/** The content of a file in YAML or JSON. As in etcd, `<<` merges a map, and the last of equal keys counts. @throws Error */
 export function readYaml(path: string): unknown {
-  return parse(readTextFile(path), { logLevel: "error" });
+  return parse(readTextFile(path), { logLevel: "error", merge: true, uniqueKeys: false });
 }
 
 export function decodeText(bytes: Uint8Array): string {
