@@ -2,7 +2,8 @@
 
 /** A state of at least this size is written less often, while the log stays short. */
 const largeBytes = 1024 * 1024;
-const shortLogBytes = 32 * 1024 * 1024;
+/** Twice the store's default history, which each snapshot contains, and half of `limits.logBytes`. */
+const shortLogBytes = 64 * 1024 * 1024;
 /**
  * A snapshot is written after this many values, whatever its size. Some protocols have each value in a `Map`, which can
  * hold 2^24.

@@ -49,9 +49,9 @@ export class Chunk {
 
 /**
  * The number of free chunks that are kept for later use. After every 8 MiB of new memory, V8 collects the garbage of the
- * whole thread, which takes longer than filling that memory.
+ * whole thread, which takes longer than filling that memory. The end of a capture may free the whole default history at once.
  */
-const mostSpare = 2;
+const mostSpare = 8;
 
 export const noChunk = new Chunk(0);
 
