@@ -269,3 +269,16 @@ test("with etcd clients, a running watch continues at any replica, even if the q
   expect(() => from(false)).toThrow("compacted");
   expect(from(true).changes).toHaveLength(4);
 });
+
+test("a watch that keeps up continues in a full store, however much is written", () => {
+  const store = new Store();
+  store.setQuota(mebibyte);
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  store.put("fill", 1_020_000);
+  store.put("a", 20_000);
+  for (let slot = 4; slot < 100; slot += 3) {
+    for (let count = 0; count < 3; count++) store.put("a", 20_000);
+    const query = { key: bytes("a"), from: { slot, index: 0 }, isContinued: true };
+    expect(store.query((q) => calls.encodeHistory(q, query), calls.readHistory).changes).toHaveLength(3);
+  }
+});

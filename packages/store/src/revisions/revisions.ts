@@ -149,9 +149,11 @@ export class Revisions {
   /** Frees the compacted changes that no reader holds. Readers that fall too far behind lose their holds. */
   #free(): void {
     const { holds, log, quota } = this;
-    holds.passBytes(log.forgottenBytes, Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2));
-    const heldBytes = this.sizeBytes + log.sizeBytes + log.heldBytes;
-    if (heldBytes > 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes)) holds.clear();
+    const roomBytes = 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes) - this.sizeBytes - log.sizeBytes;
+    const periodBytes = Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2);
+    // Two periods must fit with room to spare. Otherwise readers that keep up would lose their holds, too.
+    holds.passBytes(log.forgottenBytes, Math.min(periodBytes, roomBytes / 3));
+    if (log.heldBytes > roomBytes) holds.clear();
     this.#oldest = Math.max(this.#oldest, Math.min(this.#compacted, holds.oldest));
     log.freeBefore(this.#oldest);
   }
