@@ -205,6 +205,25 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   expect((await plane.list(2)).map(([, , name]) => name)).toEqual(["cp1", "cp2"]);
 });
 
+test("a member that is needed for the majority moves, and no list names the other member", { timeout }, async () => {
+  const plane = new ControlPlane(await freePorts(10));
+  const { members } = plane;
+  const { moved } = plane.urlsOf(1);
+  await members.makeCertificates("server", "peer", "apiserver");
+  plane.start(1);
+  await plane.votes(1, 1);
+  await plane.add(2);
+  plane.start(2);
+  await plane.votes(2, 2);
+  const [[first] = []] = await plane.list(1);
+  await plane.ctl(1, `member update ${first} --peer-urls=${moved}`);
+  await Promise.all([members.stop("cp1"), members.stop("cp2")]);
+  plane.start(1, moved);
+  plane.start(2);
+  await eventually(() => plane.ctl(2, "put city Linz"));
+  expect(await plane.ctl(1, "get city")).toBe("city\nLinz\n");
+});
+
 test("the settings of Milvus start one member, whose metrics count its calls", { timeout }, async () => {
   const members = new EtcdMembers();
   const [url = "", peer = "", furtherPeer = "", secure = ""] = (await freePorts(4)).map(

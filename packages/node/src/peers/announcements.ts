@@ -1,12 +1,14 @@
 /**
- * What a peer knows about a cluster whose members are announced, as in etcd. Its own list only leads it to the cluster. From
- * then on, it asks the addresses of the announced members.
+ * What a peer knows about a cluster whose members are announced, as in etcd. It asks the addresses that the log names. The log
+ * cannot be read before a majority has found each other, so until then the peer asks every address that it has: from its list,
+ * from its last reading, and from members that call it.
  */
 import type { RemoteCluster } from "@synod/client";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { maxAcceptors } from "@synod/protocol";
 import type { Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import type { PeerFolder } from "./peer-folder.ts";
 import { clusterOf } from "./peer-state.ts";
 
 export interface AnnouncedSettings {
@@ -19,32 +21,40 @@ export interface AnnouncedSettings {
 
 /** A cluster without a majority must not delay a round for longer, because a wiped member waits for a call. */
 const deadlineMs = 1500;
+/** Room for an old and a new address of each member. */
+const maxTold = 2 * maxAcceptors;
 
 export class Announcements {
   readonly settings: AnnouncedSettings;
-  /** The addresses of the members, as the log has them or as a member has told them. */
-  #addresses: readonly string[] = [];
-  #isFromLog = false;
+  readonly #folder: PeerFolder;
+  /** The newest of the addresses that members have told. */
+  #told: readonly string[] = [];
+  #canReadLog = false;
 
-  constructor(settings: AnnouncedSettings) {
+  constructor(settings: AnnouncedSettings, folder: PeerFolder) {
     this.settings = settings;
+    this.#folder = folder;
   }
 
   /** The addresses to ask. */
   places(listed: readonly Place[]): readonly Place[] {
-    const addresses = this.#isFromLog ? this.#addresses : [...listed.map(showPlace), ...this.#addresses];
+    const { memberAddresses = [] } = this.#folder.record;
+    const addresses = this.#canReadLog
+      ? memberAddresses
+      : [...listed.map(showPlace), ...memberAddresses, ...this.#told];
     return [...new Set(addresses)].flatMap((address) => readPlace(address) ?? []);
   }
 
-  /** A member asks this peer. The list of a wiped peer may be too old to lead it to the cluster. */
+  /** A member asks this peer, and names the addresses that it knows. */
   hear(told: unknown): void {
-    if (this.#isFromLog || !Array.isArray(told)) return;
-    this.#addresses = told.filter((each) => readPlace(each) !== undefined).slice(0, 2 * maxAcceptors);
+    if (this.#canReadLog || !Array.isArray(told)) return;
+    const addresses = told.slice(0, maxTold).filter((each) => readPlace(each) !== undefined);
+    this.#told = [...new Set([...addresses, ...this.#told])].slice(0, maxTold);
   }
 
-  /** The peer has lost its node, and cannot read the log any more. */
+  /** The peer cannot read the log, because it has lost its node or the majority. */
   lose(): void {
-    this.#isFromLog = false;
+    this.#canReadLog = false;
   }
 
   ofCluster(founders: readonly Founder[]): Required<OfCluster> {
@@ -63,8 +73,10 @@ export class Announcements {
   ): Promise<readonly AnnouncedMember[]> {
     const [client, ofCluster] = [cluster.clientOf(peerNames), this.ofCluster(founders)];
     const members = await client.announced(ofCluster, { signal, deadlineMs });
-    this.#addresses = members.flatMap(({ peerUrls: [url] }) => url?.replace(/^\w+:\/\//, "").toLowerCase() ?? []);
-    this.#isFromLog = true;
+    const memberAddresses = members.flatMap(({ peerUrls: [url] }) => url?.replace(/^\w+:\/\//, "").toLowerCase() ?? []);
+    if (memberAddresses.join() !== this.#folder.record.memberAddresses?.join()) this.#folder.keep({ memberAddresses });
+    this.#canReadLog = true;
+    this.#told = [];
     const own = members.find(({ nodes }) => nodes.at(-1) === node);
     const { clientUrls } = this.settings;
     if (own !== undefined && (own.name !== name || own.clientUrls.join() !== clientUrls.join()))

@@ -15,7 +15,7 @@ import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
-import { lineageOf, readJson, recordOf } from "./peer-state.ts";
+import { isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
 
 /** Generations are microseconds, so these are all below that of the next recovery. */
 const generationsOfCopies = 100_000;
@@ -26,6 +26,8 @@ export interface KeptRecord extends PeerRecord {
   readonly address?: string | undefined;
   /** The id of the announced member that it is, unless it still runs one of the first nodes. */
   readonly member?: number | undefined;
+  /** The addresses of the announced members, when it last read them from the log. */
+  readonly memberAddresses?: readonly string[] | undefined;
 }
 
 export class PeerFolder {
@@ -45,8 +47,9 @@ export class PeerFolder {
     const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
     const record = recordOf(found);
     const member = Number.isSafeInteger(found.member) ? Number(found.member) : undefined;
+    const memberAddresses = isListOf(found.memberAddresses, isText) ? found.memberAddresses : undefined;
     this.record = record
-      ? { ...record, name: text(found.name), address: text(found.address), member }
+      ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses }
       : { token: randomUUID() };
     // Without its record, a peer must not take its data for none.
     if (record === undefined) this.keep({ hasOldData: this.#nodeFolders.length > 0 || isThere(join(path, "former")) });

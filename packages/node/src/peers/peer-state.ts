@@ -20,9 +20,9 @@ export function readJson(text: string | undefined): unknown {
   }
 }
 
-const isText = (value: unknown): value is string => typeof value === "string";
+export const isText = (value: unknown): value is string => typeof value === "string";
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
-const isListOf = <Item>(value: unknown, is: (item: unknown) => item is Item): value is Item[] =>
+export const isListOf = <Item>(value: unknown, is: (item: unknown) => item is Item): value is Item[] =>
   Array.isArray(value) && value.every(is);
 function isFounder(value: unknown): value is Founder {
   const { name, token, recovered } = Object(value);

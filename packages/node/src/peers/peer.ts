@@ -75,7 +75,7 @@ export class Peer implements AsyncDisposable {
     this.#folder = new PeerFolder(config.data);
     this.#keys = new PeerKeys(config);
     this.#role = new PeerRole({ mayFound: options.mayFound ?? true, isAnnounced: options.announced !== undefined });
-    this.#announcements = options.announced && new Announcements(options.announced);
+    this.#announcements = options.announced && new Announcements(options.announced, this.#folder);
     this.#host = new PeerHost({
       ...{ config, options, folder: this.#folder, keys: this.#keys, answer: this.#answer },
       whyNotReady: () => this.#waiting?.reason ?? "it is starting",
@@ -205,9 +205,11 @@ export class Peer implements AsyncDisposable {
   }
 
   #ask(places: readonly Place[]): Promise<readonly Asked[]> {
+    // A member that has moved may be the only one that knows its new address.
+    const known = [...(this.#own ? [this.#own.address] : []), ...this.#listed];
     const question = {
       isSettled: this.#host.node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
-      announced: this.#host.node && this.#announcements && this.#listed.map(showPlace),
+      announced: this.#host.node && this.#announcements && known.map(showPlace),
     };
     return askAll(places, this.#keys.keys, question, this.#host.node && revokedOf(this.#host.node).keys);
   }
@@ -300,7 +302,7 @@ export class Peer implements AsyncDisposable {
     const own = { founders, node, name: this.#own?.name ?? "" };
     return withCluster(founders, places, this.#keys.keys, (cluster) =>
       announcements.read(cluster, own, this.#stopping.signal),
-    ).catch(() => undefined);
+    ).catch(() => void announcements.lose());
   }
 
   #beside(node: Node, founders: readonly Founder[]): Effect.Effect<void, never, Scope.Scope> {
