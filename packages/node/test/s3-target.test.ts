@@ -38,6 +38,16 @@ test("a read fails with the reason of its fourth attempt, and at once if it is r
   await expect(target.read("file")).rejects.toThrow(/403.*and the region$/);
 });
 
+test("a read is repeated after a timeout, but not after a second one", async () => {
+  let limit = new AbortController();
+  const timeout = vi.spyOn(AbortSignal, "timeout").mockImplementation(() => (limit = new AbortController()).signal);
+  onTestFinished(() => timeout.mockRestore());
+  const timesOut = () => limit.abort(new DOMException("too late", "TimeoutError"));
+  const target = await bucket("one", timesOut, gives("contents"), timesOut, timesOut, gives("too late"));
+  expect(await target.read("file")).toEqual(new TextEncoder().encode("contents"));
+  await expect(target.read("file")).rejects.toThrow("has not answered within 30 s");
+});
+
 test("errors name the prefix if it has characters with which servers fail", async () => {
   const target = await bucket(`bob's "a"`, fails(403), lists("bob's &#34;a&#34;/file"));
   await expect(target.list("")).rejects.toThrow(/403.*use only letters/);

@@ -109,15 +109,16 @@ class S3Target implements Target {
   }
 }
 
-/** Repeats a request after an error of the server or of the connection, but not after a timeout. */
+/** Repeats a request after an error of the server or of the connection. A timeout takes long, so the second one is final. */
 async function repeated<Result>(request: () => Promise<Result>): Promise<Result> {
+  let timeouts = 0;
   for (const pauseMs of pausesMs) {
     try {
       return await request();
     } catch (failure) {
-      const { status, cause } = Object(failure);
+      const { status, cause, name } = Object(failure);
       const mayPass = status === undefined ? cause instanceof Error : status === 429 || status >= 500;
-      if (!mayPass) throw failure;
+      if (name === "TimeoutError" ? ++timeouts > 1 : !mayPass) throw failure;
       await setTimeout(pauseMs);
     }
   }
