@@ -40,6 +40,12 @@ class Store {
     return read(new ByteReader(written((reply) => this.machine.query(new ByteReader(written(write)), reply))));
   }
 
+  /** Makes no copy from a snapshot, which would take long for hundreds of long values. */
+  putUnchecked(key: string, size: number): void {
+    const command = written((c) => calls.encodePut(c, key, new Uint8Array(size)));
+    this.machine.apply(new ByteReader(command), new ByteWriter(), ++this.#slot);
+  }
+
   put = (key: string, size: number) => this.apply((c) => calls.encodePut(c, key, new Uint8Array(size)), calls.readOk);
   delete = (key: string) => this.apply((c) => calls.encodeDelete(c, key), calls.readInteger);
   grant = (id = 0n) => this.apply((c) => calls.encodeGrant(c, id, 10), calls.readLease);
@@ -270,15 +276,44 @@ test("with etcd clients, a running watch continues at any replica, even if the q
   expect(from(true).changes).toHaveLength(4);
 });
 
-test("a watch that keeps up continues in a full store, however much is written", () => {
+test.each([
+  ["a full store", mebibyte, 1_020_000, 20_000],
+  ["a full store with long values", mebibyte, 740_000, 300_000],
+  ["a store whose quota was lowered", 2 * mebibyte, 1_500_000, 300_000],
+])("a watch that keeps up continues in %s, however much is written", (_, firstQuotaBytes, fillBytes, valueBytes) => {
+  const store = new Store();
+  store.setQuota(firstQuotaBytes);
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  store.put("fill", fillBytes);
+  store.put("a", valueBytes);
+  store.setQuota(mebibyte);
+  for (let slot = 4; slot < 400; slot += 3) {
+    for (let count = 0; count < 3; count++) store.putUnchecked("a", valueBytes);
+    const query = { key: bytes("a"), from: { slot, index: 0 }, isContinued: true };
+    expect(store.query((q) => calls.encodeHistory(q, query), calls.readHistory).changes[0]?.revision).toBe(slot);
+  }
+});
+
+test("a watch that falls far behind loses its hold, and one that keeps up does not", () => {
   const store = new Store();
   store.setQuota(mebibyte);
   store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
-  store.put("fill", 1_020_000);
-  store.put("a", 20_000);
-  for (let slot = 4; slot < 100; slot += 3) {
-    for (let count = 0; count < 3; count++) store.put("a", 20_000);
-    const query = { key: bytes("a"), from: { slot, index: 0 }, isContinued: true };
-    expect(store.query((q) => calls.encodeHistory(q, query), calls.readHistory).changes).toHaveLength(3);
+  const read = (slot: number) =>
+    store.query(
+      (q) => calls.encodeHistory(q, { key: bytes("a"), from: { slot, index: 0 }, isContinued: true }),
+      calls.readHistory,
+    ).changes[0]?.revision;
+  const slowSlot = 2;
+  let isSlowLost = false;
+  for (let slot = 2; slot < 200; slot += 3) {
+    for (let count = 0; count < 3; count++) store.putUnchecked("a", 700_000);
+    expect(read(slot)).toBe(slot);
+    try {
+      read(slowSlot);
+    } catch (failure) {
+      expect(failure).toMatchObject({ reason: "compacted" });
+      isSlowLost = true;
+    }
   }
+  expect(isSlowLost).toBe(true);
 });

@@ -13,6 +13,9 @@ export class Holds {
   /** When the present period began: the time, and the size of all changes that were ever forgotten. */
   #sinceMs = 0;
   #sinceBytes = 0;
+  /** The compacted revisions when the present and the previous period began. */
+  #presentFrom = 0;
+  #previousFrom = 0;
 
   /** Infinity if nothing is held. */
   get oldest(): number {
@@ -25,22 +28,30 @@ export class Holds {
   }
 
   /** Ends the period if its time is over. */
-  passTime(nowMs: number, forgottenBytes: number): void {
+  passTime(nowMs: number, forgottenBytes: number, compacted: number): void {
     if (nowMs - this.#sinceMs < periodMs) return;
     this.#sinceMs = nowMs;
-    this.#endPeriod(forgottenBytes);
+    this.#endPeriod(forgottenBytes, compacted);
   }
 
   /** Ends the period if changes with `periodBytes` were forgotten in it. */
-  passBytes(forgottenBytes: number, periodBytes: number): void {
-    if (forgottenBytes - this.#sinceBytes >= periodBytes) this.#endPeriod(forgottenBytes);
+  passBytes(forgottenBytes: number, periodBytes: number, compacted: number): void {
+    if (forgottenBytes - this.#sinceBytes >= periodBytes) this.#endPeriod(forgottenBytes, compacted);
+  }
+
+  /** Ends the holds of changes that were compacted before the previous period. Readers that keep up do not need them. */
+  dropOld(): void {
+    this.#present = Math.max(this.#present, this.#previousFrom);
+    this.#previous = Math.max(this.#previous, this.#previousFrom);
   }
 
   clear(): void {
     this.#present = this.#previous = Infinity;
   }
 
-  #endPeriod(forgottenBytes: number): void {
+  #endPeriod(forgottenBytes: number, compacted: number): void {
+    this.#previousFrom = this.#presentFrom;
+    this.#presentFrom = compacted;
     this.#sinceBytes = forgottenBytes;
     this.#previous = this.#present;
     this.#present = Infinity;

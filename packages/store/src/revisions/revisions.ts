@@ -142,20 +142,29 @@ export class Revisions {
 
   /** Called a few times a second. */
   passTime(nowMs: number): void {
-    this.holds.passTime(nowMs, this.log.forgottenBytes);
+    this.holds.passTime(nowMs, this.log.forgottenBytes, this.#compacted);
     if (this.#oldest < this.#compacted) this.#free();
   }
 
   /** Frees the compacted changes that no reader holds. Readers that fall too far behind lose their holds. */
   #free(): void {
     const { holds, log, quota } = this;
-    const roomBytes = 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes) - this.sizeBytes - log.sizeBytes;
+    const freeBytes = 1.5 * Math.min(quota.sizeBytes, maxQuotaBytes) - this.sizeBytes - log.sizeBytes;
+    // Under a small quota, a few long values would fill the room.
+    const roomBytes = Math.max(freeBytes, 3 * defaultRetention.sizeBytes);
     const periodBytes = Math.max(defaultRetention.sizeBytes, this.#retention.sizeBytes / 2);
     // Two periods must fit with room to spare. Otherwise readers that keep up would lose their holds, too.
-    holds.passBytes(log.forgottenBytes, Math.min(periodBytes, roomBytes / 3));
-    if (log.heldBytes > roomBytes) holds.clear();
-    this.#oldest = Math.max(this.#oldest, Math.min(this.#compacted, holds.oldest));
-    log.freeBefore(this.#oldest);
+    holds.passBytes(log.forgottenBytes, Math.min(periodBytes, roomBytes / 3), this.#compacted);
+    if (log.heldBytes > roomBytes) holds.dropOld();
+    this.#freeUnheld();
+    if (log.heldBytes <= roomBytes) return;
+    holds.clear();
+    this.#freeUnheld();
+  }
+
+  #freeUnheld(): void {
+    this.#oldest = Math.max(this.#oldest, Math.min(this.#compacted, this.holds.oldest));
+    this.log.freeBefore(this.#oldest);
   }
 
   /**
