@@ -95,6 +95,13 @@ describe("a peer without a node beside a cluster", () => {
       roundOf(member("c0", 3, { view: undefined }), both({}), { isLost: true }),
       claim,
     ],
+    "claims a number in the cluster that lists it, although it reaches another one first": [
+      roundOf(fresh("c1"), [
+        member("x0", 1, { founders: list("x0"), view: { ...view, members: [1] }, ...listing("x0") }),
+        ...both(listing("a0 b0 c1")),
+      ]),
+      claim,
+    ],
     "waits while the members list another peer of its name": [roundOf(fresh("c1"), both({})), waits("most members")],
     "waits beside one running survivor": [
       roundOf(fresh("c1"), [member("a0", 1), fresh("b1")]),

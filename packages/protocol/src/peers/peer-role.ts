@@ -84,14 +84,17 @@ export class PeerRole {
       clusters.find((founders) => isSameCluster(this.proposed, founders)) ??
       seen.find((each) => isLateFounder(round, each))?.founders;
     if (isNew && begun !== undefined) return { kind: "found", founders: begun, node: placeOf(own, begun) };
-    const cluster = seen.find(({ members, view }) => 2 * members.length > view.members.length);
+    const working = seen.filter(({ members, view }) => 2 * members.length > view.members.length);
     if (own.isSetAside === true && clusters.length === 0)
       return wait(
         `the cluster was recovered without it, and it reaches no member of the new one; ${this.#rules.isAnnounced === true ? "announce it there with `etcdctl member add`" : "start them, or add their addresses to its list of peers"}`,
       );
-    if (cluster === undefined) return wait(noMajority(round, seen[0]));
-    const listing = cluster.members.filter(({ listed }) => placeOf(own, listed) > 0);
-    if (2 * listing.length <= cluster.view.members.length)
+    if (working.length === 0) return wait(noMajority(round, seen[0]));
+    // An old entry of its list may lead to another cluster.
+    const cluster = working.find(
+      ({ members, view }) => 2 * members.filter(({ listed }) => placeOf(own, listed) > 0).length > view.members.length,
+    );
+    if (cluster === undefined)
       return wait(
         this.#rules.isAnnounced === true
           ? "it joins when it was announced with `etcdctl member add`, and most members reach it at that address"
