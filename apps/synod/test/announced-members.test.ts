@@ -17,7 +17,7 @@ function membersWith(remove?: (node: number) => Promise<unknown>, voters = nodes
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
   const report = () => ({ status: { membership: 0, members: voters.join() } });
   const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });
-  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, status as never);
+  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, status as never, async () => undefined);
 }
 
 const keysOf = async (members: AnnouncedMembers) => (await members.members(true)).map(({ key }) => key);

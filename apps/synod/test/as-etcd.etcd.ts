@@ -205,23 +205,43 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   expect((await plane.list(2)).map(([, , name]) => name)).toEqual(["cp1", "cp2"]);
 });
 
-test("a member that is needed for the majority moves, and no list names the other member", { timeout }, async () => {
+test("all members move at once, and no list names the other member's new address", { timeout }, async () => {
   const plane = new ControlPlane(await freePorts(10));
   const { members } = plane;
-  const { moved } = plane.urlsOf(1);
+  const [{ moved }, { moved: movedSecond }] = [plane.urlsOf(1), plane.urlsOf(2)];
   await members.makeCertificates("server", "peer", "apiserver");
   plane.start(1);
   await plane.votes(1, 1);
   await plane.add(2);
   plane.start(2);
   await plane.votes(2, 2);
-  const [[first] = []] = await plane.list(1);
+  const [[first] = [], [second] = []] = await plane.list(1);
+  await plane.ctl(1, `member update ${second} --peer-urls=${movedSecond}`);
   await plane.ctl(1, `member update ${first} --peer-urls=${moved}`);
   await Promise.all([members.stop("cp1"), members.stop("cp2")]);
   plane.start(1, moved);
-  plane.start(2);
+  plane.start(2, movedSecond);
   await eventually(() => plane.ctl(2, "put city Linz"));
   expect(await plane.ctl(1, "get city")).toBe("city\nLinz\n");
+});
+
+test("a member with another token forms its own cluster at the address of a stopped one", { timeout }, async () => {
+  const plane = new ControlPlane(await freePorts(10));
+  const { members } = plane;
+  const { peer } = plane.urlsOf(2);
+  await members.makeCertificates("server", "peer", "apiserver");
+  plane.start(1, undefined, { "initial-cluster-token": "old" });
+  await plane.votes(1, 1);
+  await plane.add(2);
+  const alone = { "initial-cluster": `cp2=${peer}`, "initial-cluster-state": "new" };
+  plane.start(2, peer, { ...alone, "initial-cluster-token": "new" });
+  await eventually(() => plane.ctl(2, "put city Graz"));
+  expect([await plane.ctl(1, "get city"), (await plane.list(2)).length]).toEqual(["", 1]);
+
+  await members.stop("cp2");
+  rmSync(members.path("cp2"), { recursive: true });
+  plane.start(2, peer, { ...alone, "initial-cluster-token": "old" });
+  await plane.votes(2, 2);
 });
 
 test("the settings of Milvus start one member, whose metrics count its calls", { timeout }, async () => {

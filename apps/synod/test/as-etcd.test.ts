@@ -23,8 +23,8 @@ test("Patroni's variables and flags describe three members", () => {
       ...{ name: "etcd2", tls: "plain", listen: { host: "::", port: 2380 }, etcdHistorySeconds: 3600 },
       peers: [{ host: "etcd2" }, { host: "etcd1" }, { host: "etcd3" }],
     },
-    options: { mayFound: true },
-    notices: [expect.stringContaining("ETCD_UNSUPPORTED_ARCH"), expect.stringContaining("ETCD_INITIAL_CLUSTER_TOKEN")],
+    options: { mayFound: true, announced: { clusterToken: "tutorial" } },
+    notices: [expect.stringContaining("ETCD_UNSUPPORTED_ARCH")],
     faults: [],
   });
 });

@@ -11,14 +11,14 @@ export const supported = [
   ...["peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth", "peer-crl-file"],
   ...["cipher-suites", "tls-min-version", "tls-max-version"],
   ...["quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "max-request-bytes", "max-txn-ops"],
-  ...["watch-progress-notify-interval", "max-learners", "force-new-cluster"],
+  ...["watch-progress-notify-interval", "max-learners", "force-new-cluster", "initial-cluster-token"],
 ] as const;
 export type SupportedFlag = (typeof supported)[number];
 
 /** These tune parts of etcd that Synod does not have, or ask for less protection than it gives anyway. */
 export const ignored = words(`
   wal-dir snapshot-count snapshot-catchup-entries max-snapshots max-wals heartbeat-interval election-timeout
-  initial-election-tick-advance pre-vote strict-reconfig-check initial-cluster-token raft-read-timeout raft-write-timeout
+  initial-election-tick-advance pre-vote strict-reconfig-check raft-read-timeout raft-write-timeout
   backend-bbolt-freelist-type backend-batch-interval backend-batch-limit bootstrap-defrag-threshold-megabytes
   compaction-batch-limit compaction-sleep-interval corrupt-check-time compact-hash-check-time downgrade-check-time
   max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout socket-reuse-port

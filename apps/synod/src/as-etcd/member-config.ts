@@ -112,6 +112,7 @@ export function memberConfigOf(given: Given): MemberConfig {
         listed: new Map(Array.from(listed, ([each, own]) => [each, textsOf(own)])),
         peerUrls: textsOf(advertise),
         clientUrls,
+        clusterToken: read.get("initial-cluster-token", anyText),
       },
     },
     etcd: {

@@ -17,6 +17,7 @@ export class AnnouncedMembers implements Membership {
   readonly #log: ClientOf<typeof peerNames>;
   readonly #ofCluster: OfCluster;
   readonly #status: () => Promise<ClusterStatus>;
+  readonly #storeAddresses: () => Promise<void>;
   readonly #maxLearners: number;
   #known: readonly AnnouncedMember[];
 
@@ -24,12 +25,14 @@ export class AnnouncedMembers implements Membership {
     cluster: RemoteCluster,
     { cluster: name, first }: NonNullable<PeerOfNode["announced"]>,
     status: () => Promise<ClusterStatus>,
+    storeAddresses: () => Promise<void>,
     maxLearners = 1,
   ) {
     this.#cluster = cluster;
     this.#log = cluster.clientOf(peerNames);
     this.#ofCluster = { cluster: name, first };
     this.#status = status;
+    this.#storeAddresses = storeAddresses;
     this.#maxLearners = maxLearners;
     this.#known = first;
   }
@@ -56,14 +59,18 @@ export class AnnouncedMembers implements Membership {
     if (id === "taken") throw etcdError("peerUrlsExist");
     // Other nodes may have announced learners meanwhile. The first ones stay.
     const earlier = needsPromotion ? (await this.#learners()).filter(({ key }) => Number(key) < id) : undefined;
-    if (earlier === undefined || earlier.length < this.#maxLearners) return String(id);
-    await this.#log.withdraw({ ...this.#ofCluster, id }, changing);
-    throw etcdError("tooManyLearners");
+    if (earlier !== undefined && earlier.length >= this.#maxLearners) {
+      await this.#log.withdraw({ ...this.#ofCluster, id }, changing);
+      throw etcdError("tooManyLearners");
+    }
+    await this.#storeAddresses();
+    return String(id);
   }
 
   async update({ key }: MemberView, peerUrls: readonly string[]): Promise<void> {
     const result = await this.#log.update({ ...this.#ofCluster, id: Number(key), peerUrls }, changing);
     if (result !== "done") throw etcdError(result === "taken" ? "peerUrlsExist" : "memberNotFound");
+    await this.#storeAddresses();
   }
 
   async promote({ node }: MemberView): Promise<void> {
@@ -93,6 +100,7 @@ export class AnnouncedMembers implements Membership {
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
     // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
     if (newest !== undefined && !voters.includes(newest)) await this.#cluster.remove(newest, changing);
+    await this.#storeAddresses();
   }
 
   async #learners(): Promise<readonly SeenMember[]> {

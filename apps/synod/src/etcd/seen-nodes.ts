@@ -118,7 +118,11 @@ export class SeenNodes {
 }
 
 /** The name of a node never changes, so the log is read only for new nodes. */
-export function peerNamesIn(cluster: RemoteCluster, clusterName: string, { founders }: PeerOfNode): NamesOf {
+export function peerNamesIn(
+  cluster: RemoteCluster,
+  clusterName: string,
+  { founders }: Pick<PeerOfNode, "founders">,
+): NamesOf {
   const first = founders.map(({ name }, index) => [index + 1, name] as const);
   let names = new Map(first);
   return async (nodes) => {

@@ -57,6 +57,7 @@ function cannotServe(defect: unknown): Effect.Effect<never, ProgramError> {
 const serveInThread = Effect.fnUntraced(function* (serving: Serving) {
   const main: ServerMain = {
     metrics: async (measured) => prometheusText(await observationOf(serving.node), metricsFor(measured)),
+    storeAddresses: async () => serving.peer?.storeAddresses(),
   };
   const { control, ended } = yield* Effect.acquireRelease(
     Effect.promise(() => serviceOf<ServerControl>(serving.node, script, main)),
@@ -82,7 +83,12 @@ const serve = Effect.fnUntraced(function* (
   const plan = {
     config: { cluster, node: number, tls, isPeer, advertise, etcdHistorySeconds, etcdHistoryBytes },
     settings,
-    peer: peer && { ...peer, cluster: clusterOf(peer.founders) },
+    peer: peer && {
+      name: peer.name,
+      founders: peer.founders,
+      announced: peer.announced,
+      cluster: clusterOf(peer.founders),
+    },
   };
   // A node that a recovery has replaced never accepts clients.
   while (!(yield* Effect.promise(() => server.connect({ ...plan, keys: present() })))) yield* Effect.sleep(pause);

@@ -49,13 +49,14 @@ export interface ServerPlan {
   readonly settings: EtcdSettings;
   readonly keys: ServerKeys;
   /** The peer that runs the node, with the name that its founders give the cluster. */
-  readonly peer: (PeerOfNode & { readonly cluster: string }) | undefined;
+  readonly peer: (Omit<PeerOfNode, "storeAddresses"> & { readonly cluster: string }) | undefined;
 }
 
 /** The calls of the server to the main thread. */
 export interface ServerMain {
   /** The text of the page `/metrics`. */
   metrics(measured: Measured): Promise<string>;
+  storeAddresses(): Promise<void>;
 }
 
 /** The calls of the main thread. `connect` comes first. */
@@ -114,7 +115,7 @@ class NodeServer {
     this.#own = own;
     this.#shown = plan.keys.shown && new RenewableKeys(plan.keys.shown);
     this.#cluster = cluster;
-    this.#source = sourceOf(cluster, local, plan);
+    this.#source = sourceOf(cluster, local, plan, main);
     this.#main = main;
     this.judge = new ClientJudge(own, this.#shown);
   }
@@ -174,7 +175,12 @@ class NodeServer {
   }
 }
 
-function sourceOf(cluster: RemoteCluster, local: LocalNode, { config, settings, peer }: ServerPlan): ClusterSource {
+function sourceOf(
+  cluster: RemoteCluster,
+  local: LocalNode,
+  { config, settings, peer }: ServerPlan,
+  main: Remote<ServerMain>,
+): ClusterSource {
   const { node } = config;
   const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, peer.cluster, peer));
   const status = () => nodes.status();
@@ -186,7 +192,13 @@ function sourceOf(cluster: RemoteCluster, local: LocalNode, { config, settings, 
   const seen = { name: config.cluster, node, status, ownRoles, administration: cluster };
   if (peer?.announced === undefined)
     return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
-  const membership = new AnnouncedMembers(cluster, peer.announced, status, settings.maxLearners);
+  const membership = new AnnouncedMembers(
+    cluster,
+    peer.announced,
+    status,
+    () => main.storeAddresses(),
+    settings.maxLearners,
+  );
   const key = String(peer.announced.id);
   return clusterSource({ ...seen, key, members: (isForClient) => membership.members(isForClient), membership });
 }

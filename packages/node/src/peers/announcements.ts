@@ -10,6 +10,7 @@ import type { Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/network";
 import type { PeerFolder } from "./peer-folder.ts";
 import { clusterOf } from "./peer-state.ts";
+import type { Question } from "./questions.ts";
 
 export interface AnnouncedSettings {
   /** The URLs of the listed peers, by their names. */
@@ -17,6 +18,8 @@ export interface AnnouncedSettings {
   /** The URLs at which other peers and clients reach this peer. */
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
+  /** Peers with different tokens belong to different clusters. */
+  readonly clusterToken?: string | undefined;
 }
 
 /** A cluster without a majority must not delay a round for longer, because a wiped member waits for a call. */
@@ -45,9 +48,20 @@ export class Announcements {
     return [...new Set(addresses)].flatMap((address) => readPlace(address) ?? []);
   }
 
+  /** What a peer with a node adds to its question at an address. */
+  toTell(asked: Place, known: readonly Place[]): Omit<Question, "isSettled"> {
+    const members = this.#folder.record.memberAddresses?.flatMap((address) => readPlace(address) ?? []);
+    const isUnknown = members?.every((member) => showPlace(member) !== showPlace(asked).toLowerCase());
+    return { announced: known.map(showPlace), isUnknown, clusterToken: this.settings.clusterToken };
+  }
+
   /** A member asks this peer, and names the addresses that it knows. */
-  hear(told: unknown): void {
+  hear(question: unknown): void {
+    const { announced: told, isUnknown, clusterToken } = Object(question);
     if (this.#canReadLog || !Array.isArray(told)) return;
+    // The address of a stopped or removed member may have been given to a peer that is meant to form another cluster.
+    const isForeign = new Set([clusterToken, this.settings.clusterToken].filter(Boolean)).size > 1;
+    if (this.#folder.record.founders === undefined && (isUnknown === true || isForeign)) return;
     const addresses = told.slice(0, maxTold).filter((each) => readPlace(each) !== undefined);
     this.#told = [...new Set([...addresses, ...this.#told])].slice(0, maxTold);
   }

@@ -138,7 +138,12 @@ export function writeRecoveredPeer(data: string, into: string, recovered: Founde
 }
 
 function writeRecord(folder: string, record: KeptRecord): void {
-  writeWholeFile(join(folder, "peer.json"), `${JSON.stringify(record)}\n`);
+  const path = join(folder, "peer.json");
+  try {
+    writeWholeFile(path, `${JSON.stringify(record)}\n`);
+  } catch (cause) {
+    throw new StorageError("io", path, `cannot write it: ${errorMessage(cause)}`, { cause });
+  }
 }
 
 /** Whether a node could not start because a file of its folder is damaged. Errors of its thread arrive only as text. */

@@ -37,6 +37,8 @@ export interface PeerOfNode {
   readonly founders: readonly Founder[];
   /** Its id among the announced members, and what their machine needs; undefined if members are not announced. */
   readonly announced: (Required<OfCluster> & { readonly id: number }) | undefined;
+  /** Stores the addresses of the announced members after a change, and asks the other peers to do so. */
+  readonly storeAddresses: () => Promise<void>;
 }
 
 /** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
@@ -57,7 +59,7 @@ export class Peer implements AsyncDisposable {
   readonly #startMs = performance.now();
   /** Whether an announced member did not answer in the last round, or was not asked yet. */
   #missesMember = false;
-  /** The addresses to call between the rounds: all, if one was silent in the last round. */
+  /** The addresses to call between the rounds: all, if no peer of the cluster answered at one of them in the last round. */
   #toCall: readonly Place[] = [];
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
@@ -167,8 +169,10 @@ export class Peer implements AsyncDisposable {
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, this.#instance);
     const listed = this.#listed;
     const asked = await this.#ask(listed);
-    this.#toCall =
-      this.#host.node !== undefined && asked.some(({ answer }) => typeof answer === "string") ? listed : [];
+    const ownCluster = clusterOf(this.#folder.record.founders ?? []);
+    const isMissing = ({ answer }: Asked) =>
+      typeof answer === "string" || clusterOf(answer.founders ?? []) !== ownCluster;
+    this.#toCall = this.#host.node !== undefined && asked.some(isMissing) ? listed : [];
     if (this.#host.node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, this.#instance, asked);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
     const answered = asked.flatMap(({ answer, place }) =>
@@ -195,6 +199,7 @@ export class Peer implements AsyncDisposable {
     const places = [this.#own.address, ...placesOf(founders)];
     const names = isJoining && !this.#announcements ? await this.#names(placesOf(founders), founders ?? []) : undefined;
     const announced = own.view && (await this.#announced(places));
+    if (announced instanceof StorageError) return `it cannot store the addresses of the members: ${announced.message}`;
     this.#missesMember = announced !== undefined && (silent.length > 0 || announced.length !== listed.length);
     const step = this.#role.step({ ...round, names, announced });
     return this.#carryOut(step, this.#own, step.kind === "claim" ? placesOf(step.founders) : places);
@@ -204,14 +209,17 @@ export class Peer implements AsyncDisposable {
     return this.#announcements?.places(this.#config.peers) ?? this.#config.peers;
   }
 
-  #ask(places: readonly Place[]): Promise<readonly Asked[]> {
-    // A member that has moved may be the only one that knows its new address.
-    const known = [...(this.#own ? [this.#own.address] : []), ...this.#listed];
-    const question = {
-      isSettled: this.#host.node !== undefined && (this.#waiting === undefined || this.#announcements !== undefined),
-      announced: this.#host.node && this.#announcements && known.map(showPlace),
-    };
-    return askAll(places, this.#keys.keys, question, this.#host.node && revokedOf(this.#host.node).keys);
+  /** A member that has moved may be the only one that knows its new address. */
+  get #known(): readonly Place[] {
+    return [...(this.#own ? [this.#own.address] : []), ...this.#listed];
+  }
+
+  /** @param wakes whether the asked peers should begin a round, even if this one is settled */
+  #ask(places: readonly Place[], wakes = false): Promise<readonly Asked[]> {
+    const [{ node }, announcements] = [this.#host, this.#announcements];
+    const isSettled = !wakes && node !== undefined && (this.#waiting === undefined || announcements !== undefined);
+    const questionFor = (place: Place) => ({ isSettled, ...(node && announcements?.toTell(place, this.#known)) });
+    return askAll(places, this.#keys.keys, questionFor, node && revokedOf(node).keys);
   }
 
   /**
@@ -296,19 +304,32 @@ export class Peer implements AsyncDisposable {
   }
 
   /** Undefined if members are not announced, or the cluster does not answer. The role then says so. */
-  async #announced(places: readonly Place[]): Promise<readonly AnnouncedMember[] | undefined> {
+  async #announced(places: readonly Place[]): Promise<readonly AnnouncedMember[] | StorageError | undefined> {
     const [announcements, { founders, node }] = [this.#announcements, this.#folder.record];
     if (announcements === undefined || founders === undefined || node === undefined) return undefined;
     const own = { founders, node, name: this.#own?.name ?? "" };
     return withCluster(founders, places, this.#keys.keys, (cluster) =>
       announcements.read(cluster, own, this.#stopping.signal),
-    ).catch(() => void announcements.lose());
+    ).catch((failure: unknown) => {
+      announcements.lose();
+      return failure instanceof StorageError ? failure : undefined;
+    });
   }
+
+  /** The members may be stopped before their next round. That round reports any failure. */
+  readonly #storeAddresses = async (): Promise<void> => {
+    // The members still run at the addresses from before the change.
+    const places = this.#known;
+    await this.#announced(places);
+    // A member that does not answer must not delay the caller.
+    this.#ask(places, true).catch(() => this.#woken.abort());
+  };
 
   #beside(node: Node, founders: readonly Founder[]): Effect.Effect<void, never, Scope.Scope> {
     const { member: id = node.config.node } = this.#folder.record;
     const announced = this.#announcements && { ...this.#announcements.ofCluster(founders), id };
-    return this.#options.beside?.(node, { name: this.#own?.name ?? "", founders, announced }) ?? Effect.void;
+    const peer = { name: this.#own?.name ?? "", founders, announced, storeAddresses: this.#storeAddresses };
+    return this.#options.beside?.(node, peer) ?? Effect.void;
   }
 
   #hear(notice: string, event: NoticeEvent): void {
@@ -329,7 +350,7 @@ export class Peer implements AsyncDisposable {
   }
 
   readonly #answer = (question: unknown): Promise<PeerAnswer> => {
-    this.#announcements?.hear(Object(question).announced);
+    this.#announcements?.hear(question);
     if (Object(question).isSettled !== true && this.#waiting === undefined) this.#woken.abort();
     return this.#state();
   };

@@ -34,13 +34,17 @@ export interface Question {
   readonly isSettled: boolean;
   /** The addresses of the members, if they are announced and the asking peer runs a node. */
   readonly announced?: readonly string[] | undefined;
+  /** Whether the asked address is not among those that the asking peer last read from the log. */
+  readonly isUnknown?: boolean | undefined;
+  /** etcd's `--initial-cluster-token`, if the asking peer has one. */
+  readonly clusterToken?: string | undefined;
 }
 
 /** @param revoked keys whose holders are not asked, because their answers decide who is a member */
 export async function askAll(
   peers: readonly Place[],
   tls: TlsKeys | undefined,
-  question: Question,
+  questionFor: (entry: Place) => Question,
   revoked: readonly string[] = [],
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
@@ -48,7 +52,7 @@ export async function askAll(
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
     return Promise.all(
-      places.map(async (place) => ({ entry, place, answer: await ask(place, tls, question, revoked) })),
+      places.map(async (place) => ({ entry, place, answer: await ask(place, tls, questionFor(entry), revoked) })),
     );
   };
   return (await Promise.all(peers.map(askEntry))).flat();

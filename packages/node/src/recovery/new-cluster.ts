@@ -146,7 +146,7 @@ const requireStopped = Effect.fnUntraced(function* (
 const requireNoOtherCluster = Effect.fnUntraced(function* (target: { readonly peer: PeerTarget }, cluster: string) {
   const { data, peers = [] } = target.peer;
   const tls = yield* attempt(data, () => keysOf(target));
-  const asked = yield* Effect.promise(() => askAll(peers, tls, { isSettled: true }));
+  const asked = yield* Effect.promise(() => askAll(peers, tls, () => ({ isSettled: true })));
   const others = asked.filter(
     ({ answer }) =>
       typeof answer !== "string" && answer.founders !== undefined && lineageOf(answer.founders).cluster !== cluster,
