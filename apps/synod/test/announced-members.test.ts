@@ -9,7 +9,11 @@ const urlsOf = (node: number) => [`http://10.0.0.${node}:2380`];
 const memberOf = (node: number) => ({ key: String(node), node }) as MemberView;
 
 /** The members of a running cluster, the third of which began as a learner. `remove` is the leader's answer to the removal of a node. */
-function membersWith(remove?: (node: number) => Promise<unknown>, voters = nodes): AnnouncedMembers {
+function membersWith(
+  remove?: (node: number) => Promise<unknown>,
+  voters = nodes,
+  storeAddresses = async () => undefined,
+): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
   const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
@@ -17,7 +21,7 @@ function membersWith(remove?: (node: number) => Promise<unknown>, voters = nodes
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
   const report = () => ({ status: { membership: 0, members: voters.join() } });
   const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });
-  return new AnnouncedMembers(cluster, { cluster: "one", first } as never, status as never, async () => undefined);
+  return new AnnouncedMembers(cluster, { cluster: "one", first, id: 1 } as never, status as never, storeAddresses);
 }
 
 const keysOf = async (members: AnnouncedMembers) => (await members.members(true)).map(({ key }) => key);
@@ -51,4 +55,14 @@ test("of learners that are added at the same time, only the first one stays", as
   const refusal = "etcdserver: too many learner members in cluster";
   expect(await Promise.all(adding)).toEqual(["4", refusal, refusal]);
   expect(await keysOf(members)).toEqual(["1", "2", "3", "4"]);
+});
+
+test("a member that removes itself answers without storing the addresses", async () => {
+  const members = membersWith(
+    async () => undefined,
+    nodes,
+    () => Promise.reject(new Error("it has stored them")),
+  );
+  await members.remove(memberOf(1));
+  await expect(members.remove(memberOf(2))).rejects.toThrow("it has stored them");
 });

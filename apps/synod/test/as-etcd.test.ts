@@ -29,6 +29,11 @@ test("Patroni's variables and flags describe three members", () => {
   });
 });
 
+test("the token of a member that joins does not count, because it may differ from that of its cluster", () => {
+  const { options } = configOf("--initial-cluster-state existing --initial-cluster-token other");
+  expect(options.announced?.clusterToken).toBeUndefined();
+});
+
 test.each([
   ["", ["http://localhost:2379"]],
   ["--listen-client-urls http://0.0.0.0:2479,http://[::1]:2579", ["http://etcd1:2479", "http://[::1]:2579"]],

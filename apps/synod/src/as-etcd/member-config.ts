@@ -93,6 +93,7 @@ export function memberConfigOf(given: Given): MemberConfig {
   const { seconds, keptRevisions } = historyOf(read);
   const addresses = addressesOf(read);
   const clientUrls = clientUrlsOf(read, advertise[0]);
+  const mayFound = read.get("initial-cluster-state", oneOf("new", "existing")) !== "existing";
   return {
     peer: {
       ...{ name, data, peers, size: peers.length, protocol: "multi", clients: { tokens: [] } },
@@ -107,12 +108,13 @@ export function memberConfigOf(given: Given): MemberConfig {
       quotaBytes: read.bounded("quota-backend-bytes", wholeNumber(-Infinity), minQuotaBytes, maxQuotaBytes),
     },
     options: {
-      mayFound: read.get("initial-cluster-state", oneOf("new", "existing")) !== "existing",
+      mayFound,
       announced: {
         listed: new Map(Array.from(listed, ([each, own]) => [each, textsOf(own)])),
         peerUrls: textsOf(advertise),
         clientUrls,
-        clusterToken: read.get("initial-cluster-token", anyText),
+        // As in etcd, a member that joins may have any token.
+        clusterToken: mayFound ? read.get("initial-cluster-token", anyText) : undefined,
       },
     },
     etcd: {

@@ -16,6 +16,7 @@ export class AnnouncedMembers implements Membership {
   readonly #cluster: RemoteCluster;
   readonly #log: ClientOf<typeof peerNames>;
   readonly #ofCluster: OfCluster;
+  readonly #ownId: number;
   readonly #status: () => Promise<ClusterStatus>;
   readonly #storeAddresses: () => Promise<void>;
   readonly #maxLearners: number;
@@ -23,7 +24,7 @@ export class AnnouncedMembers implements Membership {
 
   constructor(
     cluster: RemoteCluster,
-    { cluster: name, first }: NonNullable<PeerOfNode["announced"]>,
+    { cluster: name, first, id }: NonNullable<PeerOfNode["announced"]>,
     status: () => Promise<ClusterStatus>,
     storeAddresses: () => Promise<void>,
     maxLearners = 1,
@@ -31,6 +32,7 @@ export class AnnouncedMembers implements Membership {
     this.#cluster = cluster;
     this.#log = cluster.clientOf(peerNames);
     this.#ofCluster = { cluster: name, first };
+    this.#ownId = id;
     this.#status = status;
     this.#storeAddresses = storeAddresses;
     this.#maxLearners = maxLearners;
@@ -100,7 +102,8 @@ export class AnnouncedMembers implements Membership {
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
     // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
     if (newest !== undefined && !voters.includes(newest)) await this.#cluster.remove(newest, changing);
-    await this.#storeAddresses();
+    // A member that has removed itself closes its connections soon, so it must answer at once.
+    if (member.id !== this.#ownId) await this.#storeAddresses();
   }
 
   async #learners(): Promise<readonly SeenMember[]> {
