@@ -57,12 +57,14 @@ test("of learners that are added at the same time, only the first one stays", as
   expect(await keysOf(members)).toEqual(["1", "2", "3", "4"]);
 });
 
-test("a member that removes itself answers without storing the addresses", async () => {
+test("each change stores the addresses before its answer, unless a member removes itself", async () => {
   const members = membersWith(
     async () => undefined,
     nodes,
     () => Promise.reject(new Error("it has stored them")),
   );
   await members.remove(memberOf(1));
+  await expect(members.update(memberOf(2), urlsOf(5))).rejects.toThrow("it has stored them");
+  await expect(members.add(urlsOf(4), false)).rejects.toThrow("it has stored them");
   await expect(members.remove(memberOf(2))).rejects.toThrow("it has stored them");
 });

@@ -205,10 +205,13 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   expect((await plane.list(2)).map(([, , name]) => name)).toEqual(["cp1", "cp2"]);
 });
 
-test("all members move at once, and no list names the other member's new address", { timeout }, async () => {
+test.for([
+  ["a member that is needed for the majority moves", "peer"],
+  ["all members move at once", "moved"],
+] as const)("%s, and no list names a new address", { timeout }, async ([, place]) => {
   const plane = new ControlPlane(await freePorts(10));
   const { members } = plane;
-  const [{ moved }, { moved: movedSecond }] = [plane.urlsOf(1), plane.urlsOf(2)];
+  const [{ moved }, { [place]: secondUrl }] = [plane.urlsOf(1), plane.urlsOf(2)];
   await members.makeCertificates("server", "peer", "apiserver");
   plane.start(1);
   await plane.votes(1, 1);
@@ -216,16 +219,16 @@ test("all members move at once, and no list names the other member's new address
   plane.start(2);
   await plane.votes(2, 2);
   const [[first] = [], [second] = []] = await plane.list(1);
-  await plane.ctl(1, `member update ${second} --peer-urls=${movedSecond}`);
+  if (place === "moved") await plane.ctl(1, `member update ${second} --peer-urls=${secondUrl}`);
   await plane.ctl(1, `member update ${first} --peer-urls=${moved}`);
   await Promise.all([members.stop("cp1"), members.stop("cp2")]);
   plane.start(1, moved);
-  plane.start(2, movedSecond);
+  plane.start(2, secondUrl);
   await eventually(() => plane.ctl(2, "put city Linz"));
   expect(await plane.ctl(1, "get city")).toBe("city\nLinz\n");
 });
 
-test("a member with another token forms its own cluster at the address of a stopped one", { timeout }, async () => {
+test("a member with another token forms its own cluster at an announced address", { timeout }, async () => {
   const plane = new ControlPlane(await freePorts(10));
   const { members } = plane;
   const { peer } = plane.urlsOf(2);

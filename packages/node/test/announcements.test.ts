@@ -1,7 +1,10 @@
 import { parsePlace, showPlace } from "@synod/transports/network";
-import { expect, test } from "vitest";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
 import { Announcements } from "../src/peers/announcements.ts";
-import type { PeerFolder } from "../src/peers/peer-folder.ts";
+import { PeerFolder } from "../src/peers/peer-folder.ts";
 
 const peerWith = (record: object, clusterToken?: string) =>
   new Announcements({ listed: new Map(), peerUrls: [], clientUrls: [], clusterToken }, { record } as PeerFolder);
@@ -17,4 +20,14 @@ test.each([
 ])("%s", (_, address, callersToken, called, follows) => {
   called.hear(peerWith(hasData, callersToken).toTell(parsePlace(address), [parsePlace("moved:2380")]));
   expect(called.places([]).map(showPlace).includes("moved:2380")).toBe(follows);
+});
+
+test("addresses that cannot be stored give an error of the storage that names the file", () => {
+  const path = mkdtempSync(join(tmpdir(), "synod-peer-"));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  const folder = new PeerFolder(path);
+  mkdirSync(join(path, "peer.json.new"));
+  expect(() => folder.keep(hasData)).toThrow(
+    expect.objectContaining({ name: "StorageError", where: join(path, "peer.json") }),
+  );
 });

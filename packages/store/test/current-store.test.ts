@@ -60,6 +60,12 @@ class Store {
       (q) => calls.encodeRange(q, { key: Uint8Array.of(0), end: Uint8Array.of(0), revision }),
       calls.readRangePage,
     ).records.map((each) => `${text(each.key)} ${each.createRevision} ${each.modRevision} ${each.version}`);
+  /** The revisions in the next page of a running watch of the key "a". */
+  watch = (slot: number) =>
+    this.query(
+      (q) => calls.encodeHistory(q, { key: bytes("a"), from: { slot, index: 0 }, isContinued: true }),
+      calls.readHistory,
+    ).changes.map(({ revision }) => revision);
   due = (...members: readonly (Record<string, unknown> | undefined)[]) =>
     Array.from(this.machine.due({ nowMs: 0, members }), ({ name }) => name);
 }
@@ -289,8 +295,10 @@ test.each([
   store.setQuota(mebibyte);
   for (let slot = 4; slot < 400; slot += 3) {
     for (let count = 0; count < 3; count++) store.putUnchecked("a", valueBytes);
-    const query = { key: bytes("a"), from: { slot, index: 0 }, isContinued: true };
-    expect(store.query((q) => calls.encodeHistory(q, query), calls.readHistory).changes[0]?.revision).toBe(slot);
+    const revisions = store.watch(slot);
+    // Long values need several pages.
+    for (const count of [1, 2]) if (revisions.length === count) revisions.push(...store.watch(slot + count));
+    expect(revisions).toEqual([slot, slot + 1, slot + 2]);
   }
 });
 
@@ -298,22 +306,31 @@ test("a watch that falls far behind loses its hold, and one that keeps up does n
   const store = new Store();
   store.setQuota(mebibyte);
   store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
-  const read = (slot: number) =>
-    store.query(
-      (q) => calls.encodeHistory(q, { key: bytes("a"), from: { slot, index: 0 }, isContinued: true }),
-      calls.readHistory,
-    ).changes[0]?.revision;
   const slowSlot = 2;
   let isSlowLost = false;
   for (let slot = 2; slot < 200; slot += 3) {
     for (let count = 0; count < 3; count++) store.putUnchecked("a", 700_000);
-    expect(read(slot)).toBe(slot);
+    expect(store.watch(slot)[0]).toBe(slot);
     try {
-      read(slowSlot);
+      store.watch(slowSlot);
     } catch (failure) {
       expect(failure).toMatchObject({ reason: "compacted" });
       isSlowLost = true;
     }
   }
   expect(isSlowLost).toBe(true);
+});
+
+test("readers cannot hold more than 96 MiB under a small quota, even if it was all compacted at once", () => {
+  const store = new Store();
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  for (let count = 0; count < 100; count++) store.putUnchecked("a", mebibyte);
+  expect(store.watch(2)[0]).toBe(2);
+  store.machine.apply(
+    new ByteReader(written((c) => calls.encodeSetQuota(c, 2 * mebibyte, true))),
+    new ByteWriter(),
+    1000,
+  );
+  store.putUnchecked("a", 1);
+  expect(() => store.watch(2)).toThrow("compacted");
 });
