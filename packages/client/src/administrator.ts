@@ -15,6 +15,7 @@ import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { ChangeRefused, NoQuorum, Timeout } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
+import { unreachableLeader } from "./base/unreachable-leader.ts";
 import { nodeAfter } from "./session/target.ts";
 
 export interface AdministratorOptions extends ClientPlace {
@@ -43,7 +44,7 @@ interface Asked {
   /** The time of the first request since the last refusal. */
   since: number | undefined;
   /** The reason why the last request failed. Requests are repeated if the reason may disappear. */
-  refusal: Refusal | NoQuorumMessage | undefined;
+  refusal: Refusal | NoQuorumMessage | Redirect | undefined;
 }
 
 /** The answer is undefined after a change of the leader. */
@@ -150,13 +151,22 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
         asked.refusal = message;
         return this.#askNextNode(call);
       case "Redirect":
-        if (message.leader === asked.node || !this.#nodes().includes(message.leader)) return this.#askNextNode(call);
-        asked.node = message.leader;
-        return this.#calls.ask(call);
+        return this.#redirected(call, message);
       default:
         // The cluster may also send other messages. They are not answers to this request.
         return;
     }
+  }
+
+  #redirected(call: ChangeCall, redirect: Redirect): void {
+    const { asked } = call;
+    const { leader } = redirect;
+    const isReachable = this.#nodes().includes(leader);
+    if (leader !== 0 && !isReachable) asked.refusal = redirect;
+    else if (asked.refusal?.kind === "Redirect") asked.refusal = undefined;
+    if (leader === asked.node || !isReachable) return this.#askNextNode(call);
+    asked.node = leader;
+    this.#calls.ask(call);
   }
 
   #refused(call: ChangeCall, refusal: Refusal): void {
@@ -182,6 +192,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
 function givenUp({ refusal, requested }: Asked, afterMs: number): ChangeRefused | NoQuorum | Timeout {
   if (refusal === undefined) return new Timeout({ afterMs });
   if (refusal.kind === "ChangeRefused") return errorOf(refusal, requested);
+  if (refusal.kind === "Redirect") return unreachableLeader(refusal, afterMs);
   return new NoQuorum({ reachable: refusal.reachable, needed: refusal.needed, afterMs });
 }
 

@@ -82,6 +82,19 @@ test("a proposer that is silent, or redirects to no node or an unknown one, is n
   expect(asked).toEqual([1, 2, 3, 4]);
 });
 
+test.each([
+  { later: 9, message: "node 9 was named as the leader, but this client has no connection to it" },
+  { later: 0, message: "ms; the command may still take effect" },
+])(
+  "after redirects to the unreachable node 9, and then to $later, the error says: $message",
+  async ({ later, message }) => {
+    const { administrator } = administratorOf((asked, times) => redirects(times < 3 ? 9 : later)(asked, times));
+    using _ = administrator;
+    const failure = await failureOf(administrator.change(add4, { deadlineMs: 1000 }));
+    expect(failure).toMatchObject({ _tag: "Timeout", message: expect.stringContaining(message) });
+  },
+);
+
 test("a leader that was busy and then falls silent is replaced by the next node", async () => {
   const { administrator, asked } = administratorOf(
     (message, times) => (times === 1 ? refuses(busy)(message, times) : undefined),

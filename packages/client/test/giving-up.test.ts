@@ -1,5 +1,5 @@
 import { encodePut, readOk } from "@synod/machines";
-import { limits } from "@synod/protocol";
+import { leaderAccess, limits } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { Cancelled, NoQuorum, Overloaded, Timeout } from "../src/index.ts";
 import { countedSignal } from "./counted-signal.ts";
@@ -163,6 +163,23 @@ test.each([
   expect(nodesOf(sent)).toEqual([1, 1, 1]);
   cluster.answer(...sent.map((each) => ({ ...refusal, sequence: ticketOf(each) })));
   expect(nodesOf(cluster.wait(100))).toEqual([2, 2, 2]);
+});
+
+test.each([
+  { leaders: [3], message: /ms: node 3 was named as the leader, but this client has no connection to it/ },
+  { leaders: [3, 0], message: /ms; the command may/ },
+  { leaders: [3, 2], message: /ms; the command may/ },
+])("without a connection to node 3, redirects to $leaders end with $message", async ({ leaders, message }) => {
+  const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), reachable: [1, 2] } });
+  const put = failureOf(cluster.put("a", "1", { deadlineMs: 1000 }));
+  cluster.turn();
+  for (const leader of leaders) {
+    cluster.answer({ kind: "Redirect", sequence: ticketOf(cluster.sent.at(-1)), leader });
+    cluster.wait(100);
+  }
+  cluster.wait(1000);
+  await expect(put).resolves.toBeInstanceOf(Timeout);
+  expect(await put).toHaveProperty("message", expect.stringMatching(message));
 });
 
 test("a NoQuorum during the opening of a session is reported to the calls that wait for it", async () => {

@@ -32,6 +32,14 @@ test("the table shows roles that are down, and that there is no leader", () => {
   ]);
 });
 
+test("the table says so if a node follows a leader that does not answer", () => {
+  const [follower, other] = [state("proposer", { leader: 2 }), { ...state("proposer", { leader: 0 }), node: 2 }];
+  const lastLine = (roles: readonly RoleState[]) =>
+    showStatus({ leader: 0, roles, sentMessages: 0 }).split("\n").at(-1);
+  expect(lastLine([follower])).toBe("no leader answers this client, but node 1 follows node 2");
+  expect(lastLine([follower, other])).toBe("no leader");
+});
+
 test("the reason why a role does not start is shown, and does not widen the columns", () => {
   const up = state("acceptor", { ballot: 4, chosenThrough: 6, highestSlot: 7, logBytes: 0, syncs: 12 }, 12);
   const lost = { ...state("proposer", undefined), failure: "node-1/proposer/log: the log is missing" };

@@ -15,12 +15,20 @@ export function showStatus({ leader, roles }: ClusterStatus): string {
     Math.max(...rows.map((row) => (column < row.length - 1 ? (row[column] ?? "").length : 0))),
   );
   const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("  "));
-  const takeTurns = roles.some(({ report }) => report?.status.state === "member");
-  const without = takeTurns ? `no leader: nodes ${members?.join(", ")} take turns` : "no leader";
   const witnesses = witnessesOf(roles).map((node) => `witness: node ${node}`);
-  return [...lines.map((line) => line.trimEnd()), ...witnesses, leader === 0 ? without : `leader: node ${leader}`].join(
-    "\n",
-  );
+  return [...lines.map((line) => line.trimEnd()), ...witnesses, showLeader(leader, roles)].join("\n");
+}
+
+function showLeader(leader: number, roles: readonly RoleState[]): string {
+  if (leader !== 0) return `leader: node ${leader}`;
+  if (roles.some(({ report }) => report?.status.state === "member"))
+    return `no leader: nodes ${membersOf(roles)?.join(", ")} take turns`;
+  for (const { node, report } of roles) {
+    const followed = Number(report?.status.leader ?? 0);
+    const answers = roles.some((each) => each.node === followed && each.running);
+    if (followed !== 0 && !answers) return `no leader answers this client, but node ${node} follows node ${followed}`;
+  }
+  return "no leader";
 }
 
 /** The latest members that any role reports, where members can change. Former and future members may run as well. */

@@ -28,7 +28,7 @@ import { whileCopying, type JoiningOptions } from "./joining.ts";
 import type { ClientNetwork, NetworkSettings } from "./network.ts";
 
 export interface ConnectOptions {
-  /** `HOST:PORT` of some nodes. One that answers is enough; it names the others. */
+  /** `HOST:PORT` of some nodes. One that answers is enough. It names the others, and the client must reach them, too. */
   readonly endpoints: readonly string[];
   /**
    * Texts in PEM: the authority of the cluster, and the certificate and key of this client, unless it has a token.

@@ -372,9 +372,12 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#sent.retryAllSoon(now);
   }
 
-  #redirected(from: Address, { sequence, leader }: Redirect): void {
+  #redirected(from: Address, redirect: Redirect): void {
+    const { sequence, leader } = redirect;
     const refused = this.#sent.byTicket(sequence);
     if (refused === undefined) return;
+    if (this.#target.isUnreachable(leader)) this.#refusal = redirect;
+    else if (this.#refusal?.kind === "Redirect") this.#refusal = undefined;
     const now = this.#options.now();
     if (!this.#target.followsLeader || !this.#target.mayFollow(leader)) {
       this.#target.refusedBy(from, now);

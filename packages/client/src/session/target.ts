@@ -176,6 +176,11 @@ export class Target {
     return leader !== 0 && leader !== nodeOf(this.proposer) && this.#reachable.includes(leader);
   }
 
+  /** Whether a redirect names a leader that the client needs, and to which it has no connection. */
+  isUnreachable(leader: number): boolean {
+    return this.followsLeader && leader !== 0 && !this.#reachable.includes(leader);
+  }
+
   /** Another proposer leads. The learner of the same node is used, because it receives the votes first. */
   follow(leader: number, now: number): void {
     if (!this.#access.nodes.includes(leader)) return;
