@@ -2,7 +2,7 @@
  * Connects a process to the nodes of a cluster on other hosts, with one connection for each node, which all clients of
  * the process share. Any node can report the addresses of the others.
  */
-import { addressOf, leaderAccess, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
+import { addressOf, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
 import { readRevokedKeys } from "@synod/machines/internal";
 import { Host } from "@synod/driver";
 import {
@@ -10,8 +10,6 @@ import {
   drawClientNumbers,
   EndpointTaken,
   endpointOfNode,
-  identityOf,
-  nameSaid,
   networkEndpointOf,
   NetworkTransport,
   parsePlace,
@@ -19,14 +17,11 @@ import {
   Refused,
   showPlace,
   type Gate,
-  type Peer,
-  type Permission,
   type TlsKeys,
-  type Welcome,
 } from "@synod/transports/network";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
-import { randomUUID, X509Certificate } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers";
 import type { MessagePort } from "node:worker_threads";
@@ -37,6 +32,7 @@ import { Unreachable } from "./errors.ts";
 import { loadLayout } from "./layouts.ts";
 import { hostBeside, type LocalNode } from "./local-node.ts";
 import { Questions } from "./questions.ts";
+import { checkNode, readKnown, type Known } from "./welcome.ts";
 
 export interface NetworkSettings {
   /** `HOST:PORT` of some nodes; one that answers is enough. */
@@ -49,16 +45,6 @@ export interface NetworkSettings {
   readonly local?: LocalNode | undefined;
   /** The only generation of the cluster to use. By default it is that of `local`, or else the latest that a node names. */
   readonly generation?: number | undefined;
-}
-
-/** What the first node that answered has reported about its cluster. */
-interface Known {
-  readonly cluster: string;
-  readonly protocol: string;
-  /** The name of its state machine, with the version of its commands' behaviour. */
-  readonly machine: string;
-  readonly access: Access;
-  readonly may: Permission;
 }
 
 type Order = Pick<ClientNetwork, "nodes" | "replicas" | "reachable">;
@@ -93,6 +79,7 @@ export class ClientNetwork {
   #order: Order | undefined;
   readonly #failures = new Map<string, string>();
   readonly #firstNumber = drawClientNumbers(Math.random);
+  /** From the first node that answered. */
   #known: Known | undefined;
   /** The generation of the cluster that is used. Each recovery begins a later one. */
   #generation: number | undefined;
@@ -404,37 +391,6 @@ function withKeys(use: () => void): void {
     const message = `tls: expected PEM texts of the authority, the certificate and its key: ${String(cause)}`;
     throw new Unreachable({ message });
   }
-}
-
-function readKnown({ about }: Welcome): Known {
-  const { cluster, protocol, machine, access, may } = about;
-  if (typeof cluster !== "string" || typeof protocol !== "string" || typeof access !== "object" || access === null) {
-    throw new Refused("it does not name its cluster");
-  }
-  // The properties of the protocol that this client knows.
-  return {
-    cluster,
-    protocol,
-    machine: nameSaid(machine),
-    access: { ...leaderAccess([]), ...access },
-    may: may === "read" || may === "write" ? may : "administer",
-  };
-}
-
-/** A client must send its requests only to nodes of its own cluster. @throws Refused */
-function checkNode({ endpoint, about }: Welcome, cluster: string, { certificate }: Peer, own: TlsKeys): void {
-  const identity = certificate && identityOf(certificate);
-  if (certificate !== undefined && identity === undefined && about["isPeer"] === true && isOfPeers(own)) return;
-  if (identity !== undefined && "node" in identity && identity.cluster === cluster) {
-    if (endpointOfNode(identity.node) === endpoint) return;
-  }
-  throw new Refused("its certificate belongs to another node");
-}
-
-/** Whether these keys are for a cluster of peers, whose certificates name no node. */
-function isOfPeers({ authority, certificate }: TlsKeys): boolean {
-  if (certificate === undefined) return new X509Certificate(authority).subject.startsWith("CN=Synod peers");
-  return identityOf(new X509Certificate(certificate)) === undefined;
 }
 
 function readObject(text: string): Readonly<Record<string, unknown>> {
