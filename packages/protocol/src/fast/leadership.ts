@@ -52,7 +52,13 @@ export class Leadership {
     this.#observers = nodes.flatMap((each) =>
       each === node ? [addressOf("learner", each)] : [addressOf("proposer", each), addressOf("learner", each)],
     );
-    this.#attendance = new Attendance(timing, nodes, preparation.answered, preparation.chosenThrough);
+    this.#attendance = new Attendance(
+      timing,
+      nodes,
+      preparation.answered,
+      preparation.chosenThrough,
+      preparation.ageTicks,
+    );
     this.#slots = new OpenSlots(quorums, ballot, preparation.chosenThrough);
     this.#preparation = preparation;
     this.#recoverThrough = Math.max(preparation.highest, preparation.chosenThrough);

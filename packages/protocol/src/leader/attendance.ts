@@ -12,7 +12,7 @@ export class Attendance {
   /** The nodes whose acceptors answered in the current election time, and in the one before. */
   #heard: Set<number>;
   #heardBefore: ReadonlySet<number>;
-  #hearingTicks = 0;
+  #hearingTicks: number;
   /**
    * The highest slot up to which some acceptor knows all values: in the current election time, and in the last one with
    * an answer.
@@ -26,9 +26,11 @@ export class Attendance {
   /**
    * @param nodes the nodes that have an acceptor; they have one election time to answer a new leader
    * @param heard nodes whose acceptors have promised
+   * @param phase1Ticks how long their promises took. Their first answers may take as long
    */
-  constructor(timing: Timing, nodes: readonly number[], heard: Iterable<number>, commitPoint: Slot) {
+  constructor(timing: Timing, nodes: readonly number[], heard: Iterable<number>, commitPoint: Slot, phase1Ticks = 0) {
     this.#timing = timing;
+    this.#hearingTicks = Math.min(0, timing.electionTicks - phase1Ticks);
     this.#heard = new Set(heard);
     this.#heardBefore = new Set(nodes);
     this.#commitBefore = commitPoint;

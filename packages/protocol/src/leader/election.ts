@@ -59,7 +59,7 @@ export class Election {
   #timeoutTicks: number;
   /** Whether phase 1 is under way. */
   #isPreparing = false;
-  /** Whether, since the last probe, only answers to an earlier probe have arrived. */
+  /** Whether an answer to an earlier probe has arrived before a quorum has answered the last one. */
   #isLate = false;
   /** The factor by which the times are longer than usual, because disks or networks are slow. */
   #slowness = 1;
@@ -205,7 +205,7 @@ export class Election {
   /** An acceptor answered a probe. Returns true when this proposer should prepare now. */
   probed(node: number, { round, promised, leaderSilent }: ProbeReply): boolean {
     this.saw(promised);
-    if (this.#probing && round < this.#round && this.#answered.size === 0 && !this.#isLate) {
+    if (this.#probing && round < this.#round && !this.#isLate && !this.#quorumAnswered()) {
       this.#isLate = true;
       this.#slowDown();
     }

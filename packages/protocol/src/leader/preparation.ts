@@ -39,6 +39,11 @@ export class Preparation {
     return this.#answered;
   }
 
+  /** How long phase 1 has taken so far. */
+  get ageTicks(): number {
+    return this.#ageTicks;
+  }
+
   /** The same as a set of acceptors. Only for protocols in which a node's number is its place. */
   get quorum(): AcceptorSet {
     return [...this.#answered].reduce(withAcceptor, noAcceptors);

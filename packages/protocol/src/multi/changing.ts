@@ -7,7 +7,6 @@
  * of a leaving node are lost with it.
  */
 import type { Address } from "../address.ts";
-import type { Timing } from "../limits.ts";
 import type { Origin } from "../leader/queue.ts";
 import { countAcceptors, isPhase1Quorum, isPhase2Quorum, outlivesLosses } from "../quorum.ts";
 import type { Change } from "../reconfiguration/change.ts";
@@ -17,14 +16,11 @@ import { WaitingClients } from "./waiting-clients.ts";
 import type { Output } from "./delivery.ts";
 import type { ChangeRefused, HeartbeatAck, Slot } from "./messages.ts";
 
-/**
- * The number of election times for which a joining node may be silent, and that it may take for each step of catching
- * up.
- */
-const silentElections = 3;
-const patientElections = 20;
-/** The number of election times that the new members have for their answers. */
-const checkElections = 2;
+/** In multiples of the leader's `answerTicks`: how long a joining node may be silent, and may take for each step of catching up. */
+const silentTimes = 3;
+const patientTimes = 20;
+/** The same for the answers of the new members. */
+const checkTimes = 2;
 
 /** A check of which new members are up. Only answers to heartbeats that were sent after its beginning count. */
 interface MemberCheck {
@@ -124,17 +120,17 @@ export class Changing {
   }
 
   /** The reason why the change is impossible; undefined while it may still succeed. */
-  tick({ electionTicks }: Timing, commitPoint: Slot, nearSlots: number): ChangeRefusal | undefined {
+  tick(answerTicks: number, commitPoint: Slot, nearSlots: number): ChangeRefusal | undefined {
     if (this.#next === undefined) return undefined;
     this.#ageTicks += 1;
     if (this.#check !== undefined) this.#check.ageTicks += 1;
-    const isLate = (this.#check?.ageTicks ?? 0) > checkElections * electionTicks;
+    const isLate = (this.#check?.ageTicks ?? 0) > checkTimes * answerTicks;
     if (!this.#isNear(commitPoint - nearSlots)) {
       // Under load, the joining node is near the commit point only at times. By then, members that answered long ago
       // may have failed.
       if (isLate) this.#check = undefined;
       const isSilent = this.#joinerKnows === undefined;
-      if (this.#ageTicks <= (isSilent ? silentElections : patientElections) * electionTicks) return undefined;
+      if (this.#ageTicks <= (isSilent ? silentTimes : patientTimes) * answerTicks) return undefined;
       return isSilent ? "the new node has not answered" : "the new node has not caught up in time";
     }
     return this.#check !== undefined && isLate ? lackOf(this.#next, this.#check) : undefined;

@@ -36,7 +36,12 @@ import { Agenda, Window } from "./window.ts";
 /** Requests of this size together are worth a slot of their own. */
 const collectedBytes = 256 * 1024;
 
+/** A transfer needs up to three round trips, each of which may take as long as phase 1. It delays writes, so its time has a limit. */
+const [answerTrips, maxAnswerElections] = [4, 10];
+
 export class Leadership {
+  /** How long a transfer or a change of members waits for answers: an election time, or longer between distant nodes. */
+  readonly answerTicks: number;
   readonly #configuration: Configuration;
   readonly #node: number;
   readonly #ballot: Ballot;
@@ -81,14 +86,16 @@ export class Leadership {
     this.#ownLearner = addressOf("learner", node);
     this.memberships = memberships;
     this.#roster = roster;
-    const { chosenThrough } = preparation;
+    const { chosenThrough, answered, ageTicks } = preparation;
+    const { electionTicks } = configuration.timing;
+    this.answerTicks = Math.max(electionTicks, Math.min(answerTrips * ageTicks, maxAnswerElections * electionTicks));
     const members = memberships.membersFrom(chosenThrough + 1);
     this.window = new Window(configuration.limits, chosenThrough);
     this.#governing = memberships.periodsFrom(chosenThrough + 1).map(({ membership }) => membership);
     this.reads = new PendingReads(this.#governing, grants, configuration.wakesFew);
     this.#agenda = new Agenda(preparation, configuration.limits.windowSlots);
     this.#announced = chosenThrough;
-    this.attendance = new Attendance(configuration.timing, members, preparation.answered, chosenThrough);
+    this.attendance = new Attendance(configuration.timing, members, answered, chosenThrough, ageTicks);
     // The reports may contain a change of members that the promising acceptors have chosen.
     if (preparation.reports(isMembershipValue)) this.reads.holdThrough(this.#agenda.recoverThrough);
     if (memberships.latest.from <= chosenThrough + 1) this.#prepared = this.#inForce = memberships.latest;
@@ -331,8 +338,7 @@ export class Leadership {
   }
 
   #judgeChange(changing: Changing, out: Output): void {
-    const { timing, limits } = this.#configuration;
-    const refused = changing.tick(timing, this.window.commitPoint, limits.windowSlots);
+    const refused = changing.tick(this.answerTicks, this.window.commitPoint, this.#configuration.limits.windowSlots);
     if (refused !== undefined) this.#refuseChange(refused, out);
   }
 

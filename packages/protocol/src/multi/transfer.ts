@@ -18,6 +18,7 @@ import type { HeartbeatAck, Slot } from "./messages.ts";
 /** The state of the leader, as far as the transfer needs it. */
 export interface Outgoing {
   readonly commitPoint: Slot;
+  readonly answerTicks: number;
   readonly window: { readonly size: number };
   /** Whether no change of members is under way. */
   readonly mayChange: boolean;
@@ -63,7 +64,7 @@ export class Transfer {
 
   /** A tick. Returns false when the transfer has failed. The waiting clients are then informed. */
   tick(leader: Outgoing, out: Output): boolean {
-    const { electionTicks, retryTicks } = this.#configuration.timing;
+    const { retryTicks } = this.#configuration.timing;
     if (!this.#isTold && this.#hasAll(leader)) {
       this.#isTold = true;
       this.#ticks = 0;
@@ -74,7 +75,7 @@ export class Transfer {
     this.#ticks += 1;
     // The acceptors may ignore the successor's Prepare until the leases have ended. The successor then repeats it.
     const leaseTicks = this.isSilent ? (this.#configuration.lease?.ticks ?? 0) + retryTicks : 0;
-    if (this.#ticks <= electionTicks + leaseTicks) return true;
+    if (this.#ticks <= leader.answerTicks + leaseTicks) return true;
     this.#refuse(this.#isTold ? "the successor has not begun to lead in time" : this.#whyNot(leader), out);
     return false;
   }
