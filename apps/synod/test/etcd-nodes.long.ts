@@ -102,6 +102,17 @@ async function newCluster(delayMs: number): Promise<(node: number) => Promise<Me
   };
 }
 
+test("values of 1 MB are written over connections on which they take longer than the election timeout", async () => {
+  // The relay pauses after each piece of about 64 KiB.
+  const start = await newCluster(60);
+  const members = await Promise.all([start(1), start(2), start(3)]);
+  const value = Buffer.alloc(1_000_000).toString("base64");
+  for (const member of members) {
+    await expect.poll(() => member.post("kv/put", { key: "YQ==" })).toHaveProperty("header");
+    expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
+  }
+});
+
 test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {
   const start = await newCluster(5);
   const [member] = await Promise.all([start(1), start(2), start(3)]);

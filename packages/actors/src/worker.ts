@@ -53,6 +53,7 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
   lends: true,
   route: link === undefined ? routes[settings.placement] : link.route,
   ...(link === undefined ? {} : { admits: (from: Address, message: AnyMessage) => link.admits(from, message) }),
+  ...(link?.slow && { drops: link.slow.drops }),
   ...(link === undefined ? {} : { leaves: (to: Address, { kind }: AnyMessage) => link.countSent(to, kind) }),
   // A vote may wait between threads, but the leader needs it at once from another machine.
   ...(link === undefined ? {} : { holds: ({ kind }: AnyMessage) => kind === "Accept" }),
@@ -88,6 +89,7 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     ...network,
     node: settings.node,
     protocol: settings.protocol,
+    host: { send: (from, to, message) => host.send(from, to, message), flush: () => host.flush() },
     facts,
     notify: (message) => notify(settings.node, message),
     statusOf,

@@ -2,7 +2,7 @@ import { limits } from "@synod/protocol";
 import { encodePut, LimitError, readInteger, readOk } from "@synod/machines";
 import { expect, test } from "vitest";
 import { Closed, CommandRefused, SessionExpired, UnreadableReply } from "../src/index.ts";
-import { leader, nodesOf, requests, ScriptedCluster } from "./scripted-cluster.ts";
+import { leader, nodesOf, requests, ScriptedCluster, ticketOf } from "./scripted-cluster.ts";
 
 /** The result of a promise, or "pending". */
 async function outcome(promise: Promise<unknown>): Promise<unknown> {
@@ -75,6 +75,30 @@ test("a large request waits longer before it is repeated, and each time longer",
   void cluster.put("a", "x".repeat(64 * 1024));
   expect(cluster.turn()).toHaveLength(1);
   expect([300, 100, 400, 400].map((ms) => cluster.wait(ms).length)).toEqual([0, 1, 0, 1]);
+});
+
+test("requests and reads that wait behind a large request are not late before it is", () => {
+  const cluster = new ScriptedCluster();
+  cluster.open();
+  for (const call of [
+    () => cluster.put("a", "1"),
+    () => cluster.put("b", "x".repeat(512 * 1024)),
+    () => cluster.get("a"),
+  ]) {
+    void call();
+    expect(cluster.turn()).toHaveLength(1);
+  }
+  expect([300, 900, 100].map((ms) => cluster.wait(ms).length)).toEqual([0, 0, 3]);
+});
+
+test("a refused read is repeated without the large request that is on its way", () => {
+  const cluster = new ScriptedCluster();
+  cluster.open();
+  void cluster.put("a", "x".repeat(512 * 1024));
+  cluster.turn();
+  void cluster.get("a");
+  cluster.answer({ kind: "Overloaded", sequence: ticketOf(cluster.turn()[0]) });
+  expect(cluster.wait(50).map(({ message }) => message.kind)).toEqual(["Read"]);
 });
 
 test("an unanswered request is repeated less and less often, because the cluster may only be slow", () => {

@@ -37,6 +37,8 @@ export interface HostOptions<Message> {
   readonly route: (address: Address) => Endpoint;
   /** Whether a sender may send this message, for hosts that restrict their senders. Other messages are dropped. */
   admits?(from: Address, message: Message): boolean;
+  /** Whether a message for another host is dropped. */
+  drops?(to: Address, message: Message): boolean;
   /** Called for each message that leaves this host. */
   leaves?(to: Address, message: Message): void;
   /** Whether the host holds back a message that may wait. It leaves with the next other one for its endpoint, or with the next tick. */
@@ -123,7 +125,7 @@ export class Host<Message> {
     if (here !== undefined) {
       here.actor.post(from, message);
       this.#hasCalls = here.isCalled = true;
-    } else {
+    } else if (this.#options.drops?.(to, message) !== true) {
       this.#options.leaves?.(to, message);
       const endpoint = this.#options.route(to);
       const writer = this.#outgoing.get(endpoint) ?? this.#newWriter(endpoint);

@@ -41,6 +41,7 @@ import { Progress } from "./progress.ts";
 import { KnownPlaces } from "./known-places.ts";
 import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
+import { SlowConnections, type RoleHost } from "./slow/slow-connections.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
 
 /** Only clients that may administer can send commands to these machines. */
@@ -49,6 +50,7 @@ const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name];
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
   readonly protocol: string;
+  readonly host?: RoleHost;
   readonly facts?: MemberFacts | undefined;
   /** The commands that this node has applied; without them, nothing is compared. */
   readonly applied?: AppliedValues;
@@ -103,6 +105,8 @@ const installedBytesPerSecond = 4 * 1024 * 1024;
 export class NodeLink {
   readonly transport: NetworkTransport;
   readonly traffic = new TrafficCounters();
+  /** Undefined in protocols with other messages. */
+  readonly slow: SlowConnections | undefined;
   readonly #options: NodeLinkOptions;
   readonly #gate: NodeGate;
   readonly #book: AddressBook;
@@ -136,6 +140,8 @@ export class NodeLink {
     });
     this.#starts = new NodeStarts(options.folder, options.node);
     this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.#starts, replaced: options.differs });
+    if (options.host !== undefined && ["multi", "cheap"].includes(options.protocol))
+      this.slow = new SlowConnections(options.node, options.host, (endpoint) => this.transport.progressOf(endpoint));
     this.transport = new NetworkTransport({
       endpoint: endpointOfNode(options.node),
       instance: randomUUID(),
@@ -145,6 +151,7 @@ export class NodeLink {
         opened: (endpoint) => {
           this.#revocations.send(endpoint);
           if (roleOf(endpoint) === "client") return;
+          this.slow?.opened(endpoint);
           // This is sent before any frame, and the other end stores it before it relies on later messages.
           this.transport.say(endpoint, JSON.stringify({ start: this.#starts.latest }));
           this.#reportEvent(`node ${nodeOf(endpoint)}`, "is connected", "connected");
@@ -158,6 +165,7 @@ export class NodeLink {
         hungUp: (endpoint, why) => {
           this.#reportEvent(`the client ${this.#gate.clientAt(endpoint)?.name}`, `was disconnected: ${why}`, "refused");
         },
+        receiving: (endpoint) => this.slow?.receiving(endpoint),
         said: (endpoint, text) => {
           if (roleOf(endpoint) === "client") this.#receiveQuestion(endpoint, text);
           else this.#receiveReport(nodeOf(endpoint), text);
@@ -243,7 +251,10 @@ export class NodeLink {
    * necessary permission.
    */
   admits(from: Address, message: ClientMessage): boolean {
-    if (roleOf(from) !== "client") return true;
+    if (roleOf(from) !== "client") {
+      this.slow?.hear(from, message);
+      return true;
+    }
     this.traffic.countReceived(message.kind);
     const needed = permissionFor(message);
     const client = this.#gate.clientAt(networkEndpointOf(from));

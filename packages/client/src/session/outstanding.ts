@@ -43,6 +43,8 @@ const mostResendMs = 1000;
  */
 const largeMs = 8;
 const largeBytes = 4 * 1024;
+/** On a slow connection, a request of this size delays others for longer than `resendMs`. */
+const blockingBytes = 64 * 1024;
 /** The time until a query that may wait on purpose is repeated. A replica answers a repeated query at once. */
 const patienceMs = 1000;
 /** The time until a refused request is sent to another node, in milliseconds. */
@@ -208,6 +210,12 @@ export class Outstanding {
     for (const batch of this.requests.values()) if (batch.retryAt <= now) late.push(batch);
     for (const batch of this.reads.values()) if (batch.retryAt <= now) late.push(batch);
     return late;
+  }
+
+  /** Whether large requests are on their way, and none of them is late. Other requests and reads may wait behind them. */
+  awaitsLarge(now: number): boolean {
+    const large = [...this.requests.values()].filter(({ bytes }) => bytes.length >= blockingBytes);
+    return large.length > 0 && large.every(({ isRefused, retryAt }) => !isRefused && retryAt > now);
   }
 
   /** The request with this ticket, unless it has been answered or sent again since. */

@@ -278,10 +278,13 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #sendLateAgain(now: number, readUntil = now): void {
     const registering = this.#sent.registering.filter(({ retryAt }) => retryAt <= readUntil);
-    const late = this.#sent.late(readUntil);
+    const due = this.#sent.late(readUntil);
+    // A second copy of a large request would only delay the others further.
+    const isBlocked = due.length > 0 && this.#sent.awaitsLarge(readUntil);
+    const late = isBlocked ? due.filter((each) => each.isRefused || this.#asksReplica(each)) : due;
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
-    const isWaiting = late.some((each) => !isAwaited(each));
+    const isWaiting = !isBlocked && late.some((each) => !isAwaited(each));
     const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
     // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);

@@ -20,6 +20,8 @@ export interface ConnectionOptions {
   readonly frameBytes: number;
   /** A frame has arrived. The receiver confirms it with `taken`. */
   readonly arrived: (frame: Uint8Array, connection: Connection) => void;
+  /** Bytes of a frame have arrived, and more will follow. */
+  readonly receiving?: () => void;
   readonly heard: (text: string, connection: Connection) => void;
   /** The connection has ended. `why` is the reason if it is known. */
   readonly closed: (connection: Connection, why: string) => void;
@@ -45,12 +47,19 @@ export interface PathTraffic {
   readonly receivedBytes: number;
 }
 
+/** The bytes of all frames and texts that were sent, and how many of them the other end has reported as taken. */
+export interface PathProgress {
+  readonly sentBytes: number;
+  readonly takenBytes: number;
+}
+
 export class Connection {
   readonly endpoint: Endpoint;
   readonly instance: string;
   readonly #options: ConnectionOptions;
   readonly #socket: AnySocket;
   #waitingBytes = 0;
+  #takenBytes = 0;
   /**
    * Bytes of frames that arrived and are not taken yet, and bytes that were taken but not yet reported to the other
    * end.
@@ -84,6 +93,7 @@ export class Connection {
         if (!(failure instanceof StreamError)) throw failure;
         this.close(failure.message);
       }
+      if (reader.isIncomplete) options.receiving?.();
     });
     this.#socket.on("error", ({ message }) => (this.#why ??= message));
     this.#socket.resume();
@@ -93,6 +103,10 @@ export class Connection {
   /** Bytes that were sent and that the other end has not taken yet. */
   get waitingBytes(): number {
     return this.#waitingBytes;
+  }
+
+  get progress(): PathProgress {
+    return { sentBytes: this.#takenBytes + this.#waitingBytes, takenBytes: this.#takenBytes };
   }
 
   /** The part of the waiting bytes that is still in this process. */
@@ -183,6 +197,7 @@ export class Connection {
   #credited(sizeBytes: number): void {
     if (sizeBytes > this.#waitingBytes) throw new StreamError("it reported more bytes as taken than were sent");
     this.#waitingBytes -= sizeBytes;
+    this.#takenBytes += sizeBytes;
   }
 
   #tellTaken(): void {

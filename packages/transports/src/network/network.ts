@@ -13,7 +13,7 @@ import { Server as TlsServer } from "node:tls";
 import type { MessagePort } from "node:worker_threads";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "../transport.ts";
 import { chainOf } from "./chain.ts";
-import { Connection, type PathTraffic } from "./connection.ts";
+import { Connection, type PathProgress, type PathTraffic } from "./connection.ts";
 import { Dialler, usualPauseMs } from "./dialler.ts";
 import { hear, say } from "./greeting.ts";
 import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
@@ -93,6 +93,8 @@ export interface NetworkEvents {
   closed?(endpoint: Endpoint, why: string): void;
   /** A client reads too slowly, and its connection is about to close. */
   hungUp?(endpoint: Endpoint, why: string): void;
+  /** Bytes of a frame have arrived, and more will follow. */
+  receiving?(endpoint: Endpoint): void;
   /** The other end has sent a text besides the frames. */
   said?(endpoint: Endpoint, text: string): void;
   /**
@@ -288,6 +290,11 @@ export class NetworkTransport implements Transport {
     return this.#paths.get(endpoint)?.traffic;
   }
 
+  /** Undefined without a connection. */
+  progressOf(endpoint: Endpoint): PathProgress | undefined {
+    return this.#paths.get(endpoint)?.progress;
+  }
+
   isConnected(endpoint: Endpoint): boolean {
     return this.#paths.has(endpoint);
   }
@@ -407,6 +414,7 @@ export class NetworkTransport implements Transport {
         if (this.#take === undefined) this.#early.push([frame, from]);
         else this.#deliver(this.#take, frame, from);
       },
+      receiving: () => this.#options.events?.receiving?.(endpoint),
       heard: (text, from) => {
         if (this.#paths.get(endpoint) === from) this.#options.events?.said?.(endpoint, text);
       },

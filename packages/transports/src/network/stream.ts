@@ -75,6 +75,11 @@ export class StreamReader {
     this.#frameBytes = frameBytes;
   }
 
+  /** Whether only a part of a frame or text has arrived. */
+  get isIncomplete(): boolean {
+    return this.#missing > 0;
+  }
+
   /** @throws StreamError */
   read(chunk: Uint8Array): void {
     let at = 0;

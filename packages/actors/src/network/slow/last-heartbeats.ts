@@ -1,0 +1,53 @@
+/**
+ * Heartbeats share a connection with values. On a slow one they wait behind a large value, and a working leader would be replaced. So
+ * while bytes of the leader arrive, the roles of this node get its last heartbeat again, and answer it. That is safe, because the
+ * protocol tolerates a network that delays and duplicates messages (*Paxos Made Simple* §2.1).
+ */
+import { addressOf, nodeOf, tickMilliseconds, timing, type Address } from "@synod/protocol";
+import type { Heartbeat, Message } from "@synod/protocol/multi";
+
+/** Longer than the time between the heartbeats of a busy leader, and shorter than the election timeout. */
+const repeatMs = 2 * timing.heartbeatTicks * tickMilliseconds;
+/** A node whose proposer has failed may still send a snapshot, and must not prevent an election for longer than this. */
+const maxAgeMs = 20_000;
+
+interface Last {
+  readonly heartbeat: Heartbeat;
+  readonly arrivedAt: number;
+  deliveredAt: number;
+}
+
+export class LastHeartbeats {
+  readonly #node: number;
+  readonly #deliver: (from: Address, to: Address, heartbeat: Heartbeat) => void;
+  readonly #now: () => number;
+  readonly #byNode = new Map<number, Last>();
+
+  constructor(node: number, deliver: (from: Address, to: Address, heartbeat: Heartbeat) => void, now: () => number) {
+    this.#node = node;
+    this.#deliver = deliver;
+    this.#now = now;
+  }
+
+  /** A message of another node has arrived. */
+  hear(from: Address, message: Message): void {
+    if (message.kind === "Accept") this.repeat(nodeOf(from));
+    // A node that probes does not lead any more.
+    else if (message.kind === "Probe") this.#byNode.delete(nodeOf(from));
+    // Round 0 gets no answer.
+    else if (message.kind === "Heartbeat" && message.round > 0) {
+      const now = this.#now();
+      this.#byNode.set(nodeOf(from), { heartbeat: message, arrivedAt: now, deliveredAt: now });
+    }
+  }
+
+  /** A value of this node, or a part of a frame, has arrived. Repeats its heartbeat if the next one is late. */
+  repeat(node: number): void {
+    const last = this.#byNode.get(node);
+    const now = this.#now();
+    if (last === undefined || now < last.deliveredAt + repeatMs || now > last.arrivedAt + maxAgeMs) return;
+    last.deliveredAt = now;
+    for (const role of ["acceptor", "proposer"] as const)
+      this.#deliver(addressOf("proposer", node), addressOf(role, this.#node), last.heartbeat);
+  }
+}

@@ -1,0 +1,57 @@
+/** Keeps `multi` and `cheap` working when a value takes longer from one node to another than the timeouts of the roles. */
+import type { Host } from "@synod/driver";
+import { nodeOf, roleOf, type Address, type AnyMessage } from "@synod/protocol";
+import type { Message } from "@synod/protocol/multi";
+import type { Endpoint } from "@synod/transports";
+import { networkEndpointOf } from "@synod/transports/network";
+import type { PathProgress } from "@synod/transports/network/internal";
+import { performance } from "node:perf_hooks";
+import { keyOfLarge, LargeMessages } from "./large-messages.ts";
+import { LastHeartbeats } from "./last-heartbeats.ts";
+
+export type RoleHost = Pick<Host<AnyMessage>, "send" | "flush">;
+
+export class SlowConnections {
+  readonly #host: RoleHost;
+  readonly #progressOf: (endpoint: Endpoint) => PathProgress | undefined;
+  readonly #heartbeats: LastHeartbeats;
+  readonly #large = new LargeMessages();
+  /** The ballot of the last large Accept to each node. */
+  readonly #ballots = new Map<Endpoint, number>();
+
+  constructor(node: number, host: RoleHost, progressOf: (endpoint: Endpoint) => PathProgress | undefined) {
+    this.#host = host;
+    this.#progressOf = progressOf;
+    this.#heartbeats = new LastHeartbeats(node, host.send, () => performance.now());
+  }
+
+  /** Whether a message for another process should be dropped. */
+  readonly drops = (to: Address, any: AnyMessage): boolean => {
+    const message = any as Message;
+    const key = keyOfLarge(to, message);
+    if (key === undefined) return false;
+    const endpoint = networkEndpointOf(to);
+    if (message.kind === "Accept" && this.#ballots.get(endpoint) !== message.ballot) {
+      this.#ballots.set(endpoint, message.ballot);
+      // The first heartbeat of a leader must arrive before its first large value, so that it can be repeated.
+      this.#host.flush();
+    }
+    const progress = this.#progressOf(endpoint);
+    return progress !== undefined && !this.#large.add(endpoint, key, progress);
+  };
+
+  /** A message of another node has arrived. */
+  hear(from: Address, message: AnyMessage): void {
+    this.#heartbeats.hear(from, message as Message);
+  }
+
+  /** A part of a frame has arrived. */
+  receiving(endpoint: Endpoint): void {
+    if (roleOf(endpoint) !== "client") this.#heartbeats.repeat(nodeOf(endpoint));
+  }
+
+  /** A new connection begins. */
+  opened(endpoint: Endpoint): void {
+    this.#large.forget(endpoint);
+  }
+}

@@ -1,0 +1,106 @@
+import { addressOf, roleOf, unchanged } from "@synod/protocol";
+import type { Heartbeat, Message } from "@synod/protocol/multi";
+import { endpointOfNode } from "@synod/transports/network";
+import { describe, expect, test } from "vitest";
+import { LastHeartbeats } from "../src/network/slow/last-heartbeats.ts";
+import { SlowConnections } from "../src/network/slow/slow-connections.ts";
+
+const [large, small] = [new Uint8Array(4096), new Uint8Array(4095)];
+const accept = (slot: number, value = large, ballot = 1): Message => ({
+  kind: "Accept",
+  ballot,
+  slot,
+  commitPoint: 0,
+  value,
+});
+
+describe("a large message", () => {
+  function sender() {
+    const path = { sentBytes: 700, takenBytes: 0, flushes: 0 };
+    const slow = new SlowConnections(1, { send: () => undefined, flush: () => void (path.flushes += 1) }, () => path);
+    const sends = (message: Message, node = 2): boolean => !slow.drops(addressOf("acceptor", node), message);
+    return { path, slow, sends };
+  }
+
+  const promise = {
+    kind: "Promised",
+    ballot: 1,
+    chosenThrough: 0,
+    next: 0,
+    missingThrough: 0,
+    memberships: unchanged,
+  } as const;
+
+  test.each<[string, (number: number, value: typeof large) => Message]>([
+    ["Accept", accept],
+    ["Promised", (from, value) => ({ ...promise, from, accepted: [{ slot: from, ballot: 1, value }] })],
+    ["Chosen", (from, value) => ({ kind: "Chosen", from, values: [{ value }], trimmedThrough: 0 })],
+    ["SnapshotPart", (offset, bytes) => ({ kind: "SnapshotPart", slot: 1, offset, sizeBytes: 9999, bytes })],
+  ])("of the kind %s is sent again only after the other end has taken it", (_, messageOf) => {
+    const { path, sends } = sender();
+    expect([1, 1, 2].map((number) => sends(messageOf(number, large)))).toEqual([true, false, true]);
+    expect([3, 3].map((number) => sends(messageOf(number, small)))).toEqual([true, true]);
+    expect(sends(messageOf(1, large), 3)).toBe(true);
+    Object.assign(path, { sentBytes: 9000, takenBytes: 700 });
+    expect(sends(messageOf(1, large))).toBe(false);
+    path.takenBytes = 9000;
+    expect([1, 1].map((number) => sends(messageOf(number, large)))).toEqual([true, false]);
+  });
+
+  test("is sent again at once in another ballot, or on a new connection", () => {
+    const { slow, sends } = sender();
+    expect([1, 1, 4].map((ballot) => sends(accept(1, large, ballot)))).toEqual([true, false, true]);
+    slow.opened(endpointOfNode(2));
+    expect(sends(accept(1, large, 4))).toBe(true);
+  });
+
+  test("does not share a frame with the first heartbeat of a leader", () => {
+    const { path, sends } = sender();
+    const flushesAfter = (message: Message): number => (sends(message) ? path.flushes : NaN);
+    expect([accept(1, small), accept(2), accept(3), accept(3, large, 4)].map(flushesAfter)).toEqual([0, 1, 1, 2]);
+  });
+});
+
+describe("the last heartbeat", () => {
+  const leader = addressOf("proposer", 1);
+  const heartbeat: Heartbeat = { kind: "Heartbeat", ballot: 1, commitPoint: 0, round: 7, memberships: unchanged };
+  const toBoth = ["acceptor 7", "proposer 7"];
+
+  /** Returns a function that gives the repeated heartbeats after a message, or a part of a frame, arrives at a time. */
+  function follower() {
+    let now = 0;
+    const delivered: string[] = [];
+    const deliver = (_: number, to: number, { round }: Heartbeat) => void delivered.push(`${roleOf(to)} ${round}`);
+    const heartbeats = new LastHeartbeats(2, deliver, () => now);
+    heartbeats.hear(leader, heartbeat);
+    return (atMs: number, message?: Message): readonly string[] => {
+      now = atMs;
+      if (message === undefined) heartbeats.repeat(1);
+      else heartbeats.hear(leader, message);
+      return delivered.splice(0);
+    };
+  }
+
+  test("is repeated every 100 ms while a frame or values arrive, for at most 20 seconds", () => {
+    const at = follower();
+    expect([at(99), at(100), at(199), at(200, accept(1))]).toEqual([[], toBoth, [], toBoth]);
+    expect([at(20_000), at(20_100)]).toEqual([toBoth, []]);
+  });
+
+  test("is the last one that asks for an answer", () => {
+    const at = follower();
+    at(50, { ...heartbeat, round: 0 });
+    expect(at(100)).toEqual(toBoth);
+    at(150, { ...heartbeat, round: 8 });
+    expect([at(249), at(250)]).toEqual([[], ["acceptor 8", "proposer 8"]]);
+  });
+
+  test("is not repeated for other messages, or after its sender has probed", () => {
+    const at = follower();
+    expect([at(100, { kind: "CatchUp", from: 1 }), at(200, { kind: "Probe", round: 1 }), at(300)]).toEqual([
+      [],
+      [],
+      [],
+    ]);
+  });
+});
