@@ -61,6 +61,12 @@ class Member {
     return Number(/"stale_read"\S* (\d+)/.exec(page)?.[1]);
   }
 
+  async bytesToNodes(): Promise<number> {
+    const page = await text(this.#session.request({ ":path": "/metrics" }));
+    const counts = page.matchAll(/^etcd_network_peer_sent_bytes_total\S* (\d+)/gm);
+    return [...counts].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+  }
+
   stream(path: string, headers: Headers = {}) {
     const request = this.#request(path, headers).on("error", () => undefined);
     const lines = createInterface({ input: request })
@@ -111,6 +117,9 @@ test("values of 1 MB are written over connections on which they take longer than
     await expect.poll(() => member.post("kv/put", { key: "YQ==" })).toHaveProperty("header");
     expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
   }
+  // Each of the three values goes to two nodes.
+  const sent = await Promise.all(members.map((member) => member.bytesToNodes()));
+  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(2 * 6_000_000);
 });
 
 test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {

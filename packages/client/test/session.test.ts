@@ -1,5 +1,5 @@
-import { limits } from "@synod/protocol";
-import { encodePut, LimitError, readInteger, readOk } from "@synod/machines";
+import { leaderAccess, limits } from "@synod/protocol";
+import { encodeGet, encodePut, LimitError, readInteger, readOk, readValue } from "@synod/machines";
 import { expect, test } from "vitest";
 import { Closed, CommandRefused, SessionExpired, UnreadableReply } from "../src/index.ts";
 import { leader, nodesOf, requests, ScriptedCluster, ticketOf } from "./scripted-cluster.ts";
@@ -99,6 +99,18 @@ test("a refused read is repeated without the large request that is on its way", 
   void cluster.get("a");
   cluster.answer({ kind: "Overloaded", sequence: ticketOf(cluster.turn()[0]) });
   expect(cluster.wait(50).map(({ message }) => message.kind)).toEqual(["Read"]);
+});
+
+test("a read is not repeated while a large answer arrives slowly", () => {
+  let isReceiving = true;
+  const asked: unknown[] = [];
+  const access = { ...leaderAccess([1, 2, 3]), isReceiving: () => isReceiving };
+  const cluster = new ScriptedCluster({ access, askReplica: (_, message) => void asked.push(message) });
+  void cluster.get("a");
+  void cluster.session.query((writer) => encodeGet(writer, "a"), readValue, { staleMs: 500 });
+  expect([cluster.turn().length, cluster.wait(2000).length, asked.length]).toEqual([1, 0, 1]);
+  isReceiving = false;
+  expect(cluster.wait(10)).toHaveLength(2);
 });
 
 test("an unanswered request is repeated less and less often, because the cluster may only be slow", () => {

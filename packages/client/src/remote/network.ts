@@ -59,6 +59,8 @@ const othersMs = 500;
  * tried.
  */
 const elsewhereMs = 1000;
+/** A frame that takes this many milliseconds shows a slow connection. It counts as slow for twice as long after its last bytes. */
+const slowFrameMs = 100;
 /** The longest delay of a timer. Node treats a longer one as 0. */
 const longestMs = 2 ** 31 - 1;
 /**
@@ -90,6 +92,7 @@ export class ClientNetwork {
   #latest = 0;
   #changed: () => void = () => undefined;
   #taken = false;
+  #isSlowUntil = 0;
   /** Called when a node is connected or disconnected. */
   #pathChanged: (endpoint: Endpoint, isOpen: boolean) => void = () => undefined;
 
@@ -117,6 +120,9 @@ export class ClientNetwork {
           setTimeout(() => this.#seek(nodeOf(endpoint)), elsewhereMs).unref();
           // The nodes may return at new addresses. The first endpoints may be names that lead to them.
           if (this.#transport.connected.size === 0) this.#dialFirst();
+        },
+        receiving: (_, sinceMs) => {
+          if (sinceMs >= slowFrameMs) this.#isSlowUntil = performance.now() + 2 * slowFrameMs;
         },
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {
@@ -207,6 +213,7 @@ export class ClientNetwork {
       ...access,
       requestsUnderWay: Math.min(access.requestsUnderWay, mostUnderWay),
       readsUnderWay: mostUnderWay,
+      isReceiving: () => performance.now() < this.#isSlowUntil,
       get nodes() {
         return nodes();
       },

@@ -279,9 +279,10 @@ export class Session implements HostedActor<ServiceMessage> {
   #sendLateAgain(now: number, readUntil = now): void {
     const registering = this.#sent.registering.filter(({ retryAt }) => retryAt <= readUntil);
     const due = this.#sent.late(readUntil);
-    // A second copy of a large request would only delay the others further.
-    const isBlocked = due.length > 0 && this.#sent.awaitsLarge(readUntil);
-    const late = isBlocked ? due.filter((each) => each.isRefused || this.#asksReplica(each)) : due;
+    // A second copy of a large request or answer would only delay the others further.
+    const isReceiving = due.length > 0 && this.#options.access.isReceiving?.() === true;
+    const isBlocked = isReceiving || (due.length > 0 && this.#sent.awaitsLarge(readUntil));
+    const late = isBlocked ? due.filter((each) => each.isRefused || (!isReceiving && this.#asksReplica(each))) : due;
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = !isBlocked && late.some((each) => !isAwaited(each));

@@ -4,6 +4,7 @@
  */
 import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import type { Endpoint } from "../transport.ts";
 import { chainOf } from "./chain.ts";
 import type { AnySocket } from "./port-socket.ts";
@@ -20,8 +21,8 @@ export interface ConnectionOptions {
   readonly frameBytes: number;
   /** A frame has arrived. The receiver confirms it with `taken`. */
   readonly arrived: (frame: Uint8Array, connection: Connection) => void;
-  /** Bytes of a frame have arrived, and more will follow. */
-  readonly receiving?: () => void;
+  /** Bytes of a frame have arrived, and more will follow. The first ones came `sinceMs` ago. */
+  readonly receiving?: (sinceMs: number) => void;
   readonly heard: (text: string, connection: Connection) => void;
   /** The connection has ended. `why` is the reason if it is known. */
   readonly closed: (connection: Connection, why: string) => void;
@@ -66,6 +67,8 @@ export class Connection {
    */
   #heldBytes = 0;
   #untoldBytes = 0;
+  /** When the first bytes of the incomplete frame arrived. */
+  #beganAt: number | undefined;
   #silentTicks = 0;
   /** The rest of a pause that the other end has announced. */
   #pauseTicks = 0;
@@ -93,7 +96,10 @@ export class Connection {
         if (!(failure instanceof StreamError)) throw failure;
         this.close(failure.message);
       }
-      if (reader.isIncomplete) options.receiving?.();
+      if (!reader.isIncomplete) return;
+      const now = performance.now();
+      this.#beganAt ??= now;
+      options.receiving?.(now - this.#beganAt);
     });
     this.#socket.on("error", ({ message }) => (this.#why ??= message));
     this.#socket.resume();
@@ -177,6 +183,7 @@ export class Connection {
   }
 
   #hear(bytes: Uint8Array): void {
+    this.#beganAt = undefined;
     if (this.#socket.destroyed) return;
     this.#heldBytes += bytes.length;
     this.taken(bytes.length);
@@ -188,6 +195,7 @@ export class Connection {
   }
 
   #arrive(frame: Uint8Array): void {
+    this.#beganAt = undefined;
     if (this.#socket.destroyed) return;
     this.#heldBytes += frame.length;
     if (this.#heldBytes > heldBytes) throw new StreamError("it sent more than the limit of the path");

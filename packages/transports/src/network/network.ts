@@ -93,8 +93,8 @@ export interface NetworkEvents {
   closed?(endpoint: Endpoint, why: string): void;
   /** A client reads too slowly, and its connection is about to close. */
   hungUp?(endpoint: Endpoint, why: string): void;
-  /** Bytes of a frame have arrived, and more will follow. */
-  receiving?(endpoint: Endpoint): void;
+  /** Bytes of a frame have arrived, and more will follow. The first ones came `sinceMs` ago. */
+  receiving?(endpoint: Endpoint, sinceMs: number): void;
   /** The other end has sent a text besides the frames. */
   said?(endpoint: Endpoint, text: string): void;
   /**
@@ -414,7 +414,7 @@ export class NetworkTransport implements Transport {
         if (this.#take === undefined) this.#early.push([frame, from]);
         else this.#deliver(this.#take, frame, from);
       },
-      receiving: () => this.#options.events?.receiving?.(endpoint),
+      receiving: (sinceMs) => this.#options.events?.receiving?.(endpoint, sinceMs),
       heard: (text, from) => {
         if (this.#paths.get(endpoint) === from) this.#options.events?.said?.(endpoint, text);
       },
