@@ -123,12 +123,16 @@ export class SegmentFolder {
     } finally {
       file.close();
     }
+    // A crash must not leave two segments without the marker before the first one.
+    if (number === 2) {
+      this.#makeEnd(0);
+      this.#files.syncFolder(this.#folder);
+    }
     this.#files.rename(unfinished, this.#path(number));
     this.#ends.delete(number);
     // One sync makes all names durable. If it fails in between, the unfinished segment still exists, so there is no
     // gap.
     this.#makeEnd(number + 1);
-    if (number === 2) this.#makeEnd(0);
     return this.openLast(number, () => undefined);
   }
 

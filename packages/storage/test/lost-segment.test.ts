@@ -62,3 +62,37 @@ test("a log that an earlier release has used opens, and from then on a lost segm
   expect(open(files).records).toEqual(["slot 2", "slot 3", "slot 4"]);
   requireNoticed(files);
 });
+
+test.each([1, 2])("a lost record is noticed, even if the power failed while segment %i was completed", (slots) => {
+  const files = new FaultyFiles();
+  const { log } = open(files);
+  const written = ["slot 1", "slot 2"].slice(0, slots);
+  for (const [index, record] of written.entries()) {
+    if (index > 0) log.rotate([]);
+    log.append(new TextEncoder().encode(record), index + 1);
+    log.sync((failure) => expect(failure).toBeUndefined());
+  }
+  const crashes: FaultyFiles[] = [];
+  files.fault = () => {
+    // Each bit says whether one of the changed names survives.
+    for (let bits = 0; bits < 16; bits++) {
+      let place = 0;
+      crashes.push(files.crash({ piece: () => 0, name: () => ((bits >> place++) & 1) === 1 }));
+    }
+    return undefined;
+  };
+  log.rotate([]);
+  const outcomes = new Set<unknown>();
+  for (const crashed of crashes) {
+    for (const path of losableSegments(crashed)) {
+      const found = afterCrash(crashed);
+      found.lose(path);
+      try {
+        outcomes.add(open(found).records.join());
+      } catch (failure) {
+        outcomes.add(Object(failure).reason);
+      }
+    }
+  }
+  expect(outcomes).toEqual(new Set([written.join(), "corrupt"]));
+});
