@@ -81,10 +81,10 @@ describe("the last heartbeat", () => {
     };
   }
 
-  test("is repeated every 100 ms while a frame or values arrive, for at most 20 seconds", () => {
+  test("is repeated every 100 ms while a frame or values arrive, until 5 seconds after the last value", () => {
     const at = follower();
     expect([at(99), at(100), at(199), at(200, accept(1))]).toEqual([[], toBoth, [], toBoth]);
-    expect([at(20_000), at(20_100)]).toEqual([toBoth, []]);
+    expect([at(5200), at(5300)]).toEqual([toBoth, []]);
   });
 
   test("is the last one that asks for an answer", () => {

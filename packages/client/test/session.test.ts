@@ -77,18 +77,20 @@ test("a large request waits longer before it is repeated, and each time longer",
   expect([300, 100, 400, 400].map((ms) => cluster.wait(ms).length)).toEqual([0, 1, 0, 1]);
 });
 
-test("requests and reads that wait behind a large request are not late before it is", () => {
+test.each([
+  { leader: 1, sent: ["Read"] },
+  { leader: 3, sent: ["Request", "Read"] },
+])("a late read looks for the leader without a large request; node $leader then gets $sent", ({ leader, sent }) => {
   const cluster = new ScriptedCluster();
   cluster.open();
-  for (const call of [
-    () => cluster.put("a", "1"),
-    () => cluster.put("b", "x".repeat(512 * 1024)),
-    () => cluster.get("a"),
-  ]) {
-    void call();
-    expect(cluster.turn()).toHaveLength(1);
-  }
-  expect([300, 900, 100].map((ms) => cluster.wait(ms).length)).toEqual([0, 0, 3]);
+  void cluster.put("a", "x".repeat(512 * 1024));
+  cluster.turn();
+  void cluster.get("a");
+  cluster.turn();
+  const asked = cluster.wait(300);
+  expect(nodesOf(asked)).toEqual([2]);
+  const again = cluster.answer({ kind: "Redirect", sequence: ticketOf(asked[0]), leader });
+  expect(again).toMatchObject(sent.map((kind) => ({ message: { kind } })));
 });
 
 test("a refused read is repeated without the large request that is on its way", () => {

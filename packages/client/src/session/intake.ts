@@ -35,6 +35,8 @@ export class Batch implements ReplyVisitor {
   readonly #waiting: Waiting;
   /** The bytes of all calls, once it accepts no more. The sender writes its header into them. */
   bytes: Uint8Array = nothing;
+  /** The proposer to which a request was last sent. */
+  proposer = 0;
   /** The number of calls that still wait. */
   open = 0;
   // A call is an index of these arrays, in the order of the calls' bytes. Millions of objects would cost too much.

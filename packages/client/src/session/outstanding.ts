@@ -68,6 +68,11 @@ export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?:
   retried.retryAt = now + (isAwaited(retried) ? patienceMs : againMs) + moreMs;
 }
 
+/** Others may be late only because they wait behind such a request, and a second copy of it would delay them further. */
+export function isBlocking({ bytes }: Batch): boolean {
+  return bytes.length >= blockingBytes;
+}
+
 /** This query may wait on purpose, so silence does not mean that the node is down. */
 export function isAwaited({ isPatient, timesSent }: Pick<Retried, "isPatient" | "timesSent">): boolean {
   return isPatient && timesSent === 1;
@@ -210,12 +215,6 @@ export class Outstanding {
     for (const batch of this.requests.values()) if (batch.retryAt <= now) late.push(batch);
     for (const batch of this.reads.values()) if (batch.retryAt <= now) late.push(batch);
     return late;
-  }
-
-  /** Whether large requests are on their way, and none of them is late. Other requests and reads may wait behind them. */
-  awaitsLarge(now: number): boolean {
-    const large = [...this.requests.values()].filter(({ bytes }) => bytes.length >= blockingBytes);
-    return large.length > 0 && large.every(({ isRefused, retryAt }) => !isRefused && retryAt > now);
   }
 
   /** The request with this ticket, unless it has been answered or sent again since. */

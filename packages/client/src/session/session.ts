@@ -13,7 +13,15 @@ import type { CallOptions } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { givenUpFor, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch, type ErrorOf } from "./intake.ts";
-import { isAwaited, OpenSession, Outstanding, stamp, type Registering, type Retried } from "./outstanding.ts";
+import {
+  isAwaited,
+  isBlocking,
+  OpenSession,
+  Outstanding,
+  stamp,
+  type Registering,
+  type Retried,
+} from "./outstanding.ts";
 import { Queries, readsUnderWay, type Asking } from "./queries.ts";
 import type { SessionCounters, SessionOptions } from "./session-options.ts";
 import { Target } from "./target.ts";
@@ -234,8 +242,9 @@ export class Session implements HostedActor<ServiceMessage> {
     const { sequence, bytes: command } = batch;
     stamp(batch, ++this.#tickets, now, command.length);
     const [acknowledged = sequence] = this.#sent.requests.keys();
-    const { replyTo } = this.#target;
+    const { replyTo, proposer } = this.#target;
     batch.learner = replyTo;
+    batch.proposer = proposer;
     addressRequest(command, { client: this.#address, replyTo, session, sequence, acknowledged });
     this.#request(batch, command);
   }
@@ -279,13 +288,12 @@ export class Session implements HostedActor<ServiceMessage> {
   #sendLateAgain(now: number, readUntil = now): void {
     const registering = this.#sent.registering.filter(({ retryAt }) => retryAt <= readUntil);
     const due = this.#sent.late(readUntil);
-    // A second copy of a large request or answer would only delay the others further.
+    // A second copy of a large answer would only delay the others further.
     const isReceiving = due.length > 0 && this.#options.access.isReceiving?.() === true;
-    const isBlocked = isReceiving || (due.length > 0 && this.#sent.awaitsLarge(readUntil));
-    const late = isBlocked ? due.filter((each) => each.isRefused || (!isReceiving && this.#asksReplica(each))) : due;
+    const late = isReceiving ? due.filter(({ isRefused }) => isRefused) : due;
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
-    const isWaiting = !isBlocked && late.some((each) => !isAwaited(each));
+    const isWaiting = !isReceiving && late.some((each) => !isAwaited(each));
     const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
     // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
@@ -295,7 +303,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
-    if (late.length > 0) this.#resend(now, (batch) => isWaiting || late.includes(batch));
+    if (late.length > 0) this.#resend(now, (batch) => (isWaiting && !isBlocking(batch)) || late.includes(batch));
   }
 
   /** Repeats unanswered requests, in order. */
@@ -388,9 +396,10 @@ export class Session implements HostedActor<ServiceMessage> {
       return this.#sent.retrySoon(refused, now);
     }
     this.#target.follow(leader, now);
-    if ("encode" in refused) this.#register(refused, now);
-    // The later batches were sent to the same wrong node.
-    else this.#resend(now, () => true);
+    if ("encode" in refused) return this.#register(refused, now);
+    // The later batches were sent to the same wrong node. A large one may be on its way to the leader already.
+    const { proposer } = this.#target;
+    this.#resend(now, (batch) => batch === refused || !isBlocking(batch) || batch.proposer !== proposer);
   }
 
   #refused(from: Address, message: NoQuorumMessage | OverloadedMessage): void {

@@ -8,12 +8,16 @@ import type { Heartbeat, Message } from "@synod/protocol/multi";
 
 /** Longer than the time between the heartbeats of a busy leader, and shorter than the election timeout. */
 const repeatMs = 2 * timing.heartbeatTicks * tickMilliseconds;
-/** A node whose proposer has failed may still send a snapshot, and must not prevent an election for longer than this. */
-const maxAgeMs = 20_000;
+/**
+ * A leader that completes no message in this time is replaced, because calls have passed their deadline by then. Only its own
+ * connections may be slow, or its proposer may have failed while its learner sends a snapshot.
+ */
+const maxSilenceMs = 5000;
 
 interface Last {
   readonly heartbeat: Heartbeat;
-  readonly arrivedAt: number;
+  /** When this heartbeat, or a later Accept, arrived. */
+  heardAt: number;
   deliveredAt: number;
 }
 
@@ -31,21 +35,28 @@ export class LastHeartbeats {
 
   /** A message of another node has arrived. */
   hear(from: Address, message: Message): void {
-    if (message.kind === "Accept") this.repeat(nodeOf(from));
+    if (message.kind === "Accept") this.#hearAccept(nodeOf(from));
     // A node that probes does not lead any more.
     else if (message.kind === "Probe") this.#byNode.delete(nodeOf(from));
     // Round 0 gets no answer.
     else if (message.kind === "Heartbeat" && message.round > 0) {
       const now = this.#now();
-      this.#byNode.set(nodeOf(from), { heartbeat: message, arrivedAt: now, deliveredAt: now });
+      this.#byNode.set(nodeOf(from), { heartbeat: message, heardAt: now, deliveredAt: now });
     }
   }
 
-  /** A value of this node, or a part of a frame, has arrived. Repeats its heartbeat if the next one is late. */
+  #hearAccept(node: number): void {
+    const last = this.#byNode.get(node);
+    if (last === undefined) return;
+    last.heardAt = this.#now();
+    this.repeat(node);
+  }
+
+  /** Bytes of this node have arrived. Repeats its heartbeat if the next one is late. */
   repeat(node: number): void {
     const last = this.#byNode.get(node);
     const now = this.#now();
-    if (last === undefined || now < last.deliveredAt + repeatMs || now > last.arrivedAt + maxAgeMs) return;
+    if (last === undefined || now < last.deliveredAt + repeatMs || now > last.heardAt + maxSilenceMs) return;
     last.deliveredAt = now;
     for (const role of ["acceptor", "proposer"] as const)
       this.#deliver(addressOf("proposer", node), addressOf(role, this.#node), last.heartbeat);
