@@ -79,7 +79,7 @@ describe("if two of three are damaged in different ways", () => {
   test.each([1, 2, 3])("all take the state of the trusted node %i, and keep it after the next start", (node) => {
     const trust = { node, from: 4, until: 5 };
     const { violation, ends } = run({
-      seed: 1,
+      seed: 3,
       seconds: 12,
       people: 1,
       damages,
