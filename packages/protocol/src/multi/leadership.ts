@@ -36,7 +36,7 @@ import { Agenda, Window } from "./window.ts";
 /** Requests of this size together are worth a slot of their own. */
 const collectedBytes = 256 * 1024;
 
-/** A transfer needs up to three round trips, each of which may take as long as phase 1. It delays writes, so its time has a limit. */
+/** A transfer gets time for its three round trips and one more, each as long as phase 1. It delays writes, so this has a limit. */
 const [answerTrips, maxAnswerElections] = [4, 10];
 
 export class Leadership {
