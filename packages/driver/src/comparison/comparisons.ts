@@ -10,7 +10,7 @@
  * and the two would then be the majority.
  */
 import { encodeCheck, MachineError, type Check, type Replica } from "@synod/machines/internal";
-import { Round } from "./round.ts";
+import { Round, whyWaitingFor } from "./round.ts";
 import { StateDigests } from "./state-digests.ts";
 
 export interface Comparing {
@@ -91,6 +91,11 @@ export class Comparisons {
     this.#snapshots = snapshots;
     this.#digests = new StateDigests(replica.machine, snapshots.later, options.nowMs);
     this.#comparedAt = options.nowMs();
+    const { node, trustedNode = node } = options;
+    if (trustedNode === node) return;
+    // A snapshot of this state would trim the log, whose values the trusted node may still lack.
+    this.doubt = this.#failure(whyWaitingFor(trustedNode));
+    this.#alarmAt = this.#comparedAt + againMs;
   }
 
   /** The slot of the last comparison in which this replica agreed with the majority, or 0. */
@@ -194,6 +199,7 @@ export class Comparisons {
     const { trustedNode, nowMs } = this.#options;
     if (verdict === undefined || slot < this.#judged || this.#repair !== undefined) return;
     if (trustedNode !== undefined && sentAt === undefined) return;
+    const isFirst = this.#judged === 0;
     this.#judged = slot;
     if (verdict.kind === "agrees") {
       // After an operator's decision, a restart must not find the earlier comparisons.
@@ -205,7 +211,7 @@ export class Comparisons {
       return;
     }
     // The report that decides usually follows in a moment, and then this replica was never wrong.
-    if (this.doubt === undefined || verdict.kind === "differs")
+    if (isFirst || this.doubt === undefined || verdict.kind === "differs")
       this.#alarmAt = nowMs() + (verdict.kind === "differs" ? 0 : againMs);
     this.doubt = this.#failure(verdict.why);
     if (verdict.kind === "differs") this.#repair = newRepair(verdict.sources);
@@ -235,8 +241,7 @@ export class Comparisons {
     const leastMs = this.doubt === undefined ? intervalMs : Math.min(intervalMs, againMs);
     const waitMs = isUnverified || hasChanged ? leastMs : idleIntervalMs;
     const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
-    if (!isDue || (commandSlot === 0 && !awaitsSending) || now < this.#proposedAt + Math.min(intervalMs, againMs))
-      return;
+    if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
     if (!isUrgent && this.#snapshots.isBehind()) return;
     this.#proposedAt = now;

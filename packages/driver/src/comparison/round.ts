@@ -13,6 +13,10 @@ export type Verdict =
   /** The digests differ, and no majority of them is equal yet. */
   | { readonly kind: "undecided"; readonly why: string };
 
+export function whyWaitingFor(trustedNode: number): string {
+  return `SYNOD_TRUST_NODE is ${trustedNode}, and this node waits for that node's checksum; start that node with the same variable, or trust another one if it cannot catch up`;
+}
+
 export class Round {
   readonly slot: number;
   readonly #node: number;
@@ -49,6 +53,7 @@ export class Round {
     const majority = votes.map(([, { digest }]) => sharing(digest)).find(decides);
     const others = (majority ?? votes).filter(([, { digest }]) => digest !== own.digest);
     if (others.length === 0) return majority && { kind: "agrees" };
+    if (majority === undefined && trusted !== undefined) return { kind: "undecided", why: whyWaitingFor(trusted) };
     const cause = others.some(([, { fingerprint }]) => fingerprint !== own.fingerprint)
       ? "the code of a machine was changed without a new version: restore it, and make the change in a new version"
       : "a command is not deterministic, as with Date.now() or Math.random(), code that it calls was changed, or memory is faulty";

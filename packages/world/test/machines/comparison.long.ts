@@ -79,7 +79,7 @@ describe("if two of three are damaged in different ways", () => {
   test.each([1, 2, 3])("all take the state of the trusted node %i, and keep it after the next start", (node) => {
     const trust = { node, from: 4, until: 5 };
     const { violation, ends } = run({
-      seed: 3,
+      seed: 1,
       seconds: 12,
       people: 1,
       damages,
@@ -90,6 +90,17 @@ describe("if two of three are damaged in different ways", () => {
       violation: undefined,
       ends: Array(3).fill({ mark: node % 3, answers: true }),
     });
+  });
+
+  test.each(seeds(4))("the others wait for a trusted node that is behind and starts later, seed %i", (seed) => {
+    const trust = { node: 2, from: 4, until: 8 };
+    const schedule = stops([[1, 3], 4, 4.1], [[2], 3.5, 7]);
+    const { violation, ends, alarms } = run({ seed, seconds: 10, people: 1, damages, trust, schedule });
+    expect({ violation, ends }).toMatchObject({
+      violation: undefined,
+      ends: Array(3).fill({ mark: 2, answers: true }),
+    });
+    expect(alarms).toContainEqual(expect.stringContaining("SYNOD_TRUST_NODE is 2, and this node waits"));
   });
 
   test("a trusted node that does not exist is refused", () => {

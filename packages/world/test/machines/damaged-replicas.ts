@@ -85,6 +85,7 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
   const { randomness, reached, now } = setting;
   const seconds = (): number => now() / microsecondsPerSecond;
   const struck = new Map<Damage, { readonly node: number; readonly slot: number }>();
+  let hasTrustedStarted = false;
   const strike = (machine: MarkedMachine, node: number, slot: number): void => {
     for (const [index, damage] of damages.entries()) {
       const before = struck.get(damage);
@@ -108,6 +109,7 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
       newMachine(node, store, code, time) {
         const machine = new MarkedMachine(store, code, { ...time, failed: (message) => report("machine", message) });
         const startedAt = now();
+        hasTrustedStarted ||= node === trust?.node && seconds() >= trust.from;
         machine.applied = (slot) => strike(machine, node, slot);
         machine.restored = () => void (now() > startedAt && machine.mark !== 0 && seen.infected.push(node));
         seen.machines.set(node, machine);
@@ -130,6 +132,9 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
     if (isHalted && struck.size === 0) report("comparison", `node ${nodeOf(from)} does not answer, without a reason`);
     if (!isHalted && seen.machines.get(nodeOf(from))?.isAccused === true) {
       report("comparison", `node ${nodeOf(from)} answers, although it differs from the majority`);
+    }
+    if (!isHalted && trust !== undefined && seconds() >= trust.from && !hasTrustedStarted) {
+      report("comparison", `node ${nodeOf(from)} answers before the trusted node has started`);
     }
   };
   return {
