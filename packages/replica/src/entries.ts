@@ -90,7 +90,10 @@ const checkSteps = ["compare", "digest", "snapshot"] as const;
 export interface Check {
   readonly step: (typeof checkSteps)[number];
   readonly node: number;
-  /** For `digest`: the slot of the `compare`, and checksums of the state and of the code. Otherwise 0. */
+  /**
+   * For `digest`: the slot of the `compare`, and checksums of the state and of the code. Otherwise 0, except that a `compare`
+   * may have a nonce as its digest.
+   */
   readonly slot: number;
   readonly digest: number;
   readonly fingerprint: number;

@@ -82,6 +82,11 @@ export class Comparisons {
   #repairedAt: readonly number[] = [];
   /** When to raise the alarm for a comparison that is still undecided then. */
   #alarmAt = Infinity;
+  /**
+   * After an operator's decision, the comparisons that a replay finds do not count. The first that does is one that this
+   * process has proposed, with this number. It is 0 from then on, and without a decision.
+   */
+  #nonce = 0;
   /** Why this replica must not answer clients or write snapshots. */
   doubt: MachineError | undefined;
 
@@ -91,7 +96,9 @@ export class Comparisons {
     this.#snapshots = snapshots;
     this.#digests = new StateDigests(replica.machine, snapshots.later, options.nowMs);
     this.#comparedAt = options.nowMs();
-    const { node, trustedNode = node } = options;
+    const { node, trustedNode } = options;
+    if (trustedNode === undefined) return;
+    this.#nonce = 1 + (Math.round(1000 * this.#comparedAt) % 0xffff_ffff);
     if (trustedNode === node) return;
     // A snapshot of this state would trim the log, whose values the trusted node may still lack.
     this.doubt = this.#failure(whyWaitingFor(trustedNode));
@@ -106,7 +113,8 @@ export class Comparisons {
   /** The slot that was just applied contains these steps. */
   applied(slot: number, checks: readonly Check[]): void {
     for (const { step, node, slot: compared, ...report } of checks) {
-      if (step === "compare") this.#compare(slot);
+      if (step === "compare" && node === this.#options.node && report.digest === this.#nonce) this.#nonce = 0;
+      if (step === "compare" && this.#nonce === 0) this.#compare(slot);
       else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
       else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
       const round = step === "digest" ? this.#rounds.find((each) => each.slot === compared) : undefined;
@@ -195,10 +203,9 @@ export class Comparisons {
   }
 
   #judge(round: Round): void {
-    const { verdict, slot, sentAt } = round;
+    const { verdict, slot } = round;
     const { trustedNode, nowMs } = this.#options;
     if (verdict === undefined || slot < this.#judged || this.#repair !== undefined) return;
-    if (trustedNode !== undefined && sentAt === undefined) return;
     const isFirst = this.#judged === 0;
     this.#judged = slot;
     if (verdict.kind === "agrees") {
@@ -224,7 +231,6 @@ export class Comparisons {
     if (now < (round.sentAt ?? -Infinity) + againMs) return;
     round.sentAt = now;
     this.#propose({ step: "digest", slot: round.slot, ...round.own }, this.#snapshots.voters());
-    this.#judge(round);
   }
 
   #proposeWhenDue(now: number): void {
@@ -243,9 +249,9 @@ export class Comparisons {
     const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
     if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
-    if (!isUrgent && this.#snapshots.isBehind()) return;
+    if (!awaitsSending && this.#snapshots.isBehind()) return;
     this.#proposedAt = now;
-    this.#propose({ step: "compare" }, isUnverified ? this.#snapshots.voters() : [node]);
+    this.#propose({ step: "compare", digest: this.#nonce }, isUnverified ? this.#snapshots.voters() : [node]);
   }
 
   #continueRepair(repair: Repair, now: number): void {

@@ -76,10 +76,16 @@ describe("if two of three are damaged in different ways", () => {
     expect(alarms.at(-1)).toContain("no majority is equal");
   });
 
-  test.each([1, 2, 3])("all take the state of the trusted node %i, and keep it after the next start", (node) => {
+  // With seed 57, the replay takes long and finds comparisons from before the damage.
+  test.each([
+    [1, 1],
+    [2, 1],
+    [3, 1],
+    [2, 57],
+  ])("all take the state of the trusted node %i, and keep it after the next start, seed %i", (node, seed) => {
     const trust = { node, from: 4, until: 5 };
     const { violation, ends } = run({
-      seed: 1,
+      seed,
       seconds: 12,
       people: 1,
       damages,
