@@ -139,7 +139,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       if (isClient) out.send.push({ to: from, message: this.#refusal(sequence) });
       return;
     }
-    if (this.#taken.slotOf(command) !== undefined) return;
+    // In a long queue, further copies would delay all requests, so that their clients would send even more.
+    if (this.#taken.slotOf(command) !== undefined || this.#queue.has(command)) return;
     if (this.#leadership?.isOpen === true) {
       this.#leadership.relay(command, out);
     } else if (!this.#queue.add({ client: isClient ? from : 0, sequence }, command)) {

@@ -163,6 +163,23 @@ describe("the pace", () => {
   });
 });
 
+test("a request that still waits in the queue is not added again, however late its copy arrives", () => {
+  const role = prepared();
+  step(role, client(1), { kind: "Request", sequence: 1, command: v });
+  for (let ticks = 0; ticks < 2 * usual.timing.retryTicks; ticks++) {
+    // An unfinished promise keeps the proposer in phase 1.
+    step(role, acceptor(1), {
+      ...promised([{ slot: ticks + 1, ballot: 1, value: x }]),
+      from: ticks + 1,
+      next: ticks + 2,
+    } as Message);
+    tick(role);
+  }
+  step(role, client(1), { kind: "Request", sequence: 2, command: v });
+  step(role, client(2), { kind: "Request", sequence: 1, command: w });
+  expect(role.status()).toMatchObject({ state: "preparing", queuedBytes: 2 });
+});
+
 test("a leader forwards a late request to the acceptors in a fast ballot, and other proposers redirect the client", () => {
   const request: Message = { kind: "Request", sequence: 7, command: v };
   expect(ofKind(step(leading(), client(1), request), "Request").map(({ to }) => to)).toEqual(nodes.map(acceptor));
