@@ -122,6 +122,22 @@ test("values of 1 MB are written over connections on which they take longer than
   expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(2 * 6_000_000);
 });
 
+test("a thousand callers write over slow connections, and their values are not sent again and again", async () => {
+  const start = await newCluster(60);
+  const members = await Promise.all([start(1), start(2), start(3)]);
+  for (const member of members)
+    await expect.poll(() => member.post("kv/put", { key: "YQ==" })).toHaveProperty("header");
+  const value = Buffer.alloc(2000).toString("base64");
+  const write = async (member: Member): Promise<void> => {
+    for (let times = 0; times < 2; times++)
+      expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
+  };
+  await Promise.all(members.flatMap((member) => Array.from({ length: 334 }, () => write(member))));
+  // Each of the 4 MB goes to two nodes.
+  const sent = await Promise.all(members.map((member) => member.bytesToNodes()));
+  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(1.5 * 8_000_000);
+});
+
 test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {
   const start = await newCluster(5);
   const [member] = await Promise.all([start(1), start(2), start(3)]);

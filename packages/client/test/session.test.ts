@@ -52,7 +52,7 @@ test("calls made before the paths are open are sent when they are", async () => 
 test("a repeated request is a copy, because roles may still refer to the bytes that were sent first", async () => {
   const cluster = new ScriptedCluster();
   cluster.open();
-  const value = "x".repeat(5000);
+  const value = "x".repeat(500);
   const puts = [cluster.put("a", value)];
   const first = cluster.turn();
   puts.push(cluster.put("b", value));
@@ -70,37 +70,11 @@ test("a repeated request is a copy, because roles may still refer to the bytes t
 });
 
 test("a large request waits longer before it is repeated, and each time longer", () => {
-  const cluster = new ScriptedCluster();
+  const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), reads: "logged" } });
   cluster.open();
   void cluster.put("a", "x".repeat(64 * 1024));
   expect(cluster.turn()).toHaveLength(1);
-  expect([300, 100, 400, 400].map((ms) => cluster.wait(ms).length)).toEqual([0, 1, 0, 1]);
-});
-
-test.each([
-  { leader: 1, sent: ["Read"] },
-  { leader: 3, sent: ["Request", "Read"] },
-])("a late read looks for the leader without a large request; node $leader then gets $sent", ({ leader, sent }) => {
-  const cluster = new ScriptedCluster();
-  cluster.open();
-  void cluster.put("a", "x".repeat(512 * 1024));
-  cluster.turn();
-  void cluster.get("a");
-  cluster.turn();
-  const asked = cluster.wait(300);
-  expect(nodesOf(asked)).toEqual([2]);
-  const again = cluster.answer({ kind: "Redirect", sequence: ticketOf(asked[0]), leader });
-  expect(again).toMatchObject(sent.map((kind) => ({ message: { kind } })));
-});
-
-test("a refused read is repeated without the large request that is on its way", () => {
-  const cluster = new ScriptedCluster();
-  cluster.open();
-  void cluster.put("a", "x".repeat(512 * 1024));
-  cluster.turn();
-  void cluster.get("a");
-  cluster.answer({ kind: "Overloaded", sequence: ticketOf(cluster.turn()[0]) });
-  expect(cluster.wait(50).map(({ message }) => message.kind)).toEqual(["Read"]);
+  expect([300, 100, 400, 400].map((ms) => requests(cluster.wait(ms)).length)).toEqual([0, 1, 0, 1]);
 });
 
 test("a read is not repeated while a large answer arrives slowly", () => {

@@ -35,8 +35,11 @@ export class Batch implements ReplyVisitor {
   readonly #waiting: Waiting;
   /** The bytes of all calls, once it accepts no more. The sender writes its header into them. */
   bytes: Uint8Array = nothing;
-  /** The proposer to which a request was last sent. */
+  /** The proposer to which the commands were last sent. */
   proposer = 0;
+  /** How many probes must be answered before a large request is sent again, and the number that the next answer must have. */
+  probesLeft = 0;
+  probe = 0;
   /** The number of calls that still wait. */
   open = 0;
   // A call is an index of these arrays, in the order of the calls' bytes. Millions of objects would cost too much.

@@ -15,6 +15,7 @@ export type Retried = Pick<
   | "ticket"
   | "retryAt"
   | "isRefused"
+  | "probesLeft"
   | "timesSent"
   | "timesOverloaded"
   | "timesUnanswered"
@@ -43,8 +44,8 @@ const mostResendMs = 1000;
  */
 const largeMs = 8;
 const largeBytes = 4 * 1024;
-/** On a slow connection, a request of this size delays others for longer than `resendMs`. */
-const blockingBytes = 64 * 1024;
+/** From this size on, a copy of a request costs the cluster more than its probes. */
+const probedBytes = 1024;
 /** The time until a query that may wait on purpose is repeated. A replica answers a repeated query at once. */
 const patienceMs = 1000;
 /** The time until a refused request is sent to another node, in milliseconds. */
@@ -66,11 +67,6 @@ export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?:
   const moreMs = largeMs * retried.timesSent * Math.floor((sizeBytes ?? 0) / largeBytes);
   const againMs = sizeBytes === undefined ? resendMs : Math.min(resendMs * 2 ** retried.timesUnanswered, mostResendMs);
   retried.retryAt = now + (isAwaited(retried) ? patienceMs : againMs) + moreMs;
-}
-
-/** Others may be late only because they wait behind such a request, and a second copy of it would delay them further. */
-export function isBlocking({ bytes }: Batch): boolean {
-  return bytes.length >= blockingBytes;
 }
 
 /** This query may wait on purpose, so silence does not mean that the node is down. */
@@ -186,12 +182,27 @@ export class Outstanding {
 
   /** A request arrived before the `expected` one, so it was refused. It is sent again after the earlier ones. */
   cameTooEarly(expected: number, now: number): void {
-    for (const batch of this.requests.values()) if (batch.sequence >= expected) this.retrySoon(batch, now);
+    for (const batch of this.requests.values()) if (batch.sequence >= expected) this.retrySoon(batch, now, 0);
   }
 
-  /** The request was refused or is probably lost. */
-  retrySoon(retried: Retried, now: number): void {
+  /** Whether a probe is sent in place of a copy. A probe is no cheaper if reads take a place in the log, too. */
+  needsProbe({ probesLeft, bytes }: Batch): boolean {
+    return probesLeft > 0 && bytes.length >= probedBytes && this.#access.reads === "confirmed";
+  }
+
+  /** The request whose probes have this number. */
+  byProbe(probe: number): Batch | undefined {
+    return [...this.requests.values()].find((batch) => batch.probe === probe);
+  }
+
+  /**
+   * The request was refused or is probably lost.
+   *
+   * @param maxProbes 0 if the leader is known. Otherwise a probe finds it, because copies of a large request would delay an election
+   */
+  retrySoon(retried: Retried, now: number, maxProbes = 1): void {
     retried.isRefused = true;
+    retried.probesLeft = Math.min(retried.probesLeft, maxProbes);
     retried.retryAt = Math.min(retried.retryAt, now + retryMs);
     this.isHurried = true;
   }
@@ -256,6 +267,7 @@ function newRetried(): Retried {
     ticket: 0,
     retryAt: 0,
     isRefused: false,
+    probesLeft: 0,
     timesSent: 0,
     timesOverloaded: 0,
     timesUnanswered: 0,

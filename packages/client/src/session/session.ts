@@ -7,21 +7,21 @@
 import { addressOf, anyAgeMs, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
 import type { Overloaded as OverloadedMessage, Random, Redirect, Request, ServiceMessage } from "@synod/protocol";
 import type { HostedActor } from "@synod/driver";
-import { addressRequest, encodeRead, numberRead, ReplyReader, RequestWriter, type Reply } from "@synod/machines";
+import {
+  addressRequest,
+  encodeRead,
+  numberRead,
+  QueryWriter,
+  ReplyReader,
+  RequestWriter,
+  type Reply,
+} from "@synod/machines";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { CallOptions } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { givenUpFor, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch, type ErrorOf } from "./intake.ts";
-import {
-  isAwaited,
-  isBlocking,
-  OpenSession,
-  Outstanding,
-  stamp,
-  type Registering,
-  type Retried,
-} from "./outstanding.ts";
+import { isAwaited, OpenSession, Outstanding, stamp, type Registering, type Retried } from "./outstanding.ts";
 import { Queries, readsUnderWay, type Asking } from "./queries.ts";
 import type { SessionCounters, SessionOptions } from "./session-options.ts";
 import { Target } from "./target.ts";
@@ -245,8 +245,32 @@ export class Session implements HostedActor<ServiceMessage> {
     const { replyTo, proposer } = this.#target;
     batch.learner = replyTo;
     batch.proposer = proposer;
+    batch.probe = batch.ticket;
+    // The first probe may arrive together with the request, before the leader proposes it. So only a second one shows a loss.
+    batch.probesLeft = 2;
     addressRequest(command, { client: this.#address, replyTo, session, sequence, acknowledged });
     this.#request(batch, command);
+  }
+
+  /**
+   * A late request may only wait behind others, and a copy would delay them all further. So a read without queries is sent in its
+   * place. This probe finds the leader as the request would, and is answered after all requests that the leader has proposed.
+   */
+  #probe(batch: Batch, now: number): void {
+    stamp(batch, ++this.#tickets, now, 0);
+    const { proposer, learner } = this.#target;
+    batch.learner = learner;
+    const queries = new QueryWriter();
+    queries.begin(batch.probe);
+    this.#options.send(proposer, { kind: "Read", sequence: batch.ticket, learner, query: queries.take() });
+  }
+
+  #probeAnswered(probe: number, now: number): void {
+    const probed = this.#sent.byProbe(probe);
+    if (probed === undefined) return;
+    probed.probesLeft -= 1;
+    probed.probe = ++this.#tickets;
+    this.#resend(now, (batch) => batch === probed);
   }
 
   #request({ ticket: sequence, timesSent }: Retried, command: Uint8Array): void {
@@ -303,14 +327,16 @@ export class Session implements HostedActor<ServiceMessage> {
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
-    if (late.length > 0) this.#resend(now, (batch) => (isWaiting && !isBlocking(batch)) || late.includes(batch));
+    if (late.length > 0) this.#resend(now, (batch) => isWaiting || late.includes(batch));
   }
 
   /** Repeats unanswered requests, in order. */
   #resend(now: number, which: (batch: Batch) => boolean): void {
     if (this.#session !== undefined) {
       for (const batch of this.#sent.requests.values()) {
-        if (which(batch)) this.#sendCommands(batch.renewed(), this.#session.number, now);
+        if (!which(batch)) continue;
+        if (this.#sent.needsProbe(batch)) this.#probe(batch, now);
+        else this.#sendCommands(batch.renewed(), this.#session.number, now);
       }
     }
     for (const batch of [...this.#sent.reads.values()]) if (which(batch)) this.#sendQueries(batch.renewed(), now);
@@ -334,7 +360,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (reply.kind === "closed") return void this.#sent.closings.delete(reply.session);
     if (reply.kind === "read") {
       const read = this.#sent.reads.get(reply.sequence);
-      if (read === undefined) return;
+      if (read === undefined) return this.#probeAnswered(reply.sequence, this.#options.now());
       this.#sent.reads.delete(reply.sequence);
       replies.visit(read);
       if (read.open > 0) this.#queries.askAgain(read, this.#options.now());
@@ -347,6 +373,7 @@ export class Session implements HostedActor<ServiceMessage> {
         this.#sent.requests.delete(reply.sequence);
         this.#session.answered(reply.sequence, this.#options.now());
         if (request === undefined) return;
+        if (request.timesSent > 1) this.#target.answeredLate(request.proposer, nodeOf(from));
         replies.visit(request);
         if (request.open > 0) request.failNotRun();
         return;
@@ -388,6 +415,9 @@ export class Session implements HostedActor<ServiceMessage> {
     const { sequence, leader } = redirect;
     const refused = this.#sent.byTicket(sequence);
     if (refused === undefined) return;
+    // Another node got a probe, and names the leader that has the request and that the client already follows.
+    const { proposer } = this.#target;
+    if (from !== proposer && leader === nodeOf(proposer) && "probe" in refused && refused.proposer === proposer) return;
     if (this.#target.isUnreachable(leader)) this.#refusal = redirect;
     else if (this.#refusal?.kind === "Redirect") this.#refusal = undefined;
     const now = this.#options.now();
@@ -397,9 +427,10 @@ export class Session implements HostedActor<ServiceMessage> {
     }
     this.#target.follow(leader, now);
     if ("encode" in refused) return this.#register(refused, now);
-    // The later batches were sent to the same wrong node. A large one may be on its way to the leader already.
-    const { proposer } = this.#target;
-    this.#resend(now, (batch) => batch === refused || !isBlocking(batch) || batch.proposer !== proposer);
+    // The other batches were sent to the same wrong node, unless that node got only their probes.
+    for (const batch of this.#sent.requests.values())
+      if (batch.proposer !== this.#target.proposer) batch.probesLeft = 0;
+    this.#resend(now, () => true);
   }
 
   #refused(from: Address, message: NoQuorumMessage | OverloadedMessage): void {
@@ -410,7 +441,7 @@ export class Session implements HostedActor<ServiceMessage> {
     const now = this.#options.now();
     this.#refusal = message;
     if (message.kind === "NoQuorum") this.#target.refusedBy(from, now);
-    this.#sent.retrySoon(refused, now);
+    this.#sent.retrySoon(refused, now, message.kind === "Overloaded" ? 0 : 1);
   }
 
   #expire(readUntil: number, now = this.#options.now()): void {

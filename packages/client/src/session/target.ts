@@ -140,6 +140,14 @@ export class Target {
     else this.#learnerNode = this.followsLeader && times <= 2 ? next : this.#anyBut(this.#learnerNode);
   }
 
+  /** This learner has answered a late request. So it works, and so does the proposer that had the request. */
+  answeredLate(proposer: Address, learnerNode: number): void {
+    if (!this.followsLeader) return;
+    this.proposer = proposer;
+    this.#learnerNode = learnerNode;
+    if (this.#distrusted?.node === learnerNode) this.#distrusted = undefined;
+  }
+
   /** Stops asking the learner of this node for a while. */
   avoid(learnerNode: number, now: number): void {
     this.#distrust(learnerNode, now);

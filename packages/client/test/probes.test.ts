@@ -1,0 +1,86 @@
+/** A client sends reads without queries in place of copies of a large request. */
+import { expect, test } from "vitest";
+import { nodesOf, requests, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
+
+const large = "x".repeat(1024);
+const named = (sent: readonly Sent[]) => sent.map(({ message }, at) => `${message.kind} to ${nodesOf(sent)[at]}`);
+
+/** A cluster whose leader, node 1, has got a large request and has not answered it. */
+function withRequest() {
+  const cluster = new ScriptedCluster();
+  cluster.open();
+  const put = cluster.put("a", large);
+  const sent = cluster.turn();
+  const serve = (asked: readonly Sent[]) => cluster.answer(...cluster.choose(...asked));
+  const redirect = ([asked]: readonly Sent[], leader: number) =>
+    cluster.answer({ kind: "Redirect", sequence: ticketOf(asked), leader });
+  return { cluster, put, sent, serve, redirect };
+}
+
+test.each([
+  { leader: 1, next: "Read to 1" },
+  { leader: 3, next: "Request to 3" },
+])("the probe of a late request looks for the leader; if it is node $leader, a $next follows", ({ leader, next }) => {
+  const { cluster, redirect } = withRequest();
+  const probe = cluster.wait(300);
+  expect(named(probe)).toEqual(["Read to 2"]);
+  expect(named(redirect(probe, leader))).toEqual([next]);
+});
+
+test("a lost request is sent again after two probes were answered, one after the other", async () => {
+  const { cluster, put, serve, redirect } = withRequest();
+  const first = [...redirect(cluster.wait(300), 1), ...cluster.wait(1000)];
+  const second = serve(first);
+  expect([named(first), named(second)]).toEqual([["Read to 1", "Read to 2"], ["Read to 2"]]);
+  const again = serve(second);
+  expect(requests(again)).toMatchObject([{ sequence: 2, count: 1 }]);
+  // These answers say nothing about the new attempt.
+  expect(serve([...first, ...second])).toEqual([]);
+  serve(again);
+  await put;
+});
+
+test("a slow request is sent once, and its leader and learner get the next one", async () => {
+  const { cluster, put, sent, serve } = withRequest();
+  const probe = cluster.wait(300);
+  expect(serve([...sent, ...probe])).toEqual([]);
+  await put;
+  void cluster.put("b", "2");
+  const next = cluster.turn();
+  expect([named(next), requests(next)]).toMatchObject([["Request to 1"], [{ sequence: 3, replyTo: 1 }]]);
+});
+
+test("a redirect that arrives after the client has returned to the leader causes no further attempt", () => {
+  const { cluster, sent, serve, redirect } = withRequest();
+  void cluster.put("b", large);
+  cluster.turn();
+  const probes = cluster.wait(300);
+  serve(sent);
+  expect([...redirect(probes.slice(1), 1), ...cluster.wait(100)]).toEqual([]);
+});
+
+test("during an election only probes are sent, and the first answer brings the request", () => {
+  const { cluster, sent, serve, redirect } = withRequest();
+  redirect(sent, 0);
+  const first = cluster.wait(50);
+  redirect(first, 0);
+  const second = cluster.wait(50);
+  expect(named([...first, ...second, ...serve(second)])).toEqual(["Read to 2", "Read to 3", "Request to 3"]);
+});
+
+test("a leader with a full queue gets the request again without a probe, so the error names the overload", async () => {
+  const { cluster, put, sent } = withRequest();
+  const failure = put.catch((error: unknown) => error);
+  for (let last = sent; last.length > 0; last = cluster.wait(200)) {
+    expect(named(last)).toEqual(["Request to 1"]);
+    cluster.answer({ kind: "Overloaded", sequence: ticketOf(last[0]) });
+  }
+  expect(await failure).toHaveProperty("_tag", "Overloaded");
+});
+
+test("a refused read is repeated without the request that is on its way", () => {
+  const { cluster } = withRequest();
+  void cluster.get("a");
+  cluster.answer({ kind: "Overloaded", sequence: ticketOf(cluster.turn()[0]) });
+  expect(requests(cluster.wait(50))).toEqual([]);
+});
