@@ -1,7 +1,8 @@
 import { addressOf, roleOf, unchanged } from "@synod/protocol";
 import type { Heartbeat, Message } from "@synod/protocol/multi";
 import { endpointOfNode } from "@synod/transports/network";
-import { describe, expect, test } from "vitest";
+import { performance } from "node:perf_hooks";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { LastHeartbeats } from "../src/network/slow/last-heartbeats.ts";
 import { SlowConnections } from "../src/network/slow/slow-connections.ts";
 
@@ -85,6 +86,32 @@ describe("the last heartbeat", () => {
     const at = follower();
     expect([at(99), at(100), at(199), at(200, accept(1))]).toEqual([[], toBoth, [], toBoth]);
     expect([at(5200), at(5300)]).toEqual([toBoth, []]);
+  });
+
+  test.each([
+    { frame: "fast", partsMs: [0, 99], closesAtMs: Infinity, lastMs: 0 },
+    { frame: "slow", partsMs: [0, 100, 120], closesAtMs: Infinity, lastMs: 1100 },
+    { frame: "slow and long", partsMs: [0, 100, 920], closesAtMs: Infinity, lastMs: 1900 },
+    { frame: "slow, and its connection closes", partsMs: [0, 100], closesAtMs: 450, lastMs: 400 },
+  ])("is repeated in silence for $lastMs ms if a frame was $frame", ({ partsMs, closesAtMs, lastMs }) => {
+    vi.useFakeTimers({ now: 0 });
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => Date.now());
+    onTestFinished(() => {
+      clock.mockRestore();
+      vi.useRealTimers();
+    });
+    const times = new Set<number>();
+    const host = { send: () => void times.add(Date.now()), flush: () => undefined };
+    const slow = new SlowConnections(2, host, () =>
+      Date.now() < closesAtMs ? { sentBytes: 0, takenBytes: 0 } : undefined,
+    );
+    slow.hear(leader, heartbeat);
+    for (const ms of partsMs) {
+      vi.advanceTimersByTime(ms - Date.now());
+      slow.receiving(endpointOfNode(1), ms);
+    }
+    vi.runAllTimers();
+    expect([...times]).toEqual(Array.from({ length: lastMs / 100 }, (_, index) => 100 * (index + 1)));
   });
 
   test("is the last one that asks for an answer", () => {

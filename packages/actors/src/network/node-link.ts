@@ -165,7 +165,7 @@ export class NodeLink {
         hungUp: (endpoint, why) => {
           this.#reportEvent(`the client ${this.#gate.clientAt(endpoint)?.name}`, `was disconnected: ${why}`, "refused");
         },
-        receiving: (endpoint) => this.slow?.receiving(endpoint),
+        receiving: (endpoint, sinceMs) => this.slow?.receiving(endpoint, sinceMs),
         said: (endpoint, text) => {
           if (roleOf(endpoint) === "client") this.#receiveQuestion(endpoint, text);
           else this.#receiveReport(nodeOf(endpoint), text);

@@ -8,6 +8,7 @@ import type { PathProgress } from "@synod/transports/network/internal";
 import { performance } from "node:perf_hooks";
 import { keyOfLarge, LargeMessages } from "./large-messages.ts";
 import { LastHeartbeats } from "./last-heartbeats.ts";
+import { TcpPauses } from "./tcp-pauses.ts";
 
 export type RoleHost = Pick<Host<AnyMessage>, "send" | "flush">;
 
@@ -16,6 +17,10 @@ export class SlowConnections {
   readonly #progressOf: (endpoint: Endpoint) => PathProgress | undefined;
   readonly #heartbeats: LastHeartbeats;
   readonly #large = new LargeMessages();
+  readonly #pauses = new TcpPauses((endpoint) => {
+    const isOpen = this.#progressOf(endpoint) !== undefined;
+    if (isOpen) this.#heartbeats.repeat(nodeOf(endpoint));
+  });
   /** The ballot of the last large Accept to each node. */
   readonly #ballots = new Map<Endpoint, number>();
 
@@ -45,9 +50,11 @@ export class SlowConnections {
     this.#heartbeats.hear(from, message as Message);
   }
 
-  /** A part of a frame has arrived. */
-  receiving(endpoint: Endpoint): void {
-    if (roleOf(endpoint) !== "client") this.#heartbeats.repeat(nodeOf(endpoint));
+  /** A part of a frame has arrived. Its first part came `sinceMs` ago. */
+  receiving(endpoint: Endpoint, sinceMs: number): void {
+    if (roleOf(endpoint) === "client") return;
+    this.#heartbeats.repeat(nodeOf(endpoint));
+    this.#pauses.receiving(endpoint, sinceMs);
   }
 
   /** A new connection begins. */
