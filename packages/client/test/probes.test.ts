@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { nodesOf, requests, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
 
-const large = "x".repeat(1024);
+const large = "x".repeat(256);
 const named = (sent: readonly Sent[]) => sent.map(({ message }, at) => `${message.kind} to ${nodesOf(sent)[at]}`);
 
 /** A cluster whose leader, node 1, has got a large request and has not answered it. */

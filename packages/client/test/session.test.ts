@@ -50,9 +50,9 @@ test("calls made before the paths are open are sent when they are", async () => 
 });
 
 test("a repeated request is a copy, because roles may still refer to the bytes that were sent first", async () => {
-  const cluster = new ScriptedCluster();
+  const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), reads: "logged" } });
   cluster.open();
-  const value = "x".repeat(500);
+  const value = "x".repeat(5000);
   const puts = [cluster.put("a", value)];
   const first = cluster.turn();
   puts.push(cluster.put("b", value));

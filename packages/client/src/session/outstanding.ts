@@ -45,7 +45,7 @@ const mostResendMs = 1000;
 const largeMs = 8;
 const largeBytes = 4 * 1024;
 /** From this size on, a copy of a request costs the cluster more than its probes. */
-const probedBytes = 1024;
+const probedBytes = 256;
 /** The time until a query that may wait on purpose is repeated. A replica answers a repeated query at once. */
 const patienceMs = 1000;
 /** The time until a refused request is sent to another node, in milliseconds. */
