@@ -122,6 +122,16 @@ describe("the last heartbeat", () => {
     expect([at(249), at(250)]).toEqual([[], ["acceptor 8", "proposer 8"]]);
   });
 
+  test.each<[Message, readonly string[]]>([
+    [{ kind: "TakeOver", ballot: 1 }, []],
+    [{ kind: "Prepare", ballot: 2, from: 1 }, []],
+    [{ kind: "Prepare", ballot: 1, from: 1 }, toBoth],
+  ])("after %j is repeated to %j", (message, receivers) => {
+    const at = follower();
+    at(50, message);
+    expect(at(100)).toEqual(receivers);
+  });
+
   test("is not repeated for other messages, or after its sender has probed", () => {
     const at = follower();
     expect([at(100, { kind: "CatchUp", from: 1 }), at(200, { kind: "Probe", round: 1 }), at(300)]).toEqual([

@@ -3,7 +3,7 @@
  * while bytes of the leader arrive, the roles of this node get its last heartbeat again, and answer it. That is safe, because the
  * protocol tolerates a network that delays and duplicates messages (*Paxos Made Simple* §2.1).
  */
-import { addressOf, nodeOf, tickMilliseconds, timing, type Address } from "@synod/protocol";
+import { addressOf, nodeOf, tickMilliseconds, timing, type Address, type Ballot } from "@synod/protocol";
 import type { Heartbeat, Message } from "@synod/protocol/multi";
 
 /** Longer than the time between the heartbeats of a busy leader, and shorter than the election timeout. */
@@ -36,13 +36,19 @@ export class LastHeartbeats {
   /** A message of another node has arrived. */
   hear(from: Address, message: Message): void {
     if (message.kind === "Accept") this.#hearAccept(nodeOf(from));
-    // A node that probes does not lead any more.
-    else if (message.kind === "Probe") this.#byNode.delete(nodeOf(from));
+    // A node that probes, or that names a successor, does not lead any more.
+    else if (message.kind === "Probe" || message.kind === "TakeOver") this.#byNode.delete(nodeOf(from));
+    else if (message.kind === "Prepare") this.#hearPrepare(message.ballot);
     // Round 0 gets no answer.
     else if (message.kind === "Heartbeat" && message.round > 0) {
       const now = this.#now();
       this.#byNode.set(nodeOf(from), { heartbeat: message, heardAt: now, deliveredAt: now });
     }
+  }
+
+  /** A repeated heartbeat would renew the lease of the earlier leader, for which the new one waits. */
+  #hearPrepare(ballot: Ballot): void {
+    for (const [node, { heartbeat }] of this.#byNode) if (heartbeat.ballot < ballot) this.#byNode.delete(node);
   }
 
   #hearAccept(node: number): void {
