@@ -78,9 +78,24 @@ test("a leader with a full queue gets the request again without a probe, so the 
   expect(await failure).toHaveProperty("_tag", "Overloaded");
 });
 
+test("the refusal of a request counts even if it arrives after a probe was sent", () => {
+  const { cluster, sent } = withRequest();
+  cluster.wait(300);
+  cluster.answer({ kind: "Overloaded", sequence: ticketOf(sent[0]) });
+  expect(requests(cluster.wait(50))).toHaveLength(1);
+});
+
+test("the first probe of the largest request is sent as early as any other", () => {
+  const cluster = new ScriptedCluster();
+  cluster.open();
+  void cluster.put("a", "x".repeat(512 * 1024));
+  cluster.turn();
+  expect([named(cluster.wait(240)), named(cluster.wait(10))]).toEqual([[], ["Read to 2"]]);
+});
+
 test("a refused read is repeated without the request that is on its way", () => {
   const { cluster } = withRequest();
   void cluster.get("a");
   cluster.answer({ kind: "Overloaded", sequence: ticketOf(cluster.turn()[0]) });
-  expect(requests(cluster.wait(50))).toEqual([]);
+  expect(named(cluster.wait(50))).toEqual(["Read to 1"]);
 });

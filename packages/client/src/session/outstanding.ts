@@ -62,8 +62,13 @@ const closingMs = 1000;
  */
 export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?: number): void {
   retried.ticket = ticket;
-  retried.isRefused = false;
   retried.timesSent += 1;
+  awaitAnswer(retried, now, sizeBytes);
+}
+
+/** Sets the time at which a request, or its probe, is late. */
+export function awaitAnswer(retried: Retried, now: number, sizeBytes?: number): void {
+  retried.isRefused = false;
   const moreMs = largeMs * retried.timesSent * Math.floor((sizeBytes ?? 0) / largeBytes);
   const againMs = sizeBytes === undefined ? resendMs : Math.min(resendMs * 2 ** retried.timesUnanswered, mostResendMs);
   retried.retryAt = now + (isAwaited(retried) ? patienceMs : againMs) + moreMs;
@@ -182,7 +187,7 @@ export class Outstanding {
 
   /** A request arrived before the `expected` one, so it was refused. It is sent again after the earlier ones. */
   cameTooEarly(expected: number, now: number): void {
-    for (const batch of this.requests.values()) if (batch.sequence >= expected) this.retrySoon(batch, now, 0);
+    for (const batch of this.requests.values()) if (batch.sequence >= expected) this.resendSoon(batch, now);
   }
 
   /** Whether a probe is sent in place of a copy. A probe is no cheaper if reads take a place in the log, too. */
@@ -195,14 +200,16 @@ export class Outstanding {
     return [...this.requests.values()].find((batch) => batch.probe === probe);
   }
 
-  /**
-   * The request was refused or is probably lost.
-   *
-   * @param maxProbes 0 if the leader is known. Otherwise a probe finds it, because copies of a large request would delay an election
-   */
-  retrySoon(retried: Retried, now: number, maxProbes = 1): void {
+  /** The leader could not run the request yet. It gets another copy, without a probe. */
+  resendSoon(retried: Retried, now: number): void {
+    retried.probesLeft = 0;
+    this.retrySoon(retried, now);
+  }
+
+  /** The request was refused or is probably lost. A probe finds the leader, because copies of a large one would delay an election. */
+  retrySoon(retried: Retried, now: number): void {
     retried.isRefused = true;
-    retried.probesLeft = Math.min(retried.probesLeft, maxProbes);
+    retried.probesLeft = Math.min(retried.probesLeft, 1);
     retried.retryAt = Math.min(retried.retryAt, now + retryMs);
     this.isHurried = true;
   }

@@ -21,7 +21,15 @@ import type { CallOptions } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { givenUpFor, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch, type ErrorOf } from "./intake.ts";
-import { isAwaited, OpenSession, Outstanding, stamp, type Registering, type Retried } from "./outstanding.ts";
+import {
+  awaitAnswer,
+  isAwaited,
+  OpenSession,
+  Outstanding,
+  stamp,
+  type Registering,
+  type Retried,
+} from "./outstanding.ts";
 import { Queries, readsUnderWay, type Asking } from "./queries.ts";
 import type { SessionCounters, SessionOptions } from "./session-options.ts";
 import { Target } from "./target.ts";
@@ -240,14 +248,14 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #sendCommands(batch: Batch, session: number, now: number): void {
     const { sequence, bytes: command } = batch;
-    stamp(batch, ++this.#tickets, now, command.length);
+    // The first probe may arrive together with the request, before the leader proposes it. So only a second one shows a loss.
+    batch.probesLeft = 2;
+    stamp(batch, ++this.#tickets, now, this.#sent.needsProbe(batch) ? 0 : command.length);
     const [acknowledged = sequence] = this.#sent.requests.keys();
     const { replyTo, proposer } = this.#target;
     batch.learner = replyTo;
     batch.proposer = proposer;
     batch.probe = batch.ticket;
-    // The first probe may arrive together with the request, before the leader proposes it. So only a second one shows a loss.
-    batch.probesLeft = 2;
     addressRequest(command, { client: this.#address, replyTo, session, sequence, acknowledged });
     this.#request(batch, command);
   }
@@ -257,7 +265,7 @@ export class Session implements HostedActor<ServiceMessage> {
    * place. This probe finds the leader as the request would, and is answered after all requests that the leader has proposed.
    */
   #probe(batch: Batch, now: number): void {
-    stamp(batch, ++this.#tickets, now, 0);
+    awaitAnswer(batch, now, 0);
     const { proposer, learner } = this.#target;
     batch.learner = learner;
     const queries = new QueryWriter();
@@ -327,7 +335,8 @@ export class Session implements HostedActor<ServiceMessage> {
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
-    if (late.length > 0) this.#resend(now, (batch) => isWaiting || late.includes(batch));
+    if (late.length > 0)
+      this.#resend(now, (batch) => (isWaiting && !this.#sent.needsProbe(batch)) || late.includes(batch));
   }
 
   /** Repeats unanswered requests, in order. */
@@ -373,7 +382,7 @@ export class Session implements HostedActor<ServiceMessage> {
         this.#sent.requests.delete(reply.sequence);
         this.#session.answered(reply.sequence, this.#options.now());
         if (request === undefined) return;
-        if (request.timesSent > 1) this.#target.answeredLate(request.proposer, nodeOf(from));
+        if (request.timesUnanswered > 0) this.#target.answeredLate(request.proposer, nodeOf(from));
         replies.visit(request);
         if (request.open > 0) request.failNotRun();
         return;
@@ -417,7 +426,8 @@ export class Session implements HostedActor<ServiceMessage> {
     if (refused === undefined) return;
     // Another node got a probe, and names the leader that has the request and that the client already follows.
     const { proposer } = this.#target;
-    if (from !== proposer && leader === nodeOf(proposer) && "probe" in refused && refused.proposer === proposer) return;
+    const isAtLeader = !("encode" in refused) && refused.proposer === proposer && leader === nodeOf(proposer);
+    if (isAtLeader && from !== proposer) return;
     if (this.#target.isUnreachable(leader)) this.#refusal = redirect;
     else if (this.#refusal?.kind === "Redirect") this.#refusal = undefined;
     const now = this.#options.now();
@@ -430,7 +440,7 @@ export class Session implements HostedActor<ServiceMessage> {
     // The other batches were sent to the same wrong node, unless that node got only their probes.
     for (const batch of this.#sent.requests.values())
       if (batch.proposer !== this.#target.proposer) batch.probesLeft = 0;
-    this.#resend(now, () => true);
+    this.#resend(now, (batch) => batch === refused || !this.#sent.needsProbe(batch));
   }
 
   #refused(from: Address, message: NoQuorumMessage | OverloadedMessage): void {
@@ -440,8 +450,9 @@ export class Session implements HostedActor<ServiceMessage> {
     if (message.kind === "Overloaded" && !refused.isRefused) refused.timesOverloaded += 1;
     const now = this.#options.now();
     this.#refusal = message;
-    if (message.kind === "NoQuorum") this.#target.refusedBy(from, now);
-    this.#sent.retrySoon(refused, now, message.kind === "Overloaded" ? 0 : 1);
+    if (message.kind === "Overloaded") return this.#sent.resendSoon(refused, now);
+    this.#target.refusedBy(from, now);
+    this.#sent.retrySoon(refused, now);
   }
 
   #expire(readUntil: number, now = this.#options.now()): void {
