@@ -1,5 +1,6 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
 import { isExhaustion, RefusalError, type Recent, type StateMachine } from "@synod/machines";
+import { StorageError } from "@synod/storage";
 import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
 
@@ -142,7 +143,8 @@ export class WatchedMachine implements StateMachine {
     try {
       return act();
     } catch (failure) {
-      throw failure instanceof DecodeError ? failure : this.#thrown(method, failure);
+      // The parts of a snapshot are read while the machine restores them, so it passes on the errors of the disk.
+      throw failure instanceof DecodeError || failure instanceof StorageError ? failure : this.#thrown(method, failure);
     }
   }
 
