@@ -21,7 +21,7 @@ import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
 import { delicateSituations, situations } from "../multi/situations.ts";
 import { audited } from "../multi/audited-acceptor.ts";
-import { drawLargeLimits } from "../stores/limits.ts";
+import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { drawStaleReads } from "../stores/stale-reads.ts";
@@ -114,7 +114,10 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     nodes,
     checkers,
     replicas,
-    clients: { access, exacting: setting.cornerCases ? setting : undefined },
+    clients: {
+      access,
+      exacting: setting.cornerCases && !takesOneRequestAtATime(configuration.limits) ? setting : undefined,
+    },
     revisions: realStoreParts,
   });
   const mayBeOld = drawStaleReads(randomness.stream("stale-reads"));

@@ -17,7 +17,7 @@ import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts
 import { audited } from "./audited-acceptor.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { MultiCheckers } from "./checkers.ts";
-import { drawLargeLimits } from "../stores/limits.ts";
+import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { realLockParts, type LockParts } from "../stores/lock-crowd.ts";
 import { delicateSituations, situations } from "./situations.ts";
 import { MultiWatcher } from "./watcher.ts";
@@ -134,7 +134,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     mostlyReads: configuration.lease !== undefined && drawMostlyReads(randomness.stream("reads")),
     newSession: parts.session,
     comesBack: parts.comesBack,
-    exacting: setting.cornerCases ? setting : undefined,
+    exacting: setting.cornerCases && !takesOneRequestAtATime(configuration.limits) ? setting : undefined,
   };
   const watcher = new MultiWatcher({
     checkers,

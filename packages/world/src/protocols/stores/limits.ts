@@ -33,6 +33,11 @@ export function drawLargeLimits(randomness: Randomness, { workload, longValues }
   return { ...drawLimits(randomness, workload === undefined && !longValues), valueBytes: limits.largeValueBytes };
 }
 
+/** With one request in flight, a slow network serves only 20 a second. Then many calls at once cannot all meet their deadline. */
+export function takesOneRequestAtATime({ windowSlots, windowBytes, batchBytes }: multi.Bounds): boolean {
+  return batchBytes === 1 && (windowSlots === 1 || windowBytes === 1);
+}
+
 /** The size of the parts in which a snapshot is sent. */
 export function drawPartBytes(randomness: Randomness, longValues = false): number {
   return randomness.pick([...(longValues ? [20_000, 60_000] : [50, 500]), limits.snapshotPartBytes]);
