@@ -102,9 +102,8 @@ describe("the last heartbeat", () => {
     });
     const times = new Set<number>();
     const host = { send: () => void times.add(Date.now()), flush: () => undefined };
-    const slow = new SlowConnections(2, host, () =>
-      Date.now() < closesAtMs ? { sentBytes: 0, takenBytes: 0 } : undefined,
-    );
+    const progress = () => (Date.now() < closesAtMs ? { sentBytes: 0, takenBytes: 0 } : undefined);
+    const slow = new SlowConnections(2, host, progress, globalThis);
     slow.hear(leader, heartbeat);
     for (const ms of partsMs) {
       vi.advanceTimersByTime(ms - Date.now());

@@ -2,7 +2,7 @@ import { leaderAccess, limits } from "@synod/protocol";
 import { encodeGet, encodePut, LimitError, readInteger, readOk, readValue } from "@synod/machines";
 import { expect, test } from "vitest";
 import { Closed, CommandRefused, SessionExpired, UnreadableReply } from "../src/index.ts";
-import { leader, nodesOf, requests, ScriptedCluster, ticketOf } from "./scripted-cluster.ts";
+import { leader, nodesOf, requests, ScriptedCluster } from "./scripted-cluster.ts";
 
 /** The result of a promise, or "pending". */
 async function outcome(promise: Promise<unknown>): Promise<unknown> {

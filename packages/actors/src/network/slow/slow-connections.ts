@@ -6,9 +6,10 @@ import type { Endpoint } from "@synod/transports";
 import { networkEndpointOf } from "@synod/transports/network";
 import type { PathProgress } from "@synod/transports/network/internal";
 import { performance } from "node:perf_hooks";
+import * as nodeTimers from "node:timers";
 import { keyOfLarge, LargeMessages } from "./large-messages.ts";
 import { LastHeartbeats } from "./last-heartbeats.ts";
-import { TcpPauses } from "./tcp-pauses.ts";
+import { TcpPauses, type Timers } from "./tcp-pauses.ts";
 
 export type RoleHost = Pick<Host<AnyMessage>, "send" | "flush">;
 
@@ -17,17 +18,23 @@ export class SlowConnections {
   readonly #progressOf: (endpoint: Endpoint) => PathProgress | undefined;
   readonly #heartbeats: LastHeartbeats;
   readonly #large = new LargeMessages();
-  readonly #pauses = new TcpPauses((endpoint) => {
-    const isOpen = this.#progressOf(endpoint) !== undefined;
-    if (isOpen) this.#heartbeats.repeat(nodeOf(endpoint));
-  });
+  readonly #pauses: TcpPauses;
   /** The ballot of the last large Accept to each node. */
   readonly #ballots = new Map<Endpoint, number>();
 
-  constructor(node: number, host: RoleHost, progressOf: (endpoint: Endpoint) => PathProgress | undefined) {
+  constructor(
+    node: number,
+    host: RoleHost,
+    progressOf: (endpoint: Endpoint) => PathProgress | undefined,
+    timers: Timers = nodeTimers,
+  ) {
     this.#host = host;
     this.#progressOf = progressOf;
     this.#heartbeats = new LastHeartbeats(node, host.send, () => performance.now());
+    this.#pauses = new TcpPauses(timers, (endpoint) => {
+      const isOpen = progressOf(endpoint) !== undefined;
+      if (isOpen) this.#heartbeats.repeat(nodeOf(endpoint));
+    });
   }
 
   /** Whether a message for another process should be dropped. */

@@ -3,6 +3,9 @@
  * which is enough for an election. So for a while after a slow frame, silence counts as such a pause.
  */
 import type { Endpoint } from "@synod/transports";
+import type * as nodeTimers from "node:timers";
+
+export type Timers = Pick<typeof nodeTimers, "setTimeout" | "setInterval" | "clearInterval">;
 
 /** A frame that takes this long shows a congested connection. */
 const slowFrameMs = 100;
@@ -11,12 +14,14 @@ const maxPauseMs = 1000;
 const intervalMs = 50;
 
 export class TcpPauses {
+  readonly #timers: Timers;
   readonly #mayPause: (endpoint: Endpoint) => void;
   /** For each congested connection, the timer after which it no longer counts as one. */
   readonly #ends = new Map<Endpoint, NodeJS.Timeout>();
 
   /** @param mayPause called at short intervals for each congested connection */
-  constructor(mayPause: (endpoint: Endpoint) => void) {
+  constructor(timers: Timers, mayPause: (endpoint: Endpoint) => void) {
+    this.#timers = timers;
     this.#mayPause = mayPause;
   }
 
@@ -25,11 +30,11 @@ export class TcpPauses {
     if (sinceMs < slowFrameMs) return;
     const running = this.#ends.get(endpoint);
     if (running !== undefined) return void running.refresh();
-    const interval = setInterval(this.#mayPause, intervalMs, endpoint).unref();
+    const interval = this.#timers.setInterval(this.#mayPause, intervalMs, endpoint).unref();
     const end = (): void => {
-      clearInterval(interval);
+      this.#timers.clearInterval(interval);
       this.#ends.delete(endpoint);
     };
-    this.#ends.set(endpoint, setTimeout(end, maxPauseMs).unref());
+    this.#ends.set(endpoint, this.#timers.setTimeout(end, maxPauseMs).unref());
   }
 }
