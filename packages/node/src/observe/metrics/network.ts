@@ -31,7 +31,7 @@ export const clientMetrics: readonly Metric[] = [
   {
     name: "synod_client_requests_total",
     type: "counter",
-    help: "Requests of clients by kind: write, read, stale_read, send, follow, members or transfer. Each is a batch.",
+    help: "Batches of clients by kind: write, read (also for late writes), stale_read, send, follow, members or transfer.",
     read: ofNetwork(({ asked }) =>
       labelled("kind", {
         write: asked.Request,
