@@ -112,7 +112,7 @@ export class Run {
     const until = performance.now() + minutes * 60_000;
     const beside = new AbortController();
     const audits = this.#audit(auditor, signal, beside.signal);
-    const watch = this.#watch(world, beside.signal, onProgress);
+    const watch = this.#watch(world, signal, beside.signal, onProgress);
     const places = machines.map(({ number }) => number);
     const possible = this.#possible(world);
     const schedule = new Schedule(randomness.stream("schedule"), possible, places);
@@ -268,17 +268,23 @@ export class Run {
     }
   }
 
-  async #watch({ machines, cluster }: World, signal: AbortSignal, onProgress: () => void): Promise<void> {
-    while (!signal.aborted) {
+  async #watch(
+    { machines, cluster }: World,
+    signal: AbortSignal,
+    last: AbortSignal,
+    onProgress: () => void,
+  ): Promise<void> {
+    while (!last.aborted) {
       const failure = machines.map((machine) => machine.failure).find((each) => each !== undefined);
-      if (failure !== undefined && !this.#over.signal.aborted) this.find(failure);
+      // Ctrl-C ends the nodes, too, which is no violation.
+      if (failure !== undefined && !signal.aborted) this.find(failure);
       const { leader } = await cluster.status();
       if (leader !== 0 && leader !== this.#leader) {
         if (this.#leader !== 0) this.#leaderChanges += 1;
         this.#leader = leader;
       }
       onProgress();
-      await wait(watchMs, signal);
+      await wait(watchMs, last);
     }
   }
 }
