@@ -1,4 +1,5 @@
 /** A client sends reads without queries in place of copies of a large request. */
+import { leaderAccess, limits } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { nodesOf, requests, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
 
@@ -85,12 +86,47 @@ test("the refusal of a request counts even if it arrives after a probe was sent"
   expect(requests(cluster.wait(50))).toHaveLength(1);
 });
 
-test("the first probe of the largest request is sent as early as any other", () => {
+test("the first probe for the largest value is sent as early as any other", () => {
+  const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), requestBytes: limits.largeValueBytes } });
+  cluster.open();
+  void cluster.session.command(
+    (writer) => writer.raw(new Uint8Array(limits.largeStoredBytes)),
+    () => undefined,
+  );
+  expect(named(cluster.turn())).toEqual(["Request to 1"]);
+  expect([named(cluster.wait(240)), named(cluster.wait(10))]).toEqual([[], ["Read to 2"]]);
+});
+
+test.each([
+  { leader: 1, next: ["Read to 1"] },
+  { leader: 3, next: ["Request to 3", "Read to 3"] },
+])("a late read looks for the leader without a large request; node $leader then gets $next", ({ leader, next }) => {
   const cluster = new ScriptedCluster();
   cluster.open();
-  void cluster.put("a", "x".repeat(512 * 1024));
+  void cluster.get("a");
   cluster.turn();
-  expect([named(cluster.wait(240)), named(cluster.wait(10))]).toEqual([[], ["Read to 2"]]);
+  cluster.wait(100);
+  void cluster.put("a", large);
+  cluster.turn();
+  const asked = cluster.wait(200);
+  expect(named(asked)).toEqual(["Read to 2"]);
+  expect(named(cluster.answer({ kind: "Redirect", sequence: ticketOf(asked[0]), leader }))).toEqual(next);
+});
+
+test("requests that arrived too early are sent again without a probe", () => {
+  const { cluster, serve } = withRequest();
+  void cluster.put("b", large);
+  serve(cluster.turn());
+  expect(requests(cluster.wait(50))).toMatchObject([{ sequence: 2 }, { sequence: 3 }]);
+});
+
+test("a learner that has answered a late request is trusted again", async () => {
+  const { cluster, put, sent, serve, redirect } = withRequest();
+  cluster.wait(300);
+  serve(sent);
+  await put;
+  void cluster.put("b", "2");
+  expect(requests(redirect(redirect(cluster.turn(), 2), 1))).toMatchObject([{ replyTo: 1 }]);
 });
 
 test("a refused read is repeated without the request that is on its way", () => {
