@@ -37,9 +37,9 @@ export class Batch implements ReplyVisitor {
   bytes: Uint8Array = nothing;
   /** The proposer to which the commands were last sent. */
   proposer = 0;
-  /** How many probes must be answered before a large request is sent again, and the number that the next answer must have. */
-  probesLeft = 0;
-  probe = 0;
+  /** How many empty reads must be answered before a large request is sent again, and the number that the next answer must have. */
+  emptyReadsLeft = 0;
+  emptyRead = 0;
   /** The number of calls that still wait. */
   open = 0;
   // A call is an index of these arrays, in the order of the calls' bytes. Millions of objects would cost too much.

@@ -15,7 +15,7 @@ export type Retried = Pick<
   | "ticket"
   | "retryAt"
   | "isRefused"
-  | "probesLeft"
+  | "emptyReadsLeft"
   | "timesSent"
   | "timesOverloaded"
   | "timesUnanswered"
@@ -44,8 +44,8 @@ const mostResendMs = 1000;
  */
 const largeMs = 8;
 const largeBytes = 4 * 1024;
-/** From this size on, a copy of a request costs the cluster more than its probes. */
-const probedBytes = 256;
+/** From this size on, a copy of a request costs the cluster more than the empty reads that replace it. */
+const minReplacedBytes = 256;
 /** The time until a query that may wait on purpose is repeated. A replica answers a repeated query at once. */
 const patienceMs = 1000;
 /** The time until a refused request is sent to another node, in milliseconds. */
@@ -66,7 +66,7 @@ export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?:
   awaitAnswer(retried, now, sizeBytes);
 }
 
-/** Sets the time at which a request, or its probe, is late. */
+/** Sets the time at which a request, or its empty read, is late. */
 export function awaitAnswer(retried: Retried, now: number, sizeBytes?: number): void {
   retried.isRefused = false;
   const moreMs = largeMs * retried.timesSent * Math.floor((sizeBytes ?? 0) / largeBytes);
@@ -190,26 +190,26 @@ export class Outstanding {
     for (const batch of this.requests.values()) if (batch.sequence >= expected) this.resendSoon(batch, now);
   }
 
-  /** Whether a probe is sent in place of a copy. A probe is no cheaper if reads take a place in the log, too. */
-  needsProbe({ probesLeft, bytes }: Batch): boolean {
-    return probesLeft > 0 && bytes.length >= probedBytes && this.#access.reads === "confirmed";
+  /** Whether an empty read is sent in place of a copy. It is no cheaper if reads take a place in the log, too. */
+  needsEmptyRead({ emptyReadsLeft, bytes }: Batch): boolean {
+    return emptyReadsLeft > 0 && bytes.length >= minReplacedBytes && this.#access.reads === "confirmed";
   }
 
-  /** The request whose probes have this number. */
-  byProbe(probe: number): Batch | undefined {
-    return [...this.requests.values()].find((batch) => batch.probe === probe);
+  /** The request whose empty reads have this number. */
+  byEmptyRead(number: number): Batch | undefined {
+    return [...this.requests.values()].find((batch) => batch.emptyRead === number);
   }
 
-  /** The leader could not run the request yet. It gets another copy, without a probe. */
+  /** The leader could not run the request yet. It gets another copy, without an empty read. */
   resendSoon(retried: Retried, now: number): void {
-    retried.probesLeft = 0;
+    retried.emptyReadsLeft = 0;
     this.retrySoon(retried, now);
   }
 
-  /** The request was refused or is probably lost. A probe finds the leader, because copies of a large one would delay an election. */
+  /** The request was refused or is probably lost. An empty read finds the leader, because copies of a large one would delay an election. */
   retrySoon(retried: Retried, now: number): void {
     retried.isRefused = true;
-    retried.probesLeft = Math.min(retried.probesLeft, 1);
+    retried.emptyReadsLeft = Math.min(retried.emptyReadsLeft, 1);
     retried.retryAt = Math.min(retried.retryAt, now + retryMs);
     this.isHurried = true;
   }
@@ -274,7 +274,7 @@ function newRetried(): Retried {
     ticket: 0,
     retryAt: 0,
     isRefused: false,
-    probesLeft: 0,
+    emptyReadsLeft: 0,
     timesSent: 0,
     timesOverloaded: 0,
     timesUnanswered: 0,

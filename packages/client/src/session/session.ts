@@ -248,37 +248,37 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #sendCommands(batch: Batch, session: number, now: number): void {
     const { sequence, bytes: command } = batch;
-    // The first probe may arrive together with the request, before the leader proposes it. So only a second one shows a loss.
-    batch.probesLeft = 2;
-    stamp(batch, ++this.#tickets, now, this.#sent.needsProbe(batch) ? 0 : command.length);
+    // The first empty read may arrive together with the request, before the leader proposes it. So only a second one shows a loss.
+    batch.emptyReadsLeft = 2;
+    stamp(batch, ++this.#tickets, now, this.#sent.needsEmptyRead(batch) ? 0 : command.length);
     const [acknowledged = sequence] = this.#sent.requests.keys();
     const { replyTo, proposer } = this.#target;
     batch.learner = replyTo;
     batch.proposer = proposer;
-    batch.probe = batch.ticket;
+    batch.emptyRead = batch.ticket;
     addressRequest(command, { client: this.#address, replyTo, session, sequence, acknowledged });
     this.#request(batch, command);
   }
 
   /**
    * A late request may only wait behind others, and a copy would delay them all further. So a read without queries is sent in its
-   * place. This probe finds the leader as the request would, and is answered after all requests that the leader has proposed.
+   * place. It finds the leader as the request would, and is answered after all requests that the leader has proposed.
    */
-  #probe(batch: Batch, now: number): void {
+  #sendEmptyRead(batch: Batch, now: number): void {
     awaitAnswer(batch, now, 0);
     const { proposer, learner } = this.#target;
     batch.learner = learner;
     const queries = new QueryWriter();
-    queries.begin(batch.probe);
+    queries.begin(batch.emptyRead);
     this.#options.send(proposer, { kind: "Read", sequence: batch.ticket, learner, query: queries.take() });
   }
 
-  #probeAnswered(probe: number, now: number): void {
-    const probed = this.#sent.byProbe(probe);
-    if (probed === undefined) return;
-    probed.probesLeft -= 1;
-    probed.probe = ++this.#tickets;
-    this.#resend(now, (batch) => batch === probed);
+  #emptyReadAnswered(number: number, now: number): void {
+    const late = this.#sent.byEmptyRead(number);
+    if (late === undefined) return;
+    late.emptyReadsLeft -= 1;
+    late.emptyRead = ++this.#tickets;
+    this.#resend(now, (batch) => batch === late);
   }
 
   #request({ ticket: sequence, timesSent }: Retried, command: Uint8Array): void {
@@ -336,7 +336,7 @@ export class Session implements HostedActor<ServiceMessage> {
     for (const each of registering) this.#register(each, now);
     // The late batches are repeated in order, together with the later ones that wait for them.
     if (late.length > 0)
-      this.#resend(now, (batch) => (isWaiting && !this.#sent.needsProbe(batch)) || late.includes(batch));
+      this.#resend(now, (batch) => (isWaiting && !this.#sent.needsEmptyRead(batch)) || late.includes(batch));
   }
 
   /** Repeats unanswered requests, in order. */
@@ -344,7 +344,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (this.#session !== undefined) {
       for (const batch of this.#sent.requests.values()) {
         if (!which(batch)) continue;
-        if (this.#sent.needsProbe(batch)) this.#probe(batch, now);
+        if (this.#sent.needsEmptyRead(batch)) this.#sendEmptyRead(batch, now);
         else this.#sendCommands(batch.renewed(), this.#session.number, now);
       }
     }
@@ -369,7 +369,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (reply.kind === "closed") return void this.#sent.closings.delete(reply.session);
     if (reply.kind === "read") {
       const read = this.#sent.reads.get(reply.sequence);
-      if (read === undefined) return this.#probeAnswered(reply.sequence, this.#options.now());
+      if (read === undefined) return this.#emptyReadAnswered(reply.sequence, this.#options.now());
       this.#sent.reads.delete(reply.sequence);
       replies.visit(read);
       if (read.open > 0) this.#queries.askAgain(read, this.#options.now());
@@ -424,7 +424,7 @@ export class Session implements HostedActor<ServiceMessage> {
     const { sequence, leader } = redirect;
     const refused = this.#sent.byTicket(sequence);
     if (refused === undefined) return;
-    // Another node got a probe, and names the leader that has the request and that the client already follows.
+    // Another node got an empty read, and names the leader that has the request and that the client already follows.
     const { proposer } = this.#target;
     const isAtLeader = !("encode" in refused) && refused.proposer === proposer && leader === nodeOf(proposer);
     if (isAtLeader && from !== proposer) return;
@@ -437,10 +437,10 @@ export class Session implements HostedActor<ServiceMessage> {
     }
     this.#target.follow(leader, now);
     if ("encode" in refused) return this.#register(refused, now);
-    // The other batches were sent to the same wrong node, unless that node got only their probes.
+    // The other batches were sent to the same wrong node, unless that node got only their empty reads.
     for (const batch of this.#sent.requests.values())
-      if (batch.proposer !== this.#target.proposer) batch.probesLeft = 0;
-    this.#resend(now, (batch) => batch === refused || !this.#sent.needsProbe(batch));
+      if (batch.proposer !== this.#target.proposer) batch.emptyReadsLeft = 0;
+    this.#resend(now, (batch) => batch === refused || !this.#sent.needsEmptyRead(batch));
   }
 
   #refused(from: Address, message: NoQuorumMessage | OverloadedMessage): void {

@@ -21,14 +21,17 @@ function withRequest() {
 test.each([
   { leader: 1, next: "Read to 1" },
   { leader: 3, next: "Request to 3" },
-])("the probe of a late request looks for the leader; if it is node $leader, a $next follows", ({ leader, next }) => {
-  const { cluster, redirect } = withRequest();
-  const probe = cluster.wait(300);
-  expect(named(probe)).toEqual(["Read to 2"]);
-  expect(named(redirect(probe, leader))).toEqual([next]);
-});
+])(
+  "the empty read of a late request looks for the leader; if it is node $leader, a $next follows",
+  ({ leader, next }) => {
+    const { cluster, redirect } = withRequest();
+    const read = cluster.wait(300);
+    expect(named(read)).toEqual(["Read to 2"]);
+    expect(named(redirect(read, leader))).toEqual([next]);
+  },
+);
 
-test("a lost request is sent again after two probes were answered, one after the other", async () => {
+test("a lost request is sent again after two empty reads were answered, one after the other", async () => {
   const { cluster, put, serve, redirect } = withRequest();
   const first = [...redirect(cluster.wait(300), 1), ...cluster.wait(1000)];
   const second = serve(first);
@@ -43,8 +46,8 @@ test("a lost request is sent again after two probes were answered, one after the
 
 test("a slow request is sent once, and its leader and learner get the next one", async () => {
   const { cluster, put, sent, serve } = withRequest();
-  const probe = cluster.wait(300);
-  expect(serve([...sent, ...probe])).toEqual([]);
+  const read = cluster.wait(300);
+  expect(serve([...sent, ...read])).toEqual([]);
   await put;
   void cluster.put("b", "2");
   const next = cluster.turn();
@@ -55,12 +58,12 @@ test("a redirect that arrives after the client has returned to the leader causes
   const { cluster, sent, serve, redirect } = withRequest();
   void cluster.put("b", large);
   cluster.turn();
-  const probes = cluster.wait(300);
+  const reads = cluster.wait(300);
   serve(sent);
-  expect([...redirect(probes.slice(1), 1), ...cluster.wait(100)]).toEqual([]);
+  expect([...redirect(reads.slice(1), 1), ...cluster.wait(100)]).toEqual([]);
 });
 
-test("during an election only probes are sent, and the first answer brings the request", () => {
+test("during an election only empty reads are sent, and the first answer brings the request", () => {
   const { cluster, sent, serve, redirect } = withRequest();
   redirect(sent, 0);
   const first = cluster.wait(50);
@@ -69,7 +72,7 @@ test("during an election only probes are sent, and the first answer brings the r
   expect(named([...first, ...second, ...serve(second)])).toEqual(["Read to 2", "Read to 3", "Request to 3"]);
 });
 
-test("a leader with a full queue gets the request again without a probe, so the error names the overload", async () => {
+test("a leader with a full queue gets the request again without an empty read, so the error names the overload", async () => {
   const { cluster, put, sent } = withRequest();
   const failure = put.catch((error: unknown) => error);
   for (let last = sent; last.length > 0; last = cluster.wait(200)) {
@@ -79,14 +82,14 @@ test("a leader with a full queue gets the request again without a probe, so the 
   expect(await failure).toHaveProperty("_tag", "Overloaded");
 });
 
-test("the refusal of a request counts even if it arrives after a probe was sent", () => {
+test("the refusal of a request counts even if it arrives after an empty read was sent", () => {
   const { cluster, sent } = withRequest();
   cluster.wait(300);
   cluster.answer({ kind: "Overloaded", sequence: ticketOf(sent[0]) });
   expect(requests(cluster.wait(50))).toHaveLength(1);
 });
 
-test("the first probe for the largest value is sent as early as any other", () => {
+test("the first empty read for the largest value is sent as early as any other", () => {
   const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), requestBytes: limits.largeValueBytes } });
   cluster.open();
   void cluster.session.command(
@@ -113,7 +116,7 @@ test.each([
   expect(named(cluster.answer({ kind: "Redirect", sequence: ticketOf(asked[0]), leader }))).toEqual(next);
 });
 
-test("requests that arrived too early are sent again without a probe", () => {
+test("requests that arrived too early are sent again without an empty read", () => {
   const { cluster, serve } = withRequest();
   void cluster.put("b", large);
   serve(cluster.turn());
