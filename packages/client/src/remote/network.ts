@@ -19,6 +19,7 @@ import {
   type Gate,
   type TlsKeys,
 } from "@synod/transports/network";
+import { slowFrameMs } from "@synod/transports/network/internal";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
 import { randomUUID } from "node:crypto";
@@ -59,8 +60,8 @@ const othersMs = 500;
  * tried.
  */
 const elsewhereMs = 1000;
-/** A frame that takes this many milliseconds shows a slow connection. It counts as slow for twice as long after its last bytes. */
-const slowFrameMs = 100;
+/** How long a congested connection still counts as one after the last bytes of a slow frame. */
+const congestedMs = 2 * slowFrameMs;
 /** The longest delay of a timer. Node treats a longer one as 0. */
 const longestMs = 2 ** 31 - 1;
 /**
@@ -122,7 +123,7 @@ export class ClientNetwork {
           if (this.#transport.connected.size === 0) this.#dialFirst();
         },
         receiving: (_, sinceMs) => {
-          if (sinceMs >= slowFrameMs) this.#isSlowUntil = performance.now() + 2 * slowFrameMs;
+          if (sinceMs >= slowFrameMs) this.#isSlowUntil = performance.now() + congestedMs;
         },
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {

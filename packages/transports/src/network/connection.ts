@@ -28,6 +28,8 @@ export interface ConnectionOptions {
   readonly closed: (connection: Connection, why: string) => void;
 }
 
+/** A frame that takes this many milliseconds to arrive shows a congested connection. */
+export const slowFrameMs = 100;
 /** This end reports how many bytes it has taken each time they reach this fraction of the path's limit. */
 const creditPart = 64;
 /** A connection ends after this many ticks without a byte, because each end sends something at every tick. */

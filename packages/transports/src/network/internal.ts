@@ -1,6 +1,6 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
-export type { PathProgress } from "./connection.ts";
+export { slowFrameMs, type PathProgress } from "./connection.ts";
 export { revocationListsIn } from "./crl.ts";
 export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";

@@ -3,12 +3,11 @@
  * which is enough for an election. So for a while after a slow frame, silence counts as such a pause.
  */
 import type { Endpoint } from "@synod/transports";
+import { slowFrameMs } from "@synod/transports/network/internal";
 import type * as nodeTimers from "node:timers";
 
 export type Timers = Pick<typeof nodeTimers, "setTimeout" | "setInterval" | "clearInterval">;
 
-/** A frame that takes this long shows a congested connection. */
-const slowFrameMs = 100;
 /** Enough for two timeouts in a row. It delays the election by as much if the leader's machine fails without closing the connection. */
 const maxPauseMs = 1000;
 const intervalMs = 50;
