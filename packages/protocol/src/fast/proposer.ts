@@ -7,7 +7,6 @@ import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { nextBallot, noBallot, type Ballot } from "../ballot.ts";
 import { Election } from "../leader/election.ts";
 import { Preparation } from "../leader/preparation.ts";
-import { RequestQueue } from "../leader/queue.ts";
 import type { Random, RoleMachine, RoleStatus } from "../output.ts";
 import { isPhase1Quorum, type Shortage } from "../quorum.ts";
 import { firstBallot, termOf } from "./ballots.ts";
@@ -18,7 +17,7 @@ import type { Accepted, Entry, Heartbeat, HeartbeatAck, Message, ProbeReply } fr
 import type { Promised, Rejected, Request, Slot } from "./messages.ts";
 import { PaceKeeper } from "./pace.ts";
 import { isPlausible } from "./plausible.ts";
-import { RecentRequests } from "./recent.ts";
+import { IndexedQueue, RecentRequests } from "./recent.ts";
 
 export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   readonly #configuration: Configuration;
@@ -27,7 +26,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   /** Decides when to lead. Its ballots are terms here. */
   readonly #election: Election;
   readonly #pace: PaceKeeper;
-  readonly #queue: RequestQueue;
+  readonly #queue: IndexedQueue;
   /** Requests that arrived recently. Several acceptors may forward the same one. */
   readonly #taken: RecentRequests;
 
@@ -48,7 +47,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     this.#acceptors = configuration.nodes.map((each) => addressOf("acceptor", each));
     this.#election = new Election(configuration, random);
     this.#pace = new PaceKeeper(configuration);
-    this.#queue = new RequestQueue(configuration.limits);
+    this.#queue = new IndexedQueue(configuration.limits);
     this.#taken = new RecentRequests(configuration.timing.retryTicks);
   }
 

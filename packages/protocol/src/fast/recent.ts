@@ -3,6 +3,7 @@
  * is limited by time and by number. Requests are compared by a fingerprint. A wrong match only causes a delay, because
  * the client asks again; and a request in two slots still runs only once, because of its session.
  */
+import { RequestQueue, type Batch, type Origin } from "../leader/queue.ts";
 import type { Value } from "../value.ts";
 
 /** The number of requests in one generation. Two generations are remembered. */
@@ -42,6 +43,37 @@ export class RecentRequests {
   #turn(): void {
     this.#old = this.#young;
     this.#young = new Map();
+  }
+}
+
+/** A queue that knows which requests it holds, however long they have waited. */
+export class IndexedQueue extends RequestQueue {
+  /** In the order of the queue, which must not get a request that it has. */
+  readonly #fingerprints = new Set<number>();
+
+  has(command: Value): boolean {
+    return !this.isEmpty && this.#fingerprints.has(fingerprint(command));
+  }
+
+  override add(origin: Origin, command: Value): boolean {
+    const isAdded = super.add(origin, command);
+    if (isAdded) this.#fingerprints.add(fingerprint(command));
+    return isAdded;
+  }
+
+  override take(): Batch | undefined {
+    const batch = super.take();
+    let left = batch?.origins.length ?? 0;
+    for (const oldest of this.#fingerprints) {
+      if (left-- === 0) break;
+      this.#fingerprints.delete(oldest);
+    }
+    return batch;
+  }
+
+  override clear(): readonly Origin[] {
+    this.#fingerprints.clear();
+    return super.clear();
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Address } from "../address.ts";
 import type { Bounds } from "../limits.ts";
 import { isMembershipValue } from "../reconfiguration/memberships.ts";
-import { sameValue, type Value } from "../value.ts";
+import type { Value } from "../value.ts";
 
 /** The client that sent a request. It is informed when this proposer can no longer get the request chosen. */
 export interface Origin {
@@ -50,10 +50,6 @@ export class RequestQueue {
     this.#commands.push(command);
     this.#sizeBytes += command.length;
     return true;
-  }
-
-  has(command: Value): boolean {
-    return this.#commands.some((queued) => sameValue(queued, command));
   }
 
   /** Takes the next batch, if a request waits. */

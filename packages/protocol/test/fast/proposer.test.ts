@@ -10,6 +10,7 @@ import {
   type Message,
   type SlotProposal,
 } from "../../src/fast/index.ts";
+import { IndexedQueue } from "../../src/fast/recent.ts";
 import { acceptor, client, ofKind, proposer, step, tick, type Did } from "./stage.ts";
 
 const [v, w, x] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
@@ -178,6 +179,20 @@ test("a request that still waits in the queue is not added again, however late i
   step(role, client(1), { kind: "Request", sequence: 2, command: v });
   step(role, client(2), { kind: "Request", sequence: 1, command: w });
   expect(role.status()).toMatchObject({ state: "preparing", queuedBytes: 2 });
+});
+
+test("the queue knows a request until it is taken or cleared, and never one that it has refused", () => {
+  const queue = new IndexedQueue({ ...usual.limits, batchBytes: 2, queueBytes: 3 });
+  const requests = [v, w, x, Uint8Array.of(4)];
+  const known = () => requests.map((request) => queue.has(request.slice()));
+  const add = (request: Uint8Array) => queue.add({ client: client(1), sequence: 1 }, request);
+  expect(requests.map(add)).toEqual([true, true, true, false]);
+  expect(known()).toEqual([true, true, true, false]);
+  expect(queue.take()?.value).toEqual(Uint8Array.of(1, 2));
+  expect(known()).toEqual([false, false, true, false]);
+  queue.clear();
+  add(v);
+  expect(known()).toEqual([true, false, false, false]);
 });
 
 test("a leader forwards a late request to the acceptors in a fast ballot, and other proposers redirect the client", () => {
