@@ -72,11 +72,11 @@ export class Machine {
     });
   }
 
-  /** Resolves when the node takes part, or has ended. */
-  async start(): Promise<void> {
+  /** Resolves when the node takes part or has ended, or when the signal aborts. */
+  async start(signal: AbortSignal): Promise<void> {
     await this.#downtime;
     const since = performance.now();
-    await this.#process?.start();
+    await this.#process?.start(signal);
     this.#longestStartMs = Math.max(this.#longestStartMs, performance.now() - since);
   }
 

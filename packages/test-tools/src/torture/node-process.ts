@@ -1,6 +1,6 @@
 /** Runs a node as a separate process, which can be killed, paused and started again. */
 import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { addAbortListener, once } from "node:events";
 import { createInterface } from "node:readline";
 import { note } from "./journal.ts";
 
@@ -24,9 +24,13 @@ export class NodeProcess {
     this.#options = options;
   }
 
-  /** Resolves when the node takes part, or has ended. Resolves immediately if the process already runs. */
-  async start(): Promise<void> {
-    if (this.#child !== undefined) return;
+  /**
+   * Resolves when the node takes part, or has ended. Resolves immediately if the process already runs.
+   *
+   * @param stop ends the wait. Ctrl-C ends the other nodes, and a wiped peer cannot take part without them
+   */
+  async start(stop: AbortSignal = new AbortController().signal): Promise<void> {
+    if (this.#child !== undefined || stop.aborted) return;
     const { command, log, onEnded } = this.#options;
     const [program = "", ...words] = command;
     const child = spawn(program, words, { stdio: ["ignore", "ignore", "pipe"] });
@@ -48,6 +52,7 @@ export class NodeProcess {
       ended("does not take part five minutes after its start");
       child.kill("SIGKILL");
     }, longestStartMs);
+    using _listener = addAbortListener(stop, () => resolve());
     await started;
     clearTimeout(patience);
   }

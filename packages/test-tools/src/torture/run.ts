@@ -29,7 +29,10 @@ export interface RunOptions {
   readonly etcd: boolean;
   /** Describes the network. */
   readonly network: string;
+  /** The faults to inject, at least one. */
   readonly faults: readonly FaultName[];
+  /** Why the other faults that the user has asked for are left out. */
+  readonly impossible: ReadonlyMap<FaultName, string>;
   readonly folder: string;
   readonly randomness: Randomness;
 }
@@ -49,7 +52,6 @@ export class Run {
   readonly #ended: Part[] = [];
   readonly #violations: string[] = [];
   readonly #struck = new Map<FaultName, number>();
-  readonly #impossible = new Map<FaultName, string>();
   readonly #rounds: (readonly Strike[])[] = [];
   /** Aborts when the run ends. */
   readonly #over = new AbortController();
@@ -114,8 +116,7 @@ export class Run {
     const audits = this.#audit(auditor, signal, beside.signal);
     const watch = this.#watch(world, signal, beside.signal, onProgress);
     const places = machines.map(({ number }) => number);
-    const possible = this.#possible(world);
-    const schedule = new Schedule(randomness.stream("schedule"), possible, places);
+    const schedule = new Schedule(randomness.stream("schedule"), this.#options.faults, places);
     while (performance.now() < until && !signal.aborted) {
       const strikes = schedule.next();
       this.#rounds.push(strikes);
@@ -147,7 +148,7 @@ export class Run {
     });
   }
 
-  /** A client that could not work until the end of the run has failed, too. */
+  /** A client or a fault could not do its work. That counts only before the run ends, because Ctrl-C ends the nodes, too. */
   #fails(who: string, failure: unknown, signal: AbortSignal): void {
     if (!signal.aborted) this.find(`${who}: ${failure instanceof Error ? failure.message : String(failure)}`);
   }
@@ -186,7 +187,7 @@ export class Run {
       answered: tally.answeredOperations,
       failures: tally.failures,
       faults: Object.fromEntries(this.#struck),
-      impossible: Object.fromEntries(this.#impossible),
+      impossible: Object.fromEntries(this.#options.impossible),
       locks: { ...this.#locks },
       watches: { ...this.#watches },
       coordination: { ...this.#coordination },
@@ -210,14 +211,6 @@ export class Run {
     this.#history.close();
   }
 
-  #possible(world: World): readonly FaultName[] {
-    return this.#options.faults.filter((name) => {
-      const why = faults[name].impossible?.(world);
-      if (why !== undefined) this.#impossible.set(name, why);
-      return why === undefined;
-    });
-  }
-
   /** Injects a fault, and ends it in any case. */
   async #strike({ fault, machines, afterMs, forMs }: Strike, world: World, signal: AbortSignal): Promise<void> {
     await wait(afterMs, signal);
@@ -233,7 +226,7 @@ export class Run {
       await undo();
       this.#log(`${told} ended`);
     } catch (failure) {
-      this.find(`${told}: ${failure instanceof Error ? failure.message : String(failure)}`);
+      this.#fails(told, failure, signal);
     }
   }
 

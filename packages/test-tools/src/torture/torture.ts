@@ -8,11 +8,12 @@ import { join, resolve } from "node:path";
 import { ProgramError, RuleBroken, type ReaderGone } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { openLine } from "@synod/cli/progress-line";
+import { faults } from "./faults/faults.ts";
 import type { FaultName } from "./faults/names.ts";
 import { showLine, showReport, type TortureReport } from "./report.ts";
-import { Run } from "./run.ts";
+import { Run, type RunOptions } from "./run.ts";
 import { attempt } from "./attempt.ts";
-import { openWorld } from "./world.ts";
+import { openWorld, type World } from "./world.ts";
 
 export interface TortureSettings {
   readonly minutes: number;
@@ -38,8 +39,9 @@ export const torture = Effect.fnUntraced(function* (
   const report = yield* Effect.scoped(
     Effect.gen(function* () {
       const world = yield* openWorld(folder.path, settings);
+      const chosen = yield* chooseFaults(settings.faults, world);
       const randomness = new Randomness(settings.seed);
-      const run = new Run({ ...settings, network: world.network.about, folder: folder.path, randomness });
+      const run = new Run({ ...settings, ...chosen, network: world.network.about, folder: folder.path, randomness });
       yield* Effect.addFinalizer(() => Effect.sync(() => run.close()));
       const show = yield* openLine("");
       const working = untilDone((signal) => run.work(world, signal, () => show(showLine(run.report()))));
@@ -50,6 +52,24 @@ export const torture = Effect.fnUntraced(function* (
   yield* tell(report);
   if (report.violations.length > 0) return yield* new RuleBroken();
 });
+
+/** Leaves out the faults that are impossible in this world. Fails if none remains. */
+function chooseFaults(
+  wanted: readonly FaultName[],
+  world: World,
+): Effect.Effect<Pick<RunOptions, "faults" | "impossible">, ProgramError> {
+  const impossible = new Map<FaultName, string>();
+  for (const name of wanted) {
+    const why = faults[name].impossible?.(world);
+    if (why !== undefined) impossible.set(name, why);
+  }
+  const possible = wanted.filter((name) => !impossible.has(name));
+  if (possible.length > 0) return Effect.succeed({ faults: possible, impossible });
+  const reasons = [...impossible].map(([name, why]) => `${name} (${why})`).join(", ");
+  return Effect.fail(
+    new ProgramError({ message: `torture: cannot inject ${reasons}; name other faults with --faults` }),
+  );
+}
 
 /** An interruption waits until the work has ended what it began. */
 function untilDone(work: (signal: AbortSignal) => Promise<void>): Effect.Effect<void, ProgramError> {

@@ -64,9 +64,9 @@ export const openWorld = Effect.fnUntraced(function* (
   const dir = join(folder, "nodes");
   const addresses = yield* attempt(() => Promise.all(machines.map(({ number }) => network.settle(number))));
   const { tenants, client: settings } = yield* (hasPeers ? planPeers : planNodes)(dir, addresses);
-  yield* attempt(async () => {
+  yield* attempt(async (signal) => {
     for (const [index, tenant] of tenants.entries()) await moveIn(machines[index] ?? spare, tenant);
-    await Promise.all(machines.map((machine) => machine.start()));
+    await Promise.all(machines.map((machine) => machine.start(signal)));
   });
 
   const cluster = yield* Effect.acquireRelease(

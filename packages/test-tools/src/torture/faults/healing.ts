@@ -45,7 +45,7 @@ function lossOfData(about: string, lose: (data: string, node: number) => Promise
 
 /** Starts the peer, and resolves when a new node of it has taken the place of the old one. */
 export async function healed({ cluster, machines }: World, machine: Machine, old: number, signal: AbortSignal) {
-  await machine.start();
+  await machine.start(signal);
   await until(
     `the peer to replace its node ${old}`,
     async () => {

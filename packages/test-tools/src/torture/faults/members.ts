@@ -26,7 +26,7 @@ export async function replaceNode(world: World, machine: Machine, signal: AbortS
   const old = machine.tenant?.node ?? 0;
   await machine.vacate();
   const node = await world.settle(machine);
-  await machine.start();
+  await machine.start(signal);
   await insist((options) => world.cluster.replace(old, node, options), signal);
 }
 
@@ -38,7 +38,7 @@ export const grow: Fault = {
     const { spare, cluster, changes } = world;
     const node = await changes.run(async () => {
       const joining = await world.settle(spare);
-      await spare.start();
+      await spare.start(signal);
       await insist((options) => cluster.add(joining, options), signal);
       return joining;
     });

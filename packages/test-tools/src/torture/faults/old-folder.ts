@@ -37,7 +37,7 @@ export const oldFolder: Fault = {
           if (signal.aborted || performance.now() > until) return false;
           await pause(100);
           // Another fault of this round may have killed the node.
-          await machine.start();
+          await machine.start(signal);
         }
         return true;
       };
@@ -46,7 +46,7 @@ export const oldFolder: Fault = {
         await cp(folder, copy, { recursive: true });
       });
       const copied = (await readFile(log)).length;
-      await machine.start();
+      await machine.start(signal);
       // A copy counts as old only after another node has learned of a later start.
       if (!(await says(connection, copied))) {
         if (signal.aborted) return;
@@ -60,7 +60,7 @@ export const oldFolder: Fault = {
         await cp(copy, folder, { recursive: true });
       });
       const replaced = (await readFile(log)).length;
-      await machine.start();
+      await machine.start(signal);
       if (!(await says(refusal, replaced)) && !signal.aborted) {
         throw new Error(`node ${node} takes part with an old copy of its folder`);
       }

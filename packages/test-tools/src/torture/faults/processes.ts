@@ -6,9 +6,7 @@ export const kill: Fault = {
   machines: 1,
   async begin(_world, [machine], signal) {
     await machine.kill();
-    return async () => {
-      if (!signal.aborted) await machine.start();
-    };
+    return () => machine.start(signal);
   },
 };
 
@@ -18,7 +16,7 @@ export const blackout: Fault = {
   async begin({ machines }, _machines, signal) {
     await Promise.all(machines.map((machine) => machine.kill()));
     return async () => {
-      if (!signal.aborted) await Promise.all(machines.map((machine) => machine.start()));
+      await Promise.all(machines.map((machine) => machine.start(signal)));
     };
   },
 };
