@@ -20,6 +20,8 @@ test("real processes that are killed, paused and cut off lose nothing, and serve
   expect(report).toMatchObject({ violations: [], undecidedKeys: [], faults: struck, impossible: {}, rounds: 1 });
   const history = readHistory(readFileSync(join(folder, "history.jsonl"), "utf8"));
   expect(checkHistory(history, keyValueModel)).toMatchObject({ outcome: "linearizable" });
+  const again = await run(words);
+  expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining("has the files of an earlier run") });
 });
 
 test("the answers that etcd's clients get during such faults are those of the model", async () => {
