@@ -7,6 +7,7 @@ import * as Stream from "effect/Stream";
 import { newKeyValueMachine } from "@synod/machines";
 import { expect, test } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
+import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
 import { commandsOf, revisionVerbs, runLine, showText } from "../src/prompt/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -30,6 +31,39 @@ test("a transaction function runs again if a key that it has read was changed, a
     from: undefined,
     to: "15",
   });
+});
+
+test("reads of a transaction function that overlap see one revision, so no update is lost", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await client.put("count", "0");
+  const seen: string[][] = [];
+  /** Another write comes between the first two reads, before the first one is answered. */
+  let write: Promise<void> | undefined;
+  const store: AttemptStore = {
+    transact: (transaction) => client.transact(transaction),
+    async range(request) {
+      await write;
+      const reply = client.range(request);
+      write ??= reply.then(() => client.put("count", "10"));
+      return reply;
+    },
+  };
+  for (let isStored = false; !isStored;) {
+    const attempt = new Attempt(store, undefined);
+    const first = attempt.get("count");
+    await Promise.resolve();
+    const values = (await Promise.all([first, attempt.get("count")])).map((record) => text(record?.value));
+    seen.push(values);
+    attempt.put("count", String(Number(values[0]) + 1));
+    isStored = await attempt.commit();
+  }
+  expect([seen, await client.get("count")]).toEqual([
+    [
+      ["0", "0"],
+      ["10", "10"],
+    ],
+    "11",
+  ]);
 });
 
 test("a read can leave the store of an earlier release without revisions", async () => {

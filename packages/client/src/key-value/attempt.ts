@@ -69,8 +69,12 @@ export class Attempt {
   }
 
   async #range(range: KeyRange): Promise<RangeReply> {
-    const reply = await this.#store.range({ ...range, revision: this.#revision }, this.#options);
+    const revision = this.#revision;
+    // A write is never stale, so neither are the reads that decide about it.
+    const linearizable = { ...this.#options, staleMs: 0 };
+    const reply = await this.#store.range({ ...range, revision }, linearizable);
     this.#revision ??= reply.revision;
-    return reply;
+    // The first answer chooses the revision. A read that was sent before it may have seen another one.
+    return revision === undefined && reply.revision !== this.#revision ? this.#range(range) : reply;
   }
 }

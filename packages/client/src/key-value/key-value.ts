@@ -134,7 +134,7 @@ export class KeyValueClient extends CoordinationClient {
     let count = 0;
     let after: Uint8Array | undefined;
     do {
-      const page = await this.keysBytes(prefix, { ...options, after });
+      const page = await this.keysBytes(prefix, { ...options, after, staleMs: 0 });
       const removed = await Promise.all(page.keys.map((key) => this.delete(key, options)));
       count += removed.filter(Boolean).length;
       after = page.next;
