@@ -12,6 +12,20 @@ import { connectToOneNode } from "./one-node.ts";
 const ttlMs = 1000;
 const newStore = (): KeyValueClient => new KeyValueClient(connectToOneNode(heldTime).connection);
 
+test("confirmations make no record longer, because a full store would refuse them", async () => {
+  using store = newStore();
+  const lock = await answerTo(store.lock("jobs", { ttlMs }));
+  const waiting = store.lock("jobs", { ttlMs });
+  const records = async () => (await answerTo(store.entries())).entries.map(({ value }) => value);
+  await after(ttlMs);
+  const early = await records();
+  await after(4 * ttlMs);
+  const late = await records();
+  expect(new Set([...early, ...late]).size).toBe(4);
+  expect(late.map(({ length }) => length)).toEqual(early.map(({ length }) => length));
+  await answerTo(Promise.all([lock.release(), waiting]));
+});
+
 test("a lock has one holder at a time, and a waiting client gets it at once when it is released", async () => {
   using store = newStore();
   const first = await answerTo(store.lock("jobs", { ttlMs, holder: "one" }));

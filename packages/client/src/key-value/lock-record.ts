@@ -1,5 +1,5 @@
 /**
- * The JSON text in the key of a lock: the holder, and how often it has confirmed the lock. Each waiting client has such
+ * The JSON text in the key of a lock: the holder, and a number that grows with each confirmation. Each waiting client has such
  * a record, too, under a key of its own in the queue of the lock.
  */
 import { limits } from "@synod/protocol";
@@ -14,7 +14,7 @@ export interface LockRecord {
   readonly id?: string;
   readonly holder?: string;
   readonly ttlMs?: number;
-  /** How often its holder has confirmed the lock. */
+  /** Grows each time its holder confirms the lock. */
   readonly beat?: number;
   /** Makes a record without a holder unique. */
   readonly made?: string;
@@ -25,6 +25,8 @@ const leastTtlMs = 1000;
 const mostTtlMs = 24 * 60 * 60 * 1000;
 /** The number of times that a client confirms its record within its `ttlMs`. */
 export const beatsOfTtl = 3;
+/** Later beats have as many digits, because a full store refuses a confirmation that makes the record longer. */
+export const firstBeat = 1e11;
 /** Others wait this much longer than `ttlMs`, because clocks may run at slightly different speeds. */
 const patience = 1.1;
 

@@ -12,7 +12,16 @@ import type { Random } from "@synod/protocol";
 import type { CallOptions } from "../base/admission.ts";
 import { Cancelled, SessionExpired } from "../errors.ts";
 import { Lock, type LockOptions } from "./lock.ts";
-import { beatsOfTtl, placeIn, queueOf, readRecord, Sightings, usualTtlMs, type LockRecord } from "./lock-record.ts";
+import {
+  beatsOfTtl,
+  firstBeat,
+  placeIn,
+  queueOf,
+  readRecord,
+  Sightings,
+  usualTtlMs,
+  type LockRecord,
+} from "./lock-record.ts";
 import { textAt, type LockStore } from "./lock-store.ts";
 import { both, run, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
@@ -56,7 +65,7 @@ class Contender {
   readonly #sightings = new Sightings();
   /** The client's key in the queue; undefined until it has to wait. */
   #place: string | undefined;
-  #beat = 0;
+  #beat = firstBeat;
   #nextBeat = 0;
 
   constructor(store: LockStore, time: Time, key: string, options: LockOptions, random: Random) {
@@ -151,7 +160,7 @@ class Contender {
       return undefined;
     }
     const ttlMs = this.#ttlMs;
-    const own = { token: Math.max(token, slot) + 1, id: this.#id, ...this.#holder, ttlMs, beat: 0 };
+    const own = { token: Math.max(token, slot) + 1, id: this.#id, ...this.#holder, ttlMs, beat: firstBeat };
     try {
       const isTaken = yield* store.cas(this.#key, text, JSON.stringify(own), this.#asking);
       if (isTaken && this.#time.now() < now + ttlMs) return new Lock(store, this.#time, this.#key, own, now);
