@@ -1,6 +1,6 @@
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
-import { Closed, KeyValue, KeyValueClient } from "../src/index.ts";
+import { Cancelled, Closed, KeyValue, KeyValueClient, LimitError, Timeout } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -36,6 +36,29 @@ test("an entry exists until its release, and comes again with its newest data af
   store.close();
   await after(ttlMs);
   expect(other.signal.reason).toBeInstanceOf(Closed);
+});
+
+test("an entry comes again without the data of updates that were refused", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  const [, ...refusals] = await Promise.all([
+    answerTo(entry.update("stored")),
+    failureOf(entry.update("cancelled", { signal: AbortSignal.abort() })),
+    failureOf(entry.update("x".repeat(2_000_000))),
+  ]);
+  expect(refusals).toEqual([expect.any(Cancelled), expect.any(LimitError)]);
+  await answerTo(store.deletePrefix("billing/"));
+  await after(ttlMs);
+  expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "stored" }]);
+});
+
+test("an update keeps its deadline while the entry cannot be made again", async () => {
+  const { connection, closeNode } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  closeNode();
+  await after(2 * ttlMs);
+  expect(await failureOf(entry.update("late", { deadlineMs: 500 }))).toBeInstanceOf(Timeout);
 });
 
 test("Effect programs have an entry until their scope closes", async () => {

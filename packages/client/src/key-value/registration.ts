@@ -5,9 +5,10 @@
 import type { CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
+import { encodeValue } from "../base/texts.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
-import { storeOptions } from "./write-options.ts";
+import { nothingToDo, storeOptions } from "./write-options.ts";
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;
 
@@ -16,13 +17,15 @@ export class Registration implements AsyncDisposable {
   readonly #name: string;
   readonly #ttlMs: Pick<LockOptions, "ttlMs">;
   readonly #over = new AbortController();
-  #value: Data;
+  /** The last value that was stored, and those of later updates that have not ended. */
+  readonly #values: { readonly value: Data }[];
   #entry: Promise<LeasedKey>;
+  #isEntering = false;
 
   private constructor(store: LeasedStore, name: string, value: Data, { ttlMs, signal }: RegistrationOptions) {
     this.#store = store;
     this.#name = requireName(name);
-    this.#value = value;
+    this.#values = [{ value }];
     this.#ttlMs = ttlMs === undefined ? {} : { ttlMs };
     this.#entry = this.#enter(signal);
   }
@@ -47,9 +50,18 @@ export class Registration implements AsyncDisposable {
   /** Replaces the data of the entry. Rejects with the reason of `signal` after that has fired. */
   async update(value: Data, options?: CallOptions): Promise<void> {
     requireKnown("update", options, storeOptions);
-    this.#value = value;
-    do this.signal.throwIfAborted();
-    while (!(await (await this.#entry).write(this.#value, options)));
+    // An earlier update writes the newest value, so it must not get one that is refused.
+    encodeValue(value);
+    const [values, own] = [this.#values, { value }];
+    values.push(own);
+    try {
+      do this.signal.throwIfAborted();
+      while (!(await (await this.#entryFor(options)).write(this.#value, options)));
+    } catch (failure) {
+      if (values.includes(own)) values.splice(values.indexOf(own), 1);
+      throw failure;
+    }
+    values.splice(0, values.indexOf(own));
   }
 
   /** Deletes the entry. If this fails, call it again, or let the entry expire. */
@@ -68,8 +80,23 @@ export class Registration implements AsyncDisposable {
     return { name: this.#name, value: typeof this.#value === "string" ? this.#value : textOrBase64(this.#value) };
   }
 
+  get #value(): Data {
+    return this.#values.at(-1)?.value ?? "";
+  }
+
+  /** A new entry is made without a deadline. So a read beside it fails for the caller if the cluster does not answer. */
+  async #entryFor(options: CallOptions | undefined): Promise<LeasedKey> {
+    const [entry] = await Promise.all([
+      this.#entry,
+      this.#isEntering && this.#store.store.transact(nothingToDo, options),
+    ]);
+    return entry;
+  }
+
   async #enter(signal = this.#over.signal): Promise<LeasedKey> {
+    this.#isEntering = true;
     const entry = await LeasedKey.create(this.#store, `${this.#name}/`, this.#value, { ...this.#ttlMs, signal });
+    this.#isEntering = false;
     entry.signal.addEventListener("abort", () => this.#enterAgain());
     return entry;
   }
