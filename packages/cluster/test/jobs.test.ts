@@ -95,6 +95,24 @@ describe("a queue", () => {
     expect([seen, await queue.counts()]).toEqual([numbers, none]);
   });
 
+  test("lists each dead letter once, although the retried ones fail again meanwhile", async () => {
+    const queue = cluster.queue<number>("retried", { attempts: 1 });
+    const numbers = Array.from({ length: 1200 }, (_, index) => index);
+    await Promise.all(numbers.map((data) => queue.add(data)));
+    // This error cannot even be turned into a text.
+    const error = Object.assign(new Error(), { message: Object.create(null) });
+    await using _ = queue.work(() => Promise.reject(error), { concurrency: 2000, onError: ignore });
+    await hasCounts(queue, { dead: numbers.length });
+    const seen: number[] = [];
+    for await (const { id, data } of queue.deadLetters()) {
+      seen.push(data);
+      if (seen.length > 1) continue;
+      await queue.retry(id);
+      await hasCounts(queue, { dead: numbers.length });
+    }
+    expect(seen).toEqual(numbers);
+  });
+
   test("refuses an id while its job is in the queue, and for keepIdMs after it is completed", async () => {
     const queue = cluster.queue<number>("ids");
     expect(await queue.add(1, { id: "kept" })).toEqual({ id: "kept", isDuplicate: false });

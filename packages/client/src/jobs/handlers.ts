@@ -21,8 +21,13 @@ export function requireFunction(name: string, value: unknown): void {
 
 /** Handlers may throw anything. */
 export function textOf(error: unknown): string {
-  if (error instanceof Error) return `${error.name}: ${error.message}`;
-  return typeof error === "string" ? error : inspect(error);
+  try {
+    if (error instanceof Error) return `${error.name}: ${error.message}`;
+    return typeof error === "string" ? error : inspect(error);
+  } catch {
+    // Even reading it throws.
+    return "an error without a message";
+  }
 }
 
 /**

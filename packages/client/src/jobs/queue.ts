@@ -167,14 +167,17 @@ export class Queue<Data, Input = Data> {
     return this.#client.counts(this.name, options);
   }
 
-  /** The jobs that have used all their attempts, beginning with the oldest. */
+  /** The jobs that have used all their attempts, beginning with the oldest. It lists at most as many as there were at its start. */
   async *deadLetters(options?: QueryOptions): AsyncGenerator<DeadLetter<Input>, void> {
     requireKnown("deadLetters", options, queryOptions);
-    for (let from: number | undefined = 0; from !== undefined;) {
+    // A job that the caller retries may fail again, and would then be listed again and again.
+    let { dead: left } = await this.counts(options);
+    for (let from: number | undefined = 0; from !== undefined && left > 0;) {
       const page: DeadLetterPage = await this.#client.deadLetters({ queue: this.name, from }, options);
       // `add` has stored data of this type.
-      for (const { id, data, attempt, error } of page.letters)
+      for (const { id, data, attempt, error } of page.letters.slice(0, left))
         yield { id, data: decodeData(data) as Input, attempts: attempt, error };
+      left -= page.letters.length;
       from = page.next;
     }
   }
