@@ -83,7 +83,7 @@ test("a run that ends does not wait for a node that cannot take part, and starts
   const ends: string[] = [];
   const nodeOf = (...command: string[]) =>
     new NodeProcess({ command, log: join(newFolder(), "log.txt"), onEnded: (how) => ends.push(how) });
-  const silent = nodeOf(process.execPath, "-e", "setInterval(() => {}, 1000)");
+  const silent = nodeOf(process.execPath, "-e", "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0)");
   onTestFinished(() => silent.end("SIGKILL"));
   const stop = new AbortController();
   const started = silent.start(stop.signal);
