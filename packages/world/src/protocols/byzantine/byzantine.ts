@@ -74,7 +74,7 @@ export function newByzantineProtocol(replaced: Partial<ByzantineParts> = {}): By
 }
 
 function castOf(setting: Setting, parts: ByzantineParts): ByzantineCast {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
   const { nodes, quorums } = sound;
@@ -92,7 +92,7 @@ function castOf(setting: Setting, parts: ByzantineParts): ByzantineCast {
   });
   const replicas = new Replicas<byzantine.Message, byzantine.Entry>({
     newReplica: (node) => {
-      const options = { machine: machine(), node };
+      const options = { machine: machine?.() ?? checkers.newStore(), node };
       return liars.isHonest(node) ? checkers.watchedReplica(options) : new Replica(options);
     },
     replication: (options, life) => parts.replication({ ...options, send: liars.sends(options.send, life) }),

@@ -73,7 +73,7 @@ export function newFastByzantineProtocol(replaced: Partial<FastByzantineParts> =
 }
 
 function castOf(setting: Setting, parts: FastByzantineParts): FastByzantineCast {
-  const { randomness, report, reached, machine = newKeyValueMachine } = setting;
+  const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
   const { nodes, quorums, limits } = sound;
@@ -92,7 +92,7 @@ function castOf(setting: Setting, parts: FastByzantineParts): FastByzantineCast 
   });
   const replicas = new Replicas<fastByzantine.Message, fastByzantine.Entry>({
     newReplica: (node) => {
-      const options = { machine: machine(), node };
+      const options = { machine: machine?.() ?? checkers.newStore(), node };
       return liars.isHonest(node) ? checkers.watchedReplica(options) : new Replica(options);
     },
     replication: (options, life) => new Replication({ ...options, send: liars.sends(options.send, life) }),

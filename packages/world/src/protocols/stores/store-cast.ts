@@ -49,7 +49,7 @@ export function storeCast<Message, Entry>({
 }: StoreOptions<Message, Entry>) {
   const { randomness } = setting;
   const { access } = clients;
-  const mayHaveRevisions = access().answers === 1 && access().unordered !== true;
+  const mayHaveRevisions = access().unordered !== true;
   const { earlierStore = !randomness.stream("new-store").chance(newStoreChance) } = setting;
   checkers.hasRevisions = mayHaveRevisions && !earlierStore;
   const workload = setting.workload ?? drawWorkload(setting, checkers.hasRevisions);
