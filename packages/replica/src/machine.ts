@@ -176,9 +176,9 @@ export class MachineError extends Error {
   }
 }
 
-/** The messages of JavaScript engines when a thread runs out of stack or memory. */
+/** The messages of JavaScript engines when a thread runs out of stack or memory. A machine's own message may begin like one. */
 const exhaustion =
-  /^(Maximum call stack size exceeded|too much recursion|Array buffer allocation failed|Out of memory)/;
+  /^(Maximum call stack size exceeded\.?|too much recursion|Array buffer allocation failed|Out of memory)$/;
 /** The number of causes of an error to examine, because the chain may be circular. */
 const mostCauses = 8;
 

@@ -211,7 +211,9 @@ export class Arena {
   #addChunk(chunk: Chunk): number {
     const unused = this.chunks.indexOf(undefined);
     const index = unused === -1 ? this.chunks.length : unused;
-    if (index === mostChunks) throw new RangeError("Out of memory: keys and values fill all of 16 GiB");
+    // A replica halts at an error with this cause.
+    if (index === mostChunks)
+      throw new RangeError("keys and values fill all of 16 GiB", { cause: new RangeError("Out of memory") });
     this.chunks[index] = chunk;
     return index;
   }
