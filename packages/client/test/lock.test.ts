@@ -1,6 +1,7 @@
 import { limits } from "@synod/protocol";
+import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
-import { Cancelled, KeyValueClient, LockLost, Timeout, UnreadableReply, type Lock } from "../src/index.ts";
+import { Cancelled, KeyValue, KeyValueClient, LockLost, Timeout, UnreadableReply, type Lock } from "../src/index.ts";
 import { placeIn, queueOf } from "../src/key-value/lock-record.ts";
 import { lockStoreOf, type LockStore } from "../src/key-value/lock-store.ts";
 import { promiseOf } from "../src/base/routine.ts";
@@ -11,6 +12,13 @@ import { connectToOneNode } from "./one-node.ts";
 
 const ttlMs = 1000;
 const newStore = (): KeyValueClient => new KeyValueClient(connectToOneNode(heldTime).connection);
+
+test("an effect that loses a race for two free locks releases its lock", async () => {
+  using store = newStore();
+  const effects = KeyValue.over(store);
+  await answerTo(Effect.runPromise(Effect.scoped(Effect.race(effects.lock("a"), effects.lock("b")))));
+  expect(await answerTo(Promise.all([store.holder("a"), store.holder("b")]))).toEqual([undefined, undefined]);
+});
 
 test("confirmations make no record longer, because a full store would refuse them", async () => {
   using store = newStore();

@@ -2,7 +2,6 @@
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { Held } from "../key-value/tenure.ts";
-import { call } from "./call.ts";
 
 type Call<Answer> = (signal: AbortSignal) => Promise<Answer>;
 
@@ -11,16 +10,15 @@ export function heldInScope<Place extends Pick<Held, "release">, Failure>(
   take: Call<Place>,
   effectOf: (take: Call<Place>) => Effect.Effect<Place, Failure>,
 ): Effect.Effect<Place, Failure, Scope.Scope> {
-  const takeUnlessAborted: Call<Place> = async (signal) => {
-    const place = await take(signal);
-    // An interrupted effect cannot return the place that it has just got, so the place is released.
-    if (signal.aborted) await place.release();
-    return place;
-  };
-  return Effect.acquireRelease(
-    effectOf(takeUnlessAborted),
-    // If this fails, other clients get the place after its `ttlMs`.
-    (place) => Effect.ignore(call(() => place.release())),
-    { interruptible: true },
-  );
+  return Effect.uninterruptibleMask((interruptible) => {
+    let taking: Promise<Place> | undefined;
+    // If this fails, there is no place, or other clients get it after its `ttlMs`.
+    const release = Effect.ignore(Effect.tryPromise(async () => (await taking)?.release()));
+    const acquire = interruptible(effectOf((signal) => (taking = take(signal))));
+    // The call may succeed although the effect is interrupted.
+    return Effect.acquireRelease(
+      Effect.onInterrupt(acquire, () => release),
+      () => release,
+    );
+  });
 }
