@@ -105,7 +105,7 @@ export class Supervisor {
         (opened) => Effect.promise(() => opened.close()),
       ));
     const supervisor = new Supervisor(settings, yield* Effect.scope, signers);
-    const failures = yield* supervisor.#spawnAll([...supervisor.#children]);
+    const failures = yield* eachWithLock([...supervisor.#children], (child) => supervisor.#begin(child));
     if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);
     return failure === undefined ? supervisor : yield* failure;
@@ -160,12 +160,14 @@ export class Supervisor {
   /** Starts the roles of a node, or one of them, if they do not run or have failed. */
   readonly restart = Effect.fnUntraced({ self: this }, function* (this: Supervisor, node: number, role?: NodeRole) {
     const children = yield* this.#select(node, role);
-    const stopped = children.filter(({ running, failed }) => running === undefined || failed.size > 0);
-    for (const child of stopped) {
+    const stopped: Child[] = [];
+    // This looks at the thread only once it has the lock, because an earlier `kill` may still wait for that.
+    const [failure] = yield* eachWithLock(children, (child) => {
+      if (child.running !== undefined && child.failed.size === 0) return Effect.void;
+      stopped.push(child);
       child.ends = [];
-      if (child.failed.size > 0) yield* child.lock.withPermit(this.#end(child));
-    }
-    const [failure] = yield* this.#spawnAll(stopped);
+      return Effect.andThen(this.#end(child), () => this.#begin(child));
+    });
     if (failure !== undefined) return yield* failure;
     // If roles share a thread, some may have started although others failed.
     for (const { failed } of stopped) {
@@ -266,16 +268,10 @@ export class Supervisor {
     }
   });
 
-  /** Starts several threads. If some fail, the others continue; the result contains the errors. */
-  #spawnAll(children: readonly Child[]): Effect.Effect<readonly ActorError[]> {
-    return Effect.partition(
-      children,
-      (child) => {
-        child.wanted = true;
-        return child.lock.withPermit(this.#spawn(child));
-      },
-      { concurrency: "unbounded" },
-    ).pipe(Effect.map(([, failures]) => failures));
+  /** Starts a thread, which should run from now on. */
+  #begin(child: Child): Effect.Effect<void, ActorError> {
+    child.wanted = true;
+    return this.#spawn(child);
   }
 
   /** Stops the threads, and lets them close their storage. */
@@ -459,4 +455,13 @@ export class Supervisor {
     if (this.#threads().some(([endpoint]) => endpoint === child.plan.endpoint)) return;
     for (const participant of this.#participants.values()) participant.disconnect(child.plan.endpoint);
   }
+}
+
+/** Acts on several threads at once. If some fail, the others continue; the result contains the errors. */
+function eachWithLock(
+  children: readonly Child[],
+  act: (child: Child) => Effect.Effect<void, ActorError>,
+): Effect.Effect<readonly ActorError[]> {
+  const withLock = (child: Child) => child.lock.withPermit(Effect.suspend(() => act(child)));
+  return Effect.map(Effect.partition(children, withLock, { concurrency: "unbounded" }), ([, failures]) => failures);
 }

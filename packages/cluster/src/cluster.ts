@@ -4,11 +4,12 @@
  * `Cluster.start` is for programs that use promises, `Cluster.scoped` and `Cluster.layer` for those that use Effect;
  * both are the same cluster.
  */
-import type { Access, NodeRole } from "@synod/protocol";
+import type { Access, Change, NodeRole } from "@synod/protocol";
 import { clientsEndpoint, routes, runPromise, Supervisor, UnknownActor, type ActorError } from "@synod/actors";
 import type { Plan, RoleRecovery, Service } from "@synod/actors";
 import {
   AdministratorClient,
+  Closed,
   clusterStatusOf,
   Connection,
   DecreeClient,
@@ -72,6 +73,7 @@ export class Cluster implements AsyncDisposable {
    * Contains the plain messages if the members store nothing on disk, and otherwise only the positions of the readers.
    */
   readonly #messages: MessageMemory;
+  #isClosed = false;
   #close: () => Promise<void> = async () => undefined;
 
   private constructor(options: Cluster["options"], supervisor: Supervisor, roster: Roster) {
@@ -142,7 +144,7 @@ export class Cluster implements AsyncDisposable {
       Effect.catch(({ message }) => Effect.sync(() => onNotice(message))),
     );
     if (checked.machine !== undefined || machines.length > 0) yield* Effect.addFinalizer(stopsAtSnapshot);
-    yield* Effect.addFinalizer(() => Effect.sync(() => cluster.#clients.close()));
+    yield* Effect.addFinalizer(() => Effect.sync(() => cluster.#beginClosing()));
     const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
     yield* requireVersions(cluster.#machines, machines);
@@ -278,6 +280,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Starts a killed node, or one of its roles, again. */
   async restart(node: number, role?: NodeRole): Promise<void> {
+    this.#requireOpen();
     this.#checkRole(role);
     await runPromise(this.#supervisor.restart(node, role));
   }
@@ -288,17 +291,17 @@ export class Cluster implements AsyncDisposable {
    * or like a client with NoQuorum, Timeout or Cancelled.
    */
   add(node: number, options?: CallOptions): Promise<ChangeMade> {
-    return this.#members.change({ add: node, remove: 0 }, options);
+    return this.#change({ add: node, remove: 0 }, options);
   }
 
   /** Removes a node from the members. The node stops when the others no longer need it. Rejects like `add`. */
   remove(node: number, options?: CallOptions): Promise<ChangeMade> {
-    return this.#members.change({ add: 0, remove: node }, options);
+    return this.#change({ add: 0, remove: node }, options);
   }
 
   /** Replaces a node, for example one whose disk is lost, by a new one. Rejects like `add`. */
   replace(old: number, node: number, options?: CallOptions): Promise<ChangeMade> {
-    return this.#members.change({ add: node, remove: old }, options);
+    return this.#change({ add: node, remove: old }, options);
   }
 
   /**
@@ -320,6 +323,21 @@ export class Cluster implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #beginClosing(): void {
+    this.#isClosed = true;
+    this.#clients.close();
+  }
+
+  /** A closed cluster must not write to its folder, because another one may have it by now. @throws Closed */
+  #requireOpen(): void {
+    if (this.#isClosed) throw new Closed();
+  }
+
+  async #change(change: Change, options: CallOptions | undefined): Promise<ChangeMade> {
+    this.#requireOpen();
+    return this.#members.change(change, options);
   }
 
   /** @throws WrongService when the protocol replicates no state machine */

@@ -1,6 +1,6 @@
 /** What is special when all nodes share a thread. `cluster.test.ts` has the tests that it shares with other placements. */
-import { jsonCodec } from "@synod/client";
-import { existsSync } from "node:fs";
+import { Closed, jsonCodec } from "@synod/client";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
@@ -33,6 +33,26 @@ test("a node is replaced under load, in the same thread, and a thread for each n
   }
   await using cluster = await Cluster.start({ placement: "node", data });
   expect(await cluster.client().get("log", patient)).toHaveLength(appends);
+});
+
+test("of overlapping kills and restarts the last one counts, and a closed cluster leaves its folder alone", async () => {
+  const data = newFolder();
+  await using cluster = await Cluster.start({ placement, data });
+  for (const calls of [
+    ["kill", "kill", "restart"],
+    ["kill", "restart", "kill"],
+    ["restart", "kill", "restart"],
+    ["kill"],
+  ] as const) {
+    await Promise.all(calls.map((call) => cluster[call](1)));
+    const { roles } = await cluster.status();
+    expect(roles.some(({ node, running }) => node === 1 && running)).toBe(calls.at(-1) === "restart");
+  }
+  await cluster.close();
+  const before = readFileSync(join(data, "cluster.json"), "utf8");
+  await expect(cluster.add(4)).rejects.toThrow(Closed);
+  await expect(cluster.restart(1)).rejects.toThrow(Closed);
+  expect(readFileSync(join(data, "cluster.json"), "utf8")).toBe(before);
 });
 
 test("when the thread ends unexpectedly, all nodes start again in a new one, and have lost nothing", async () => {
