@@ -34,18 +34,33 @@ export function runMachine<Machine extends MachineDefinition>(
   options: Pick<RunOptions, "seed" | "faults">,
 ): Run {
   const protocol = { ...newMultiProtocol(), cast: (setting: Setting) => castOf(run, setting) };
-  const { now } = Date;
-  const { random } = Math;
-  // Each call gets another value, so code that uses them differs between nodes, and the seed still repeats the run.
-  const arbitrary = new Randomness(options.seed).stream("globals");
-  Math.random = arbitrary.next;
-  Date.now = () => arbitrary.integer(40 * yearMs, 80 * yearMs);
+  const restore = replaceGlobals(new Randomness(options.seed).stream("globals"));
   try {
     return simulationOf(protocol).run({ ...options, nodes: 3, seconds, longValues: false });
   } finally {
-    Math.random = random;
-    Date.now = now;
+    restore();
   }
+}
+
+/**
+ * Gives each reading of the clock or of `Math.random` an arbitrary value. So code that uses them differs between nodes, and the seed
+ * still repeats the run. Returns the function that restores them.
+ */
+function replaceGlobals(arbitrary: Randomness): () => void {
+  const [RealDate, { now }, { random }] = [Date, Date, Math];
+  const setDate = (Class: DateConstructor) => (globalThis.Date = RealDate.prototype.constructor = Class);
+  Math.random = arbitrary.next;
+  RealDate.now = () => arbitrary.integer(40 * yearMs, 80 * yearMs);
+  setDate(
+    new Proxy(RealDate, {
+      construct: (_, given, Class) => Reflect.construct(RealDate, given.length === 0 ? [RealDate.now()] : given, Class),
+    }),
+  );
+  return () => {
+    Math.random = random;
+    RealDate.now = now;
+    setDate(RealDate);
+  };
 }
 
 function castOf<Machine extends MachineDefinition>(run: MachineRun<Machine>, setting: Setting): HostingCast {

@@ -47,6 +47,7 @@ const inWrite = /the command write\(\{ id: \d+ \}\) is not deterministic: /.sour
 
 test.for<[string, Parts, string]>([
   ["Date.now()", { write: (state) => void (state.last = Date.now()) }, `${inWrite}state.last is \\d+ in one run`],
+  ["the day of new Date()", { write: () => new Date().toDateString() }, `${inWrite}answer is`],
   ["Math.random()", { write: () => Math.random() }, `${inWrite}answer is 0.\\d+ in one run`],
   ["a variable of the module", { write: (state) => void (state.last = ++counter) }, `${inWrite}state.last`],
   ["a timer's delay", { write: (_state, _input, { after }) => after(Math.random())["ring"]?.() }, `${inWrite}timers`],
