@@ -113,6 +113,15 @@ describe("a queue", () => {
     expect(seen).toEqual(numbers);
   });
 
+  test("reports many failures at once, even with the longest ids and errors", async () => {
+    const queue = cluster.queue<number>("long", { attempts: 1 });
+    // Half a surrogate pair takes the most bytes.
+    const idOf = (index: number): string => String(index).padEnd(200, "\ud800");
+    await Promise.all(Array.from({ length: 500 }, (_, index) => queue.add(index, { id: idOf(index) })));
+    await using _ = queue.work(() => Promise.reject("\ud800".repeat(500)), { concurrency: 500, onError: ignore });
+    await hasCounts(queue, { dead: 500 });
+  });
+
   test("refuses an id while its job is in the queue, and for keepIdMs after it is completed", async () => {
     const queue = cluster.queue<number>("ids");
     expect(await queue.add(1, { id: "kept" })).toEqual({ id: "kept", isDuplicate: false });

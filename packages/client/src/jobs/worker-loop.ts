@@ -26,8 +26,8 @@ interface Attempt {
   error?: string | undefined;
 }
 
-/** This many ids and errors fit into one command. */
-const maxOutcomes = 500;
+/** This many ids and errors fit into one command, even with 6 bytes for each character. */
+const maxOutcomes = 400;
 /** A worker extends its lease this often within the timeout. */
 const extensions = 3;
 /** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
