@@ -55,6 +55,23 @@ test("a reader can leave while a page of keys or a part of a backup is on its wa
   }
 });
 
+test("a watch reports nothing after its signal, although further changes have arrived", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await Promise.all(["a", "b", "c"].map((key) => client.put(key, "")));
+  const watches: ((signal: AbortSignal) => AsyncIterable<unknown>)[] = [
+    (signal) => client.watch("", { signal }),
+    (signal) => client.changes({ prefix: "", from: 1, signal }),
+  ];
+  for (const watch of watches) {
+    const [over, seen] = [new AbortController(), [] as unknown[]];
+    for await (const change of watch(over.signal)) {
+      seen.push(change);
+      over.abort();
+    }
+    expect(seen).toHaveLength(1);
+  }
+});
+
 test("the caller's signal ends an iteration, and has no listener afterwards", async () => {
   const { signal, listeners } = countedSignal();
   const numbers = leavable(async function* () {

@@ -98,3 +98,11 @@ export const failingMigration = defineMachine(import.meta, {
     throw new Error("not finished");
   },
 });
+
+export const echoes = defineMachine(import.meta, {
+  name: "echoes",
+  version: 1,
+  initial: () => ({}),
+  commands: {},
+  queries: { echo: (_state, input: { id: string }) => input },
+});

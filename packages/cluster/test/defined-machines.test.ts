@@ -8,12 +8,12 @@ import { afterAll, describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
 import { effectsOf } from "../src/effect.ts";
 import { Cluster } from "../src/index.ts";
-import { account, auctions, TooLow } from "./auctions.ts";
+import { account, auctions, echoes, TooLow } from "./auctions.ts";
 
 const notices: string[] = [];
 const cluster = await Cluster.start({
   placement: "cluster",
-  machines: [auctions, account],
+  machines: [auctions, account, echoes],
   onNotice: (notice) => notices.push(notice),
 });
 afterAll(() => cluster.close());
@@ -105,6 +105,13 @@ describe("a defined machine", () => {
     await client.open({ id: "later", ms: 200 });
     for await (const later of client.auction.subscribe("later")) if (later?.closings === 1) break;
     expect(await client.auction("rug")).toMatchObject({ closings: 1 });
+  });
+
+  test("subscribes with the input as it was at the call", async () => {
+    const input = { id: "first" };
+    await using answers = cluster.clientOf(echoes).echo.subscribe(input);
+    input.id = "second";
+    expect((await answers.next()).value).toEqual({ id: "first" });
   });
 
   test("is offered for Effect, with its errors in the type", async () => {

@@ -27,6 +27,11 @@ export function encodeValue(value: string | Uint8Array): Uint8Array {
   return new Uint8Array(largeValueData(sound("value", value)));
 }
 
+/** For a call that uses a key or value later, because the caller may change its bytes. Anything else is left to be checked then. */
+export function copyOf<Given>(given: Given): Given | Uint8Array {
+  return given instanceof Uint8Array ? new Uint8Array(given) : given;
+}
+
 /** `encodeKey` for the services without revisions, which have lower limits. */
 export function encodeShortKey(key: string | Uint8Array): Uint8Array {
   const bytes = encodeKey(key);

@@ -116,6 +116,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
 
   async *#each(signal: AbortSignal): AsyncGenerator<RevisionChanges, void, void> {
     for await (const revision of eachOf(this.tell(signal))) {
+      if (signal.aborted) return;
       for (const { record, previous } of revision.changes) {
         withJson(record);
         if (previous !== undefined) withJson(previous);

@@ -35,7 +35,7 @@ import { mostOf, pageOptions, type EntryPage, type KeyPage, type PageOptions } f
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
 import { nothingToDo, storeOptions, type WriteOptions } from "./write-options.ts";
-import { decodeText, encodeShortKey, readText } from "../base/texts.ts";
+import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
 export class KeyValueClient extends CoordinationClient {
@@ -108,7 +108,7 @@ export class KeyValueClient extends CoordinationClient {
   /** Appends to a value, or stores it if the key does not exist. Resolves with the new length in bytes. */
   async append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
     requireKnown("append", options, storeOptions);
-    if (options?.lock !== undefined) return appendLocked(this, key, value, options);
+    if (options?.lock !== undefined) return appendLocked(this, copyOf(key), copyOf(value), options);
     return this.#writeLarge(key, (command) => encodeAppend(command, key, value), readInteger, options);
   }
 
@@ -131,10 +131,11 @@ export class KeyValueClient extends CoordinationClient {
    */
   async deletePrefix(prefix: string | Uint8Array, options?: WriteOptions): Promise<number> {
     requireKnown("deletePrefix", options, storeOptions);
+    const ownPrefix = copyOf(prefix);
     let count = 0;
     let after: Uint8Array | undefined;
     do {
-      const page = await this.keysBytes(prefix, { ...options, after, staleMs: 0 });
+      const page = await this.keysBytes(ownPrefix, { ...options, after, staleMs: 0 });
       const removed = await Promise.all(page.keys.map((key) => this.delete(key, options)));
       count += removed.filter(Boolean).length;
       after = page.next;
@@ -157,7 +158,8 @@ export class KeyValueClient extends CoordinationClient {
     options?: WriteOptions,
   ): Promise<boolean> {
     requireKnown("cas", options, storeOptions);
-    if (options?.lock !== undefined) return casLocked(this, key, expected, value, options);
+    const own = [copyOf(key), copyOf(expected), copyOf(value)] as const;
+    if (options?.lock !== undefined) return casLocked(this, ...own, options);
     try {
       return (
         (await this.#writeLarge(key, (command) => encodeCas(command, key, expected, value), readInteger, options)) === 1
@@ -165,7 +167,7 @@ export class KeyValueClient extends CoordinationClient {
     } catch (failure) {
       const areTooLargeTogether = failure instanceof LimitError && failure.limit === "valueBytes";
       if (!areTooLargeTogether || !this.#connection.hasRevisions) throw failure;
-      return casByRevision(this, key, expected, value, options);
+      return casByRevision(this, ...own, options);
     }
   }
 
@@ -239,7 +241,7 @@ export class KeyValueClient extends CoordinationClient {
    */
   allKeys(prefix: string | Uint8Array = "", options?: PageOptions): AsyncGenerator<string, undefined> {
     requireKnown("allKeys", options, pageOptions);
-    return leavable((signal) => this.#eachKey(prefix, { ...options, signal }), options?.signal);
+    return leavable((signal) => this.#eachKey(copyOf(prefix), { ...options, signal }), options?.signal);
   }
 
   async *#eachKey(prefix: string | Uint8Array, options: PageOptions): AsyncGenerator<string, void, void> {
@@ -298,12 +300,12 @@ export class KeyValueClient extends CoordinationClient {
    */
   watch(prefix: string | Uint8Array = "", options?: WatchOptions): AsyncGenerator<Change, void, void> {
     requireKnown("watch", options, watchOptions);
-    return leavable((signal) => this.#watchTexts(prefix, { ...options, signal }), options?.signal);
+    return leavable((signal) => this.#watchTexts(copyOf(prefix), { ...options, signal }), options?.signal);
   }
 
   async *#watchTexts(prefix: string | Uint8Array, options: WatchOptions): AsyncGenerator<Change, void, void> {
     this.#connection.requireRevisions();
-    for await (const { key, value, revision } of eachOf(watch(this.#connection.session, prefix, options))) {
+    for await (const { key, value, revision } of this.#watchBytes(prefix, options)) {
       yield {
         key: decodeText(key, "watchBytes"),
         value: value && decodeText(value, "watchBytes"),
@@ -319,11 +321,14 @@ export class KeyValueClient extends CoordinationClient {
   ): AsyncGenerator<Change<Uint8Array<ArrayBuffer>>, void, void> {
     requireKnown("watchBytes", options, watchOptions);
     this.#connection.requireRevisions();
-    return leavable((signal) => this.#watchBytes(prefix, { ...options, signal }), options?.signal);
+    return leavable((signal) => this.#watchBytes(copyOf(prefix), { ...options, signal }), options?.signal);
   }
 
   async *#watchBytes(prefix: string | Uint8Array, options: WatchOptions): AsyncGenerator<Told, void, void> {
-    for await (const change of eachOf(watch(this.#connection.session, prefix, options))) yield withJson(change);
+    for await (const change of eachOf(watch(this.#connection.session, prefix, options))) {
+      if (options.signal?.aborted === true) return;
+      yield withJson(change);
+    }
   }
 
   /**

@@ -5,7 +5,7 @@
 import type { CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
-import { encodeValue } from "../base/texts.ts";
+import { copyOf, encodeValue } from "../base/texts.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { nothingToDo, storeOptions } from "./write-options.ts";
@@ -25,7 +25,7 @@ export class Registration implements AsyncDisposable {
   private constructor(store: LeasedStore, name: string, value: Data, { ttlMs, signal }: RegistrationOptions) {
     this.#store = store;
     this.#name = requireName(name);
-    this.#values = [{ value }];
+    this.#values = [{ value: copyOf(value) }];
     this.#ttlMs = ttlMs === undefined ? {} : { ttlMs };
     this.#entry = this.#enter(signal);
   }
@@ -52,7 +52,7 @@ export class Registration implements AsyncDisposable {
     requireKnown("update", options, storeOptions);
     // An earlier update writes the newest value, so it must not get one that is refused.
     encodeValue(value);
-    const [values, own] = [this.#values, { value }];
+    const [values, own] = [this.#values, { value: copyOf(value) }];
     values.push(own);
     try {
       do this.signal.throwIfAborted();

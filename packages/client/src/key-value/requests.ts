@@ -6,7 +6,7 @@ import { keyData, largeValueData, type Comparison, type DeleteOperation, type Ke
 import type { Operation, PutOperation, RangeRequest, Transaction } from "@synod/machines";
 import { behindAll } from "@synod/store/internal";
 import { requireKnown, type Known } from "../base/known-options.ts";
-import { sound } from "../base/texts.ts";
+import { copyOf, sound } from "../base/texts.ts";
 
 type Data = string | Uint8Array;
 
@@ -127,5 +127,5 @@ function operationOf(request: OperationRequest): Operation {
 }
 
 function bytesOf(field: string, given: Data): Uint8Array {
-  return keyData(sound(field, given), field);
+  return keyData(sound(field, copyOf(given)), field);
 }

@@ -1,8 +1,8 @@
 /** Sends the commands and queries of one defined machine. */
 import { encodeMachineCommand, encodeMachineQuery, encodeVersionQuery } from "@synod/machines/internal";
-import { readOutcome, readQueryReply, readVersionReply } from "@synod/machines/internal";
+import { readOutcome, readPlainData, readQueryReply, readVersionReply, writePlainData } from "@synod/machines/internal";
 import type { MachineDefinition, Outcome, RunningVersion, SeenAnswer } from "@synod/machines/internal";
-import { ByteWriter } from "@synod/wire";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { admit, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
@@ -42,7 +42,13 @@ export class MachineCalls {
 
   subscribe(name: string, input: unknown, options?: Pick<CallOptions, "signal">): AsyncGenerator<unknown, undefined> {
     requireKnown("subscribe", options, { signal: true });
-    return leavable((signal) => this.#answers(name, input, signal), options?.signal);
+    // The caller may change its input as soon as this returns.
+    const copy = new ByteWriter();
+    writePlainData(copy, input);
+    return leavable(
+      (signal) => this.#answers(name, readPlainData(new ByteReader(copy.view())), signal),
+      options?.signal,
+    );
   }
 
   /** Resolves when the cluster runs at least this version. Rejects with the reason why it does not. */
