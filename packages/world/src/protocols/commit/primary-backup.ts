@@ -54,6 +54,8 @@ function castOf(
   parts: PrimaryBackupParts,
 ): Cast<Message, Entry, never> {
   const { nodes, segmentBytes, people } = drawTransactions(randomness, given);
+  if (nodes.length < 2)
+    throw new RangeError("nodes: primary-backup needs 2 or more, because node 1 has only the view server");
   const configuration = configurationOf(nodes.length);
   const watcher = new PrimaryBackupWatcher(report, reached);
   return {
