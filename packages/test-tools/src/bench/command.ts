@@ -20,7 +20,7 @@ import { json, quorums, reads, recovery, wholeNumber } from "@synod/cli/command-
 import { failWith, ProgramError } from "@synod/cli/failure";
 import { operations } from "./asking.ts";
 import { bench, showBench } from "./bench.ts";
-import { usualClients } from "./load.ts";
+import { defaultClients, usualClients } from "./load.ts";
 import { progress, showSoak, soak } from "./soak.ts";
 import type { StreamSettings } from "./stream/stream.ts";
 
@@ -41,7 +41,7 @@ export const benchCommand = Command.make(
     volatile,
     clients: wholeNumber("clients", 1, limits.clientCommands).pipe(
       Flag.withDescription(
-        "How many clients, each with one command at a time. Default: 4096 with a store, 512 otherwise; with --etcd, 1, 64 and 256; with --operation send, as many messages as the members accept",
+        "How many clients, each with one command at a time. Default: 4096 with a store, 512 otherwise, and fewer if their values have more than 8 MiB together; with --etcd, 1, 64 and 256; with --operation send, as many messages as the members accept",
       ),
       Flag.optional,
     ),
@@ -129,11 +129,12 @@ export const benchCommand = Command.make(
         const flag = isEtcd ? "--etcd" : "--networked";
         return yield* refuse(`${flag} always measures three nodes of multi: leave out --protocol and --nodes`);
       }
+      const payloadBytes = Option.getOrElse(flags.payloadBytes, () => (isApart ? 100 : 16));
       const cluster = {
         ...flags,
         nodes: Option.getOrElse(flags.nodes, () => usualNodes),
-        clients: Option.getOrElse(flags.clients, () => usualClients[service]),
-        payloadBytes: Option.getOrElse(flags.payloadBytes, () => (isApart ? 100 : 16)),
+        clients: Option.getOrElse(flags.clients, () => defaultClients(service, payloadBytes)),
+        payloadBytes,
         quorums: Option.getOrUndefined(flags.quorums),
         recovery: Option.getOrUndefined(flags.recovery),
         reads: Option.getOrUndefined(flags.reads),

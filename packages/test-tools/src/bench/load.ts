@@ -1,5 +1,6 @@
 /** Creates the load for a cluster, depending on the service of its protocol. */
 import type { Cluster } from "@synod/cluster";
+import { limits } from "@synod/protocol";
 import { patient, type Asking, type ClusterWork } from "./asking.ts";
 import type { Connect } from "./measure.ts";
 import { askingStore } from "./store-load.ts";
@@ -16,6 +17,11 @@ export interface ClusterLoad {
 
 /** The default number of clients. One connection can have at most 1024 open transactions. */
 export const usualClients = { store: 4096, values: 512, decrees: 512, transactions: 512 } as const;
+
+/** With large values, fewer clients already fill the leader's queue. More would only wait, and take gigabytes of memory. */
+export function defaultClients(service: keyof typeof usualClients, payloadBytes: number): number {
+  return Math.min(usualClients[service], Math.ceil(limits.queueBytes / payloadBytes));
+}
 
 export function newClusterLoad(work: ClusterWork, cluster: Cluster): ClusterLoad {
   const { clients, payloadBytes } = work;
