@@ -19,7 +19,7 @@ export type StoreFailure = Failure | StoreError;
 /** The options of a write. */
 export type Writing = Omit<WriteOptions, "signal">;
 
-/** A write. With options it may also fail because of its lock or its lease. */
+/** A write. With options, even empty ones, it may also fail because of its lock, its lease or the quota. Without them, a full store is a defect. */
 export interface Write<Given extends readonly unknown[], Answer, Always = Failure, Options = Writing> {
   (...given: [...Given, options: Options | undefined]): Effect.Effect<Answer, Always | StoreError | LockLost>;
   (...given: Given): Effect.Effect<Answer, Always>;
