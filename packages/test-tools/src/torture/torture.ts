@@ -2,7 +2,8 @@
 import { Randomness } from "@synod/simulator";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { ProgramError, RuleBroken, type ReaderGone } from "@synod/cli/failure";
@@ -31,7 +32,7 @@ export const torture = Effect.fnUntraced(function* (
   settings: TortureSettings,
 ): Effect.fn.Return<void, ProgramError | ReaderGone | RuleBroken, Scope.Scope> {
   const folder = yield* openFolder(settings.data);
-  if (existsSync(join(folder.path, "nodes"))) {
+  if ((yield* attempt(() => readdir(folder.path))).includes("nodes")) {
     const message = `torture: ${folder.path} has the files of an earlier run; remove it, or name another folder with --data`;
     return yield* new ProgramError({ message });
   }
