@@ -47,6 +47,7 @@ test("an entry comes again without the data of updates that were refused", async
     failureOf(entry.update("x".repeat(2_000_000))),
   ]);
   expect(refusals).toEqual([expect.any(Cancelled), expect.any(LimitError)]);
+  expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "stored" }]);
   await answerTo(store.deletePrefix("billing/"));
   await after(ttlMs);
   expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "stored" }]);

@@ -50,13 +50,12 @@ export class Registration implements AsyncDisposable {
   /** Replaces the data of the entry. Rejects with the reason of `signal` after that has fired. */
   async update(value: Data, options?: CallOptions): Promise<void> {
     requireKnown("update", options, storeOptions);
-    // An earlier update writes the newest value, so it must not get one that is refused.
+    // An earlier update may write the newest value, so it must not get one that is refused.
     encodeValue(value);
     const [values, own] = [this.#values, { value: copyOf(value) }];
     values.push(own);
     try {
-      do this.signal.throwIfAborted();
-      while (!(await (await this.#entryFor(options)).write(this.#value, options)));
+      await this.#write(own.value, options);
     } catch (failure) {
       if (values.includes(own)) values.splice(values.indexOf(own), 1);
       throw failure;
@@ -82,6 +81,15 @@ export class Registration implements AsyncDisposable {
 
   get #value(): Data {
     return this.#values.at(-1)?.value ?? "";
+  }
+
+  async #write(value: Data, options: CallOptions | undefined): Promise<void> {
+    for (let waitsForEntry = this.#isEntering; ; waitsForEntry = true) {
+      this.signal.throwIfAborted();
+      const entry = await this.#entryFor(options);
+      // During that wait, a later update may have overtaken this one.
+      if (await entry.write(waitsForEntry ? this.#value : value, options)) return;
+    }
   }
 
   /** A new entry is made without a deadline. So a read beside it fails for the caller if the cluster does not answer. */
