@@ -57,6 +57,19 @@ test("a command runs while the client holds the lock, and ends when the lock is 
   await remote.close();
 });
 
+test("the programs that a command has started end before the lock is released, also after SIGHUP", async () => {
+  const lock = ["lock", ...(await beginCluster(newFolder())), "--ttl", "5000", "jobs"];
+  // It keeps stdout open, so `ended` waits for it.
+  const stubborn = "(trap '' TERM; echo works; sleep 1000); true";
+  for (const signal of ["SIGTERM", "SIGHUP"] as const) {
+    const holder = new Program(...lock, "sh", "-c", stubborn);
+    expect(await holder.line()).toBe("works");
+    expect(await holder.signal(signal)).toMatchObject({ code: 143 });
+  }
+  expect(await run([...lock, "echo", "--ttl", "1", "--", "-x"])).toMatchObject({ code: 0, stdout: "--ttl 1 -- -x\n" });
+  expect(await run([...lock, ""])).toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*cannot be run.*\n$/) });
+});
+
 test("the lock of the surrounding command is read from the variables as shells set them", () => {
   const held = { key: "jobs", token: 12 };
   expect(heldLock(environmentOf(held))).toEqual(held);
@@ -72,6 +85,7 @@ test("the lock of the surrounding command is read from the variables as shells s
 test("flags after the command belong to the command", () => {
   const told = ["lock", "--config", "synod.yaml", "jobs", "--ttl=2000"];
   expect(separateCommand([...told, "tar", "-x", "--file", "a"])).toEqual([...told, "--", "tar", "-x", "--file", "a"]);
+  expect(separateCommand([...told, "rm", "--", "-rf"])).toEqual([...told, "--", "rm", "--", "-rf"]);
   for (const as of [[...told, "--", "tar", "-x"], ["lock", "--help", "jobs"], ["put", "a", "b"], []]) {
     expect(separateCommand(as)).toEqual(as);
   }

@@ -11,10 +11,11 @@ const withoutValue = new Set(["-h", "--help", "--version"]);
  * unchanged.
  */
 export function separateCommand(words: readonly string[]): readonly string[] {
-  if (!runners.includes(words[0]) || words.includes("--")) return words;
+  if (!runners.includes(words[0])) return words;
   let operands = 0;
   for (let at = 1; at < words.length; at++) {
     const word = words[at] ?? "";
+    if (word === "--") break;
     if (!word.startsWith("-")) operands += 1;
     else if (!word.includes("=") && !withoutValue.has(word)) at += 1;
     if (operands === 2) return [...words.slice(0, at), "--", ...words.slice(at)];

@@ -1,15 +1,18 @@
 /** Runs a command of the system while a lock is held. */
 import type { Lock } from "@synod/client";
+import { errorCode, errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { addAbortListener, once } from "node:events";
 import { constants } from "node:os";
 import { clearTimeout, setTimeout } from "node:timers";
+import { setTimeout as pause } from "node:timers/promises";
 import { ProgramError } from "@synod/cli/failure";
 import { environmentOf } from "./held-lock.ts";
 
 /** Shells add the number of a signal to this to get the exit code. */
 const signalBase = 128;
+const pollMs = 20;
 
 /**
  * Succeeds with the exit code of the command. When the lock is lost, the command is asked to end, and killed after
@@ -22,43 +25,62 @@ export function runHeld(
   graceMs: number,
 ): Effect.Effect<number, ProgramError> {
   return Effect.callback((resume) => {
-    const environment = { ...process.env, ...environmentOf(lock) };
-    // The command gets its own process group, so that everything it started can be stopped with it. At a terminal it
-    // must stay in the terminal's group.
-    const detached = process.platform !== "win32" && !process.stdin.isTTY;
-    const child = spawn(program, words, { stdio: "inherit", env: environment, detached });
-    let killing: NodeJS.Timeout | undefined;
-    const lose = (): void => {
-      process.stderr.write(`synod: ${String(Object(lock.signal.reason).message)}; ending ${program}\n`);
-      end(child, "SIGTERM", detached);
-      killing = setTimeout(() => end(child, "SIGKILL", detached), graceMs);
-    };
-    const settle = (outcome: Effect.Effect<number, ProgramError>): void => {
-      clearTimeout(killing);
-      lock.signal.removeEventListener("abort", lose);
-      resume(outcome);
-    };
-    child.once("error", ({ message }) => {
-      settle(Effect.fail(new ProgramError({ message: `${program} cannot be run: ${message}` })));
-    });
-    child.once("exit", (code, signal) => {
-      const ended = code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
+    const interrupted = new AbortController();
+    const done = run(lock, { program, words, graceMs }, interrupted.signal).then(
       // If the lock was lost, the command was stopped early, so its exit code must not report success.
-      settle(Effect.succeed(lock.isHeld ? ended : ended || 1));
-    });
-    if (lock.signal.aborted) lose();
-    else lock.signal.addEventListener("abort", lose);
-    return Effect.promise(async () => {
-      if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-      const ended = once(child, "exit");
-      end(child, "SIGTERM", detached);
-      await ended;
+      (code) => resume(Effect.succeed(lock.isHeld ? code : code || 1)),
+      (failure: unknown) =>
+        resume(Effect.fail(new ProgramError({ message: `${program} cannot be run: ${errorMessage(failure)}` }))),
+    );
+    return Effect.promise(() => {
+      interrupted.abort();
+      return done;
     });
   });
 }
 
-function end(child: ChildProcess, signal: NodeJS.Signals, withGroup: boolean): void {
-  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  if (withGroup) process.kill(-child.pid, signal);
-  else child.kill(signal);
+interface Command {
+  readonly program: string;
+  readonly words: readonly string[];
+  readonly graceMs: number;
+}
+
+async function run(lock: Lock, { program, words, graceMs }: Command, interrupted: AbortSignal): Promise<number> {
+  // The command gets its own process group, so that everything it started can be stopped with it. At a terminal it
+  // must stay in the terminal's group.
+  const detached = process.platform !== "win32" && !process.stdin.isTTY;
+  const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environmentOf(lock) }, detached });
+  const send = (signal: NodeJS.Signals | 0): boolean => (detached ? signalGroup(child, signal) : child.kill(signal));
+  let killing: NodeJS.Timeout | undefined;
+  using _lost = addAbortListener(lock.signal, () => {
+    process.stderr.write(`synod: ${errorMessage(lock.signal.reason)}; ending ${program}\n`);
+    send("SIGTERM");
+    killing = setTimeout(send, graceMs, "SIGKILL");
+  });
+  using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
+  // By default this signal would end only this program, and the command would go on without the lock.
+  const hangUp = (): void => void process.kill(process.pid, "SIGTERM");
+  process.once("SIGHUP", hangUp);
+  try {
+    const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
+    if (lock.signal.aborted || interrupted.aborted) {
+      // A script ends at once, while the programs that it has started may still work.
+      for (let waitedMs = 0; waitedMs < graceMs && send(0); waitedMs += pollMs) await pause(pollMs);
+      send("SIGKILL");
+    }
+    return code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
+  } finally {
+    clearTimeout(killing);
+    process.off("SIGHUP", hangUp);
+  }
+}
+
+/** Returns false if the group has no process left that this program may signal. */
+function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return pid !== undefined && process.kill(-pid, signal);
+  } catch (failure) {
+    if (errorCode(failure) === "ESRCH" || errorCode(failure) === "EPERM") return false;
+    throw failure;
+  }
 }

@@ -49,7 +49,7 @@ export const watchCommand = Command.make(
     from: wholeNumber("from", 0, Number.MAX_SAFE_INTEGER).pipe(
       Flag.withMetavar("REVISION"),
       Flag.withDescription(
-        "Print the changes after this revision, which --json shows. Default: first the present values, then the changes",
+        "Print the changes from this revision on, which --json shows. Default: first the present values, then the changes",
       ),
       Flag.optional,
     ),
