@@ -1,6 +1,8 @@
 /**
  * Tests `synod snapshot` and `synod init --snapshot`.
  */
+import { connect } from "@synod/client";
+import { loadClientConfigPromise } from "@synod/node/client";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -14,6 +16,12 @@ test("a new cluster starts from the backup of another one", async () => {
   const backup = join(folder, "backup");
   const old = await beginCluster(join(folder, "old"));
   expect(await runHere(["put", "city", "Vienna", ...old])).toMatchObject({ code: 0 });
+  // Readers that leave must not use up the backups that a node serves at a time.
+  await using remote = await connect(await loadClientConfigPromise({ file: old[1] ?? "" }));
+  for (let readers = 0; readers < 4; readers++) {
+    await using parts = remote.snapshot();
+    await parts.next();
+  }
   const saved = await runHere(["snapshot", backup, ...old]);
   expect(saved).toMatchObject({ code: 0, stdout: expect.stringMatching(/^wrote .*backup: \d+ bytes\n$/) });
   expect(JSON.parse(readFileSync(backup, "utf8").split("\n")[0] ?? "")).toMatchObject({ machine: "kv/1" });
@@ -36,6 +44,17 @@ test("a backup replaces an older file only when it is complete", async () => {
   expect([readdirSync(folder), readFileSync(path, "utf8")]).toEqual([["backup"], "old"]);
   expect(await writeBackup(path, twoParts())).toEqual({ path, sizeBytes: 7 });
   expect([readdirSync(folder), readFileSync(path, "utf8")]).toEqual([["backup"], "one two"]);
+});
+
+test("a backup that fails does not damage another one that is written to the same file", async () => {
+  const path = join(newFolder(), "backup");
+  async function* overlapped(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from("first ");
+    await expect(writeBackup(path, twoParts(new Error("node 1 has left")))).rejects.toThrow("node 1 has left");
+    yield Buffer.from("backup");
+  }
+  await writeBackup(path, overlapped());
+  expect(readFileSync(path, "utf8")).toBe("first backup");
 });
 
 test("if the file cannot be written, the cluster is not asked for a backup", async () => {

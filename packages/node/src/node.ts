@@ -274,7 +274,7 @@ export class Node implements AsyncDisposable {
   /** Answers a question of a client to this node. Question and answer are JSON. */
   async answer({ text, may }: Question): Promise<string | undefined> {
     const question = readQuestion(text);
-    const { id, ask, backup } = question;
+    const { id, ask, backup, isCancelled } = question;
     if (ask === "status") return JSON.stringify({ id, answer: await this.status() });
     if (ask === "peer" && this.#peer !== undefined)
       return JSON.stringify({ id, answer: await this.#peer.answer(question) });
@@ -282,7 +282,7 @@ export class Node implements AsyncDisposable {
     if (ask !== "backup") return refuse(`does not know the question ${nameSaid(ask)}`);
     if (may !== "administer") return refuse("gives backups only to clients with the `administer` permission");
     try {
-      return JSON.stringify({ id, answer: await this.#backups.answer(backup) });
+      return JSON.stringify({ id, answer: await this.#backups.answer(backup, isCancelled === true) });
     } catch (failure) {
       return refuse(`cannot give a backup: ${errorMessage(failure)}`);
     }

@@ -95,3 +95,18 @@ test("a node closes a snapshot without members, and gives no backup of it", asyn
   await expect(take()).rejects.toThrow("memberships");
   expect(close).toHaveBeenCalledTimes(1);
 });
+
+test("a client from before a restart gets no part of another client's backup", async () => {
+  const folder = newFolder();
+  const snapshots = new FileSnapshots(folder, nodeFiles());
+  const writer = snapshots.begin(1);
+  writer.append(Buffer.alloc(8));
+  writer.commit((failure) => expect(failure).toBeUndefined());
+  snapshots.close();
+  const options = { about, folder, hasMemberships: false, makeSnapshot: () => Promise.resolve() };
+  const [before, after] = [new Backups(options), new Backups(options)];
+  onTestFinished(() => [before, after].forEach((each) => each.close()));
+  const earlier = await before.answer(undefined);
+  await after.answer(undefined);
+  await expect(after.answer(earlier)).rejects.toThrow("the node restarted");
+});

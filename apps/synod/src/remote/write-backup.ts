@@ -2,6 +2,7 @@
  * Writes a backup file completely or not at all; an earlier file stays until the new one is complete.
  */
 import { errorCode, errorMessage, nodeFiles } from "@synod/storage";
+import { randomUUID } from "node:crypto";
 import { open, rename, rm, stat, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ShellError } from "@synod/client/prompt";
@@ -17,7 +18,8 @@ export async function writeBackup(
   parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   signal?: AbortSignal,
 ): Promise<Written> {
-  const unfinished = `${path}.new`;
+  // Another process may write the same backup at the same time.
+  const unfinished = `${path}.${randomUUID()}.new`;
   try {
     const file = await create(path, unfinished);
     try {
@@ -43,7 +45,8 @@ async function create(path: string, unfinished: string): Promise<FileHandle> {
     return undefined;
   });
   if (there?.isDirectory() === true) throw new ShellError(`${path} is a folder: name a file in it`);
-  return open(unfinished, "w", 0o600);
+  if (there?.isFile() === false) throw new ShellError(`${path} is a device or a pipe: name a file`);
+  return open(unfinished, "wx", 0o600);
 }
 
 /** Writes all parts. Returns the size in bytes when they are on the disk. */

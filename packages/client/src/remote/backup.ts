@@ -21,17 +21,24 @@ export interface BackupOptions {
 /** How long to wait for a node, in milliseconds. The node writes its whole state before it answers. */
 const writingMs = 600_000;
 const partMs = 30_000;
+const cancelMs = 500;
 
 export async function* takeBackup(options: BackupOptions): AsyncGenerator<Uint8Array, void, void> {
   const { may, questions, signal } = options;
   if (may !== "administer") throw new NotPermitted({ may });
   const { node, backup } = await begin(options);
-  for (;;) {
-    const part = await questions.ask(node, "backup", { backup }, partMs, signal);
-    if (part === null) return;
-    if (typeof part !== "string")
-      throw new NotAnswered({ message: `node ${node} did not answer with a part of a backup` });
-    yield Buffer.from(part, "base64");
+  try {
+    for (;;) {
+      const part = await questions.ask(node, "backup", { backup }, partMs, signal);
+      if (part === null) return;
+      if (typeof part !== "string")
+        throw new NotAnswered({ message: `node ${node} did not answer with a part of a backup` });
+      yield Buffer.from(part, "base64");
+    }
+  } finally {
+    // A node serves only a few backups at a time. If it does not get this, it ends the backup a minute later.
+    if (signal.aborted)
+      await Promise.allSettled([questions.ask(node, "backup", { backup, isCancelled: true }, cancelMs)]);
   }
 }
 

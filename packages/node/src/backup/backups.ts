@@ -4,6 +4,7 @@
  */
 import { splitMemberships } from "@synod/driver";
 import { openNewestSnapshot, type SnapshotFile } from "@synod/storage";
+import { randomInt } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { encodeBackup, partBytes, type About } from "./backup-file.ts";
 
@@ -34,7 +35,8 @@ const patienceMs = 60_000;
 export class Backups {
   readonly #options: BackupsOptions;
   readonly #open = new Map<number, Open>();
-  #last = 0;
+  /** Begins at a random number, so that a client from before a restart does not take the parts of another one. */
+  #last = randomInt(2 ** 47);
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -43,10 +45,12 @@ export class Backups {
   /**
    * Answers a request for a new backup with its number, and a request for more of a backup with the next bytes in
    * base64, or null at the end. Rejects with the reason if there is no backup.
+   *
+   * @param isCancelled whether the client wants no more of it
    */
-  async answer(backup: unknown): Promise<number | string | null> {
+  async answer(backup: unknown, isCancelled = false): Promise<number | string | null> {
     if (backup === undefined) return this.#begin();
-    const bytes = this.#next(Number(backup));
+    const bytes = isCancelled ? void this.#end(Number(backup)) : this.#next(Number(backup));
     return bytes === undefined ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
   }
 
@@ -68,7 +72,9 @@ export class Backups {
   #next(backup: number): Uint8Array | undefined {
     const open = this.#open.get(backup);
     if (open === undefined)
-      throw new Error("the backup was cancelled, because the client paused for too long; start again");
+      throw new Error(
+        "the backup was cancelled, because the client paused for too long or the node restarted; start again",
+      );
     open.forgotten.refresh();
     try {
       const part = open.parts.next();
