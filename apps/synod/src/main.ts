@@ -12,6 +12,7 @@ import { synodFor } from "./commands.ts";
 import { withEtcdPlace } from "./etcd/words.ts";
 import { separateCommand } from "./lock/command-words.ts";
 import { platform } from "./platform.ts";
+import { requireTextWords } from "./text-words.ts";
 import { version } from "./version.ts";
 
 // Without a listener, an error of stderr would end the process. Notices are simply lost if nobody reads them. Errors of
@@ -31,7 +32,8 @@ const teardown: Runtime.Teardown = (exit, onExit) =>
 
 const [, name = "", ...typed] = process.argv;
 const words = wordsAsEtcd(name, typed) ?? withEtcdPlace(separateCommand(typed));
-Effect.promise(() => synodFor(words)).pipe(
+requireTextWords(typed).pipe(
+  Effect.andThen(Effect.promise(() => synodFor(words))),
   Effect.flatMap((program) => Command.runWith(program, { version })(words)),
   Effect.provide(Layer.merge(platform, cliConventions)),
   NodeRuntime.runMain({ teardown }),
