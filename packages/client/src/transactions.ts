@@ -39,6 +39,8 @@ export class TransactionClient extends ClientBase<Message> {
   readonly #calls: Calls<Message, Asked, Message>;
   /** For each open transaction, the number of writes that were sent to the participant of each node. */
   readonly #open = new Map<number, Map<number, number>>();
+  /** The open transactions whose commit was requested. */
+  readonly #committing = new Set<number>();
   #stopAttending: (() => void) | undefined;
   #isClosed = false;
   #beginning = 0;
@@ -78,7 +80,7 @@ export class TransactionClient extends ClientBase<Message> {
    * Writes a key in a transaction. Rejects with CommandRefused when the write has aborted the transaction, because
    * another transaction has locked the key, or a participant with a part of the transaction was down; with
    * TransactionExpired when the transaction is too old; and with LimitError when key or value is too large. An invalid
-   * text is refused without aborting the transaction.
+   * text, or a write after `commit`, is refused without aborting the transaction.
    */
   async put(
     transaction: number,
@@ -88,6 +90,10 @@ export class TransactionClient extends ClientBase<Message> {
   ): Promise<void> {
     requireKnown("put", options, queryOptions);
     const writes = this.#writesOf(transaction);
+    if (this.#committing.has(transaction))
+      throw refused(
+        `transaction ${transaction} takes no more writes, because its commit was requested: begin another one`,
+      );
     const write = { key: encodeShortKey(key), value: encodeShortValue(value) };
     const node = commit.ownerOf(write.key, this.#options.nodes);
     const sequence = (writes.get(node) ?? 0) + 1;
@@ -182,6 +188,7 @@ export class TransactionClient extends ClientBase<Message> {
 
   #end(transaction: number): void {
     this.#open.delete(transaction);
+    this.#committing.delete(transaction);
     if (this.#open.size === 0) this.#rest();
   }
 
@@ -212,6 +219,7 @@ export class TransactionClient extends ClientBase<Message> {
    */
   #askToCommit(asked: Pick<commit.Commit, "transaction" | "participants">, tries: number): void {
     const { nodes, coordinator, anyCoordinator } = this.#options;
+    if (this.#open.has(asked.transaction)) this.#committing.add(asked.transaction);
     const own = ballotOwner(asked.transaction, nodes) - 1;
     const node = ((anyCoordinator ? own + tries : own) % nodes) + 1;
     this.context.send(addressOf(coordinator, node), { kind: "Commit", ...asked });

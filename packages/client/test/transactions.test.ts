@@ -65,6 +65,16 @@ const firstIsSilent =
   (message, times) =>
     message.kind === kind && times === 1 ? undefined : obeys(message, times);
 
+test("a write after the request to commit is refused, because the commit would not include it", async () => {
+  const { client, asked } = transactionsOf(obeys);
+  using _ = client;
+  const transaction = await answerTo(client.begin());
+  await answerTo(client.put(transaction, "a", "1"));
+  const committing = client.commit(transaction);
+  expect(await failureOf(client.put(transaction, "b", "2"))).toBeInstanceOf(CommandRefused);
+  expect([await answerTo(committing), asked.filter((each) => each.startsWith("Put")).length]).toEqual([true, 1]);
+});
+
 test("a value may be bytes, and an invalid text does not end the transaction", async () => {
   const { client } = transactionsOf(obeys);
   using _ = client;
