@@ -7,11 +7,16 @@ import { messageOf } from "@synod/replica/internal";
 /** The message of an error thrown before the first change; undefined when the command changes something or succeeds. */
 export function thrownUnchanged<State>(state: State, act: (state: State) => unknown): string | undefined {
   const view = new View();
+  // It fails on any view. A command that catches this error would take another path than it does with the state.
+  const clone: unknown = Reflect.get(globalThis, "structuredClone");
+  Reflect.set(globalThis, "structuredClone", view.change);
   try {
     act(view.of(state));
     return undefined;
   } catch (failure) {
     return view.wouldChange ? undefined : messageOf(failure);
+  } finally {
+    Reflect.set(globalThis, "structuredClone", clone);
   }
 }
 
@@ -30,6 +35,8 @@ class View {
   /** A read-only view of a value and everything in it. */
   of<Value>(value: Value): Value {
     if (typeof value !== "object" || value === null || this.#originals.has(value)) return value;
+    // A proxy cannot behave like these, so what the command does with them is unknown.
+    if (ArrayBuffer.isView(value) || !Object.isExtensible(value)) this.change();
     const view: object = this.#views.get(value) ?? new Proxy<object>(value, this.#handler);
     this.#views.set(value, view);
     this.#originals.set(view, value);
@@ -37,7 +44,7 @@ class View {
     return view as Value;
   }
 
-  readonly #change = (): never => {
+  readonly change = (): never => {
     this.wouldChange = true;
     throw atChange;
   };
@@ -50,17 +57,17 @@ class View {
       const found: unknown = Reflect.get(target, key, target);
       if (typeof found !== "function" || key === "constructor") return found;
       if (isCollection) return this.#methodOf(target, key);
-      return String(key).startsWith("set") ? this.#change : found.bind(target);
+      return String(key).startsWith("set") ? this.change : found.bind(target);
     },
     getOwnPropertyDescriptor: (target, key) => {
       const descriptor = Reflect.getOwnPropertyDescriptor(target, key);
       return descriptor && "value" in descriptor ? { ...descriptor, value: this.of(descriptor.value) } : descriptor;
     },
-    set: this.#change,
-    defineProperty: this.#change,
-    deleteProperty: this.#change,
-    setPrototypeOf: this.#change,
-    preventExtensions: this.#change,
+    set: this.change,
+    defineProperty: this.change,
+    deleteProperty: this.change,
+    setPrototypeOf: this.change,
+    preventExtensions: this.change,
   };
 
   /** Returns methods that only read a collection. Every other use counts as a change. */
@@ -85,7 +92,7 @@ class View {
       case Symbol.iterator:
         return target instanceof Map ? entries : () => this.#partsOf(target, 1);
       default:
-        return this.#change;
+        return this.change;
     }
   }
 

@@ -93,6 +93,31 @@ test("a command that throws after its first change changes nothing", () => {
   expect(outcome(machine, { id: "2", buyer: "bob", items: ["hat", "cup"] })).toBe(2);
 });
 
+test.for<[string, (state: { nested: object }) => unknown]>([
+  ["a copy of the state", (state) => structuredClone(state)],
+  ["a frozen object", (state) => Object.values(state.nested)],
+])("a command changes nothing if it reads %s, and gives all its errors one message", ([, read]) => {
+  const machine = jsonMachine<{ count: number; nested: object }, number | null>({
+    name: "wrapped/1",
+    initial: () => ({ count: 0, nested: { inner: {} } }),
+    apply(state, command) {
+      if (command === null) return void Object.freeze(state.nested);
+      try {
+        read(state);
+        state.count += 1;
+        throw new Error("too late");
+      } catch (cause) {
+        throw new Error("failed", { cause });
+      }
+    },
+  });
+  const before = stateOf(machine);
+  for (let time = 0; time < 3; time++) {
+    applied(machine, null);
+    expect([outcome(machine, 1), stateOf(machine)]).toEqual(["failed", before]);
+  }
+});
+
 test("replicas stay equal, whenever they started and whatever was refused", () => {
   const order = fc.record({
     id: fc.constantFrom("1", "2", "3", "4", "5", "6", "7"),
