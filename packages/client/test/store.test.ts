@@ -8,7 +8,7 @@ import { newKeyValueMachine } from "@synod/machines";
 import { expect, test } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
-import { commandsOf, revisionVerbs, runLine, showText } from "../src/prompt/index.ts";
+import { commandsOf, revisionVerbs, runLine, showText, storeVerbs } from "../src/prompt/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -117,6 +117,9 @@ test("the prompt shows records, and takes transactions as JSON", async () => {
     "revoke 5",
     "transact {",
     'transact {"compares":[]}',
+    "transact null",
+    'transact {"success":[null]}',
+    String.raw`transact {"success":[{"kind":"put","key":"\ud800","value":"1"}]}`,
   ]) {
     const reply = await runLine(commands, line);
     replies.push(reply && String(showText(reply)).slice(0, 66));
@@ -133,5 +136,18 @@ test("the prompt shows records, and takes transactions as JSON", async () => {
     "(error) the lease does not exist: it has expired, was revoked, or ",
     '(error) expected a transaction in JSON, such as {"compare":[{"key"',
     "(error) expected compare, success and failure with a list each, go",
+    '(error) expected a transaction in JSON, such as {"compare":[{"key"',
+    "(error) success: expected an object for each entry",
+    expect.stringMatching(/^\(error\) key/),
+  ]);
+});
+
+test("the prompt shows a binary key in one line, and offers no next command that cannot be typed", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await Promise.all([Uint8Array.of(0x61, 0xff, 0x0a, 0x62), "b"].map((key) => client.put(key, "")));
+  const reply = await runLine(commandsOf(storeVerbs, client), 'keys "" 1');
+  expect(reply && String(showText(reply)).split("\n")).toEqual([
+    String.raw`a\xff\x0ab`,
+    expect.stringContaining("(1 key, and more; the last one cannot be typed"),
   ]);
 });

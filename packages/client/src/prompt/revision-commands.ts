@@ -91,9 +91,6 @@ function reportOf(record: KeyRecord): Report {
   return { text, data: record };
 }
 
-/** The fields that contain bytes in the JSON of a transaction. */
-const byteFields = new Set(["key", "end", "value"]);
-
 function transactionOf(json: string): Transaction {
   const given = parsed(json);
   const lists = { compare: [], success: [], failure: [], ...given };
@@ -101,20 +98,23 @@ function transactionOf(json: string): Transaction {
     if (!(name in { compare: 1, success: 1, failure: 1 }) || !Array.isArray(list)) {
       throw new ShellError(`expected compare, success and failure with a list each, got ${name}`);
     }
+    if (!list.every(isRecord)) throw new ShellError(`${name}: expected an object for each entry`);
   }
   // The client reports faults inside them when it encodes them.
   return lists as { compare: Comparison[]; success: Operation[]; failure: Operation[] };
 }
 
+function isRecord(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
 function parsed(json: string): object {
   try {
-    return Object(
-      JSON.parse(json, function (this: { target?: string }, name, value: unknown) {
-        const isBytes = byteFields.has(name) || (name === "operand" && this.target === "value");
-        if (name === "lease" && typeof value === "string") return parseLease(value);
-        return isBytes && typeof value === "string" ? new TextEncoder().encode(value) : value;
-      }) as unknown,
-    ) as object;
+    const given: unknown = JSON.parse(json, (name, value: unknown) =>
+      name === "lease" && typeof value === "string" ? parseLease(value) : value,
+    );
+    if (isRecord(given)) return given;
+    throw new SyntaxError("it is not an object");
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     const example =

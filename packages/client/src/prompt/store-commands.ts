@@ -121,8 +121,12 @@ function listingOf(prefix: string, limit: string, { keys, next }: KeyPage<Uint8A
 }
 
 function endOf(verb: string, prefix: string, limit: string, count: number, next: Uint8Array | undefined): string {
-  const more = next && `, more with: ${verb} ${quoteWord(prefix)} ${limit} ${showKey(next)}`;
-  return `(${count === 1 ? "1 key" : `${count} keys`}${more ?? ""})`;
+  const keys = count === 1 ? "1 key" : `${count} keys`;
+  if (next === undefined) return `(${keys})`;
+  const after = exactText(next);
+  if (after === undefined || visible(after) !== after)
+    return `(${keys}, and more; the last one cannot be typed, so choose another number or a longer prefix)`;
+  return `(${keys}, more with: ${verb} ${quoteWord(prefix)} ${limit} ${quoteWord(after)})`;
 }
 
 function nextOf(next: Uint8Array | undefined): ReturnType<typeof textOrBase64> | null {
@@ -132,5 +136,5 @@ function nextOf(next: Uint8Array | undefined): ReturnType<typeof textOrBase64> |
 /** A key in a form that can be typed, if there is one. */
 export function showKey(key: Uint8Array): string {
   const text = exactText(key);
-  return text === undefined ? visibleBytes(key) : visible(quoteWord(text));
+  return visible(text === undefined ? visibleBytes(key) : quoteWord(text));
 }
