@@ -49,6 +49,10 @@ test("instances of a service form a cluster with joinCluster, and one returns wi
       settings: { observe: "127.0.0.1:0" },
       onNotice: (notice) => notices.push(notice),
     });
+  const early = new AbortController();
+  const cancelled = start(0, undefined, early.signal);
+  early.abort(new Error("not wanted"));
+  await expect(cancelled).rejects.toThrow("not wanted");
   const [first, second, third] = await Promise.all([start(0), start(1), start(2)]);
   await using _first = first;
   await using _second = second;

@@ -53,6 +53,7 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   const stop = (): void => void peer.close();
   signal?.addEventListener("abort", stop);
   try {
+    signal?.throwIfAborted();
     const cluster = await connect({ ...(await peer.connection()), deadlineMs: 30_000 });
     const closeClients = cluster.close.bind(cluster);
     return Object.assign(cluster, { close: () => closeClients().then(() => peer.close()) });
