@@ -105,6 +105,10 @@ export class Supervisor {
         (opened) => Effect.promise(() => opened.close()),
       ));
     const supervisor = new Supervisor(settings, yield* Effect.scope, signers);
+    // This runs after the threads have ended.
+    yield* Effect.addFinalizer(() =>
+      Effect.sync(() => supervisor.#children.forEach((child) => (child.running = undefined))),
+    );
     const failures = yield* eachWithLock([...supervisor.#children], (child) => supervisor.#begin(child));
     if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);

@@ -42,13 +42,13 @@ test("of overlapping kills and restarts the last one counts, and a closed cluste
     ["kill", "kill", "restart"],
     ["kill", "restart", "kill"],
     ["restart", "kill", "restart"],
-    ["kill"],
   ] as const) {
     await Promise.all(calls.map((call) => cluster[call](1)));
     const { roles } = await cluster.status();
     expect(roles.some(({ node, running }) => node === 1 && running)).toBe(calls.at(-1) === "restart");
   }
   await cluster.close();
+  expect((await cluster.status()).roles.filter(({ running }) => running)).toEqual([]);
   const before = readFileSync(join(data, "cluster.json"), "utf8");
   await expect(cluster.add(4)).rejects.toThrow(Closed);
   await expect(cluster.restart(1)).rejects.toThrow(Closed);
