@@ -72,7 +72,7 @@ function readObject(text: string, line: number): ReadonlyMap<string, unknown> {
   throw new HistoryError(line, "line", "a JSON object", json);
 }
 
-const eventTypes: readonly HistoryEvent["type"][] = ["invoke", "ok", "refused", "fail", "info"];
+export const eventTypes: readonly HistoryEvent["type"][] = ["invoke", "ok", "refused", "fail", "info"];
 
 function typeOf(type: unknown): HistoryEvent["type"] | undefined {
   return eventTypes.find((each) => each === type);

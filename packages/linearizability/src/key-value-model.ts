@@ -12,7 +12,7 @@ export type Stored = string | number | undefined;
  * The operations, with their request and answer in a history:
  * - `get` of null answers the string or null.
  * - `put` of a string answers "ok".
- * - `append` of a string answers the new length.
+ * - `append` of a string answers the new length, in UTF-16 units as `length` counts them.
  * - `delete` of null answers the number of deleted values, 0 or 1.
  * - `cas` of [expected string or null, new string] answers 1 if it stored the new string, and otherwise 0.
  */

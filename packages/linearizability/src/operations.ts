@@ -1,5 +1,5 @@
 /** The operations of a history. Each combines the event at its beginning with the event at its end. */
-import { HistoryError } from "./history-lines.ts";
+import { eventTypes, HistoryError } from "./history-lines.ts";
 import type { HistoryEvent } from "./history.ts";
 import { refused, type Answered, type Asked } from "./model.ts";
 
@@ -62,7 +62,7 @@ function pairsOf(events: readonly HistoryEvent[]): ReadonlyMap<number, number> {
   const pairs = new Map<number, number>();
   const under = new Map<number, number>();
   const unsure = new Set<number>();
-  let latest = 0;
+  let latest = -Infinity;
   for (const [place, event] of events.entries()) {
     const { process, type, f, key, time } = event;
     const refuse = (field: string, expected: string, found: unknown): never => {
@@ -70,6 +70,7 @@ function pairsOf(events: readonly HistoryEvent[]): ReadonlyMap<number, number> {
     };
     if (!(time >= latest)) refuse("time", `${latest} or later, as events are in the order of time`, time);
     latest = time;
+    if (!eventTypes.includes(type)) refuse("type", eventTypes.join(", "), type);
     const begin = under.get(process);
     if (type === "invoke") {
       if (begin !== undefined) refuse("process", `one that is free: line ${begin + 1} has not ended`, process);

@@ -89,3 +89,16 @@ function refusalOf(act: () => unknown): HistoryError {
   }
   throw new Error("nothing was refused");
 }
+
+test("events in memory may begin before time 0, and need a known type", () => {
+  const read = { process: 1, f: "get", key: "a", value: null };
+  const historyOf = (type: string) =>
+    JSON.parse(
+      JSON.stringify([
+        { ...read, type: "invoke", time: -2 },
+        { ...read, type, time: -1 },
+      ]),
+    );
+  expect(checkHistory(historyOf("ok"), keyValueModel)).toMatchObject({ outcome: "linearizable" });
+  expect(refusalOf(() => checkHistory(historyOf("OK"), keyValueModel))).toMatchObject({ line: 2, field: "type" });
+});
