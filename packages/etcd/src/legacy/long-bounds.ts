@@ -31,7 +31,7 @@ export function withLongBounds(store: EtcdStore, internals: Pick<StoreInternals,
         store.transact(is ? shortenedTransaction(transaction) : transaction, options),
       );
     },
-    changes: (options) => (isCurrent || !isLong(options) ? store.changes(options) : widenedChanges(store, options)),
+    changes: (options) => (isLong(options) ? widenedChanges(store, options) : store.changes(options)),
     compact: (...given) => store.compact(...given),
     grantLease: (...given) => store.grantLease(...given),
     revokeLease: (...given) => store.revokeLease(...given),
@@ -41,7 +41,10 @@ export function withLongBounds(store: EtcdStore, internals: Pick<StoreInternals,
   };
 }
 
-/** The store may switch while a watch runs, and long keys exist then. So this watches a wider range, and filters it. */
+/**
+ * Watches a wider range, and filters it. An earlier store may switch while a watch runs, and long keys exist then. A current one needs
+ * this, too: all watches of a node share one range, whose bounds must fit into a query.
+ */
 function widenedChanges(
   store: EtcdStore,
   options: Parameters<EtcdStore["changes"]>[0],

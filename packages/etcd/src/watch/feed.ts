@@ -80,8 +80,8 @@ export class Feed {
   async #run(): Promise<void> {
     const { signal } = this.#closing;
     for (let range = this.#findRange(); range !== undefined && !signal.aborted; range = this.#findRange()) {
-      const subscription = this.#subscribe(range);
       try {
+        const subscription = this.#subscribe(range);
         for await (const changes of subscription.changes) {
           // After the end, changes may be missing that a new watch needs. The next subscription reports them again.
           if (subscription.ending.signal.aborted) break;
