@@ -156,41 +156,6 @@ export function roleOf({ roles }: Accounts, name: string): readonly Grant[] {
   return grants;
 }
 
-/** Whether the roles of a user together allow access to the whole range. */
-export function mayUse(
-  accounts: Accounts,
-  { roles }: User,
-  type: "READ" | "WRITE",
-  key: Uint8Array,
-  end: Uint8Array = new Uint8Array(),
-): boolean {
-  if (roles.includes(root)) return true;
-  const ranges = roles
-    .flatMap((role) => accounts.roles[role] ?? [])
-    .filter((grant) => grant.type === type || grant.type === "READWRITE")
-    .map((grant) => rangeOf(bytesOf(grant.key), bytesOf(grant.end)))
-    .sort((one, other) => Buffer.compare(one.start, other.start));
-  const wanted = rangeOf(key, end);
-  /**
-   * Everything from the beginning of the wanted range up to this key is allowed; undefined when there is no upper
-   * limit.
-   */
-  let covered: Uint8Array | undefined = wanted.start;
-  for (const { start, behind } of ranges) {
-    if (covered === undefined || Buffer.compare(start, covered) > 0) break;
-    if (behind === undefined || Buffer.compare(behind, covered) > 0) covered = behind;
-  }
-  if (covered === undefined) return true;
-  return wanted.behind !== undefined && Buffer.compare(covered, wanted.behind) >= 0;
-}
-
-/** The first key of a range, and the first key behind it; undefined when there is none behind it. */
-function rangeOf(start: Uint8Array, end: Uint8Array): { start: Uint8Array; behind: Uint8Array | undefined } {
-  if (isOpen(end)) return { start, behind: undefined };
-  // A range without keys needs the permission for its first key, like a single key.
-  return { start, behind: Buffer.compare(start, end) < 0 ? end : Buffer.concat([start, Uint8Array.of(0)]) };
-}
-
 function next(accounts: Accounts, changed: Partial<Accounts>): Accounts {
   return { ...accounts, ...changed, revision: accounts.revision + 1 };
 }

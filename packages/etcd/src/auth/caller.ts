@@ -1,7 +1,8 @@
 /** What one caller may do. Both its certificate and its user must allow a call. */
 import { etcdError } from "../errors.ts";
 import type { KeyRange, Operation, Transaction } from "../store.ts";
-import { findUser, mayUse, root, type Accounts, type User } from "./accounts.ts";
+import { findUser, root, type Accounts, type User } from "./accounts.ts";
+import { mayUse } from "./granted-ranges.ts";
 
 /** The permission in a client's certificate. */
 export type Permission = "read" | "write" | "administer";

@@ -1,0 +1,72 @@
+/** The keys that the roles of a user allow. A single call may check thousands of keys, so the ranges are sorted only once. */
+import { isOpen } from "../ranges.ts";
+import { root, type Accounts, type User } from "./accounts.ts";
+
+type Use = "READ" | "WRITE";
+
+/** The first key of a range, and the first key behind it; undefined when there is none behind it. */
+interface Bounds {
+  readonly start: Uint8Array;
+  readonly behind: Uint8Array | undefined;
+}
+
+/** Accounts never change: each change makes new ones. */
+const granted = new WeakMap<Accounts, Map<User, Record<Use, readonly Bounds[]>>>();
+
+/** Whether the roles of a user together allow access to the whole range. */
+export function mayUse(
+  accounts: Accounts,
+  user: User,
+  use: Use,
+  key: Uint8Array,
+  end: Uint8Array = new Uint8Array(),
+): boolean {
+  if (user.roles.includes(root)) return true;
+  const range = lastFrom(rangesOf(accounts, user)[use], key);
+  return range !== undefined && reaches(range, boundsOf(key, end).behind);
+}
+
+function rangesOf(accounts: Accounts, user: User): Record<Use, readonly Bounds[]> {
+  const byUser = granted.get(accounts) ?? new Map<User, Record<Use, readonly Bounds[]>>();
+  const ranges = byUser.get(user) ?? { READ: merged(accounts, user, "READ"), WRITE: merged(accounts, user, "WRITE") };
+  granted.set(accounts, byUser.set(user, ranges));
+  return ranges;
+}
+
+/** The granted ranges in order, with a gap between each two. */
+function merged(accounts: Accounts, { roles }: User, use: Use): readonly Bounds[] {
+  const sorted = roles
+    .flatMap((role) => accounts.roles[role] ?? [])
+    .filter(({ type }) => type === use || type === "READWRITE")
+    .map(({ key, end }) => boundsOf(Buffer.from(key, "base64"), Buffer.from(end, "base64")))
+    .sort((one, other) => Buffer.compare(one.start, other.start));
+  const ranges: Bounds[] = [];
+  for (const range of sorted) {
+    const last = ranges.at(-1);
+    if (last === undefined || !reaches(last, range.start)) ranges.push(range);
+    else if (!reaches(last, range.behind)) ranges[ranges.length - 1] = { start: last.start, behind: range.behind };
+  }
+  return ranges;
+}
+
+/** The last range that begins at the key or before it, by binary search. */
+function lastFrom(ranges: readonly Bounds[], key: Uint8Array): Bounds | undefined {
+  let [low, high] = [0, ranges.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (Buffer.compare(ranges[middle]?.start ?? key, key) <= 0) low = middle + 1;
+    else high = middle;
+  }
+  return ranges[low - 1];
+}
+
+/** Whether the range continues at least up to this bound. */
+function reaches({ behind }: Bounds, bound: Bounds["behind"]): boolean {
+  return behind === undefined || (bound !== undefined && Buffer.compare(behind, bound) >= 0);
+}
+
+function boundsOf(start: Uint8Array, end: Uint8Array): Bounds {
+  if (isOpen(end)) return { start, behind: undefined };
+  // A range without keys needs the permission for its first key, like a single key.
+  return { start, behind: Buffer.compare(start, end) < 0 ? end : Buffer.concat([start, Uint8Array.of(0)]) };
+}
