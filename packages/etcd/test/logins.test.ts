@@ -28,6 +28,23 @@ beforeAll(async () => {
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
+test("a user that is deleted while it waits for a lock does not get it", async () => {
+  const name = base64("guarded");
+  await asRoot("auth/role/add", { name: "locker" });
+  await asRoot("auth/role/grant", {
+    name: "locker",
+    perm: { permType: "READWRITE", key: name, range_end: base64("h") },
+  });
+  const user = await newUser("waiter");
+  await asRoot("auth/user/grant", { user: user.name, role: "locker" });
+  const holder = await asRoot("lock/lock", { name });
+  const waiting = post(server, "lock/lock", { name }, await login(server, user));
+  await expect.poll(() => server.store.count("guarded/"), { interval: 5 }).toBe(2);
+  await asRoot("auth/user/delete", { name: user.name });
+  await asRoot("lock/unlock", { key: holder["key"] });
+  expect([(await waiting).error, await server.store.count("guarded/")]).toEqual([invalidToken, 0]);
+});
+
 const key = base64("a");
 const member = { ID: 1, peerURLs: ["http://127.0.0.1:1"] };
 

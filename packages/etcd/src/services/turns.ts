@@ -45,7 +45,8 @@ export async function takeTurn(
       await asked(queue.write(entry, value, options));
     }
     await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal: call.signal }));
-    const { exists, revision } = await asked(queue.confirm(entry, options));
+    // The user may have lost its permission while it waited.
+    const { exists, revision } = await asked(queueOf(await backing.storeFor(call), name).confirm(entry, options));
     return exists ? { ...entry, lease, revision } : undefined;
   } catch (failure) {
     await queue.leave(entry).catch(leaveToLease);
