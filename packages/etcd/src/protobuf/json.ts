@@ -94,9 +94,13 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
     case "string":
       if (typeof value !== "string") throw wrong("a string");
       return value;
-    case "bytes":
-      if (typeof value !== "string" || !/^[\w+/-]*={0,2}$/.test(value)) throw wrong("bytes in base64");
-      return Buffer.from(value, "base64");
+    case "bytes": {
+      // The program base64 breaks long lines. A single last digit has too few bits for a byte, and would be dropped.
+      const digits =
+        typeof value === "string" ? /^([\w+/-]*)={0,2}$/.exec(value.replace(/[\r\n]/g, ""))?.[1] : undefined;
+      if (digits === undefined || digits.length % 4 === 1) throw wrong("bytes in base64");
+      return Buffer.from(digits, "base64");
+    }
     case "bool":
       if (typeof value !== "boolean") throw wrong("true or false");
       return value;
@@ -108,12 +112,13 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
     case "exactInt64":
     case "uint32":
     case "id": {
-      const text = typeof value === "string" || typeof value === "number" ? String(value) : "";
+      const text =
+        typeof value === "string" || typeof value === "number" || typeof value === "bigint" ? String(value) : "";
       if (!/^-?\d{1,20}$/.test(text)) throw wrong("a whole number");
       const number = BigInt(text);
       const fitted = field.isUnsigned ? BigInt.asUintN(64, number) : BigInt.asIntN(64, number);
-      // JSON.parse rounds MaxInt64 up by one, unless it is in quotes.
-      if (field.kind === "int64" && typeof value === "number") return clamped(value);
+      // A client in JavaScript rounds MaxInt64 up, unless it is in quotes.
+      if (field.kind === "int64" && typeof value !== "string") return clamped(Number(value));
       if (fitted !== number) throw wrong("a whole number of 64 bits");
       if (field.kind === "id") return BigInt.asUintN(64, number);
       return field.kind === "exactInt64" ? exact(number) : clamped(Number(number));
@@ -124,6 +129,6 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
 function shown(value: unknown): string {
   // Their content may be nested too deeply for JSON.stringify.
   if (typeof value === "object" && value !== null) return Array.isArray(value) ? "a list" : "an object";
-  const text = JSON.stringify(value) ?? String(value);
+  const text = typeof value === "string" ? JSON.stringify(value) : String(value);
   return text.length > 60 ? `${text.slice(0, 60)}...` : text;
 }

@@ -166,11 +166,17 @@ function hasTooManyValues(document: string): boolean {
 function parsed(document: string): unknown {
   if (hasTooManyValues(document)) throw etcdError("requestTooLarge");
   try {
-    return JSON.parse(document);
+    return JSON.parse(document, /\d{16}/.test(document) ? exactNumber : undefined);
   } catch (failure) {
-    if (!(failure instanceof SyntaxError)) throw failure;
+    // With a reviver, deep nesting overflows the stack.
+    if (!(failure instanceof SyntaxError || failure instanceof RangeError)) throw failure;
     throw new GrpcError(codes.invalidArgument, failure.message);
   }
+}
+
+/** Ids have 64 bits, which a number would round. */
+function exactNumber(_name: string, value: unknown, { source = "" }: { readonly source?: string } = {}): unknown {
+  return /^-?\d{16,20}$/.test(source) ? BigInt(source) : value;
 }
 
 const [backslash, quote, openingBrace, closingBrace] = Buffer.from('\\"{}');

@@ -15,10 +15,15 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
     begin: (status, type) => void response.writeHead(status, { "content-type": type }),
     write: (text) =>
       response.destroyed || response.writableEnded || response.write(text) ? undefined : roomIn(response),
-    end: () => void response.end(),
+    end() {
+      // The next request of the connection comes only after the rest of a refused body.
+      request.resume();
+      response.end();
+    },
   };
   const { method = "GET", url = "/" } = request;
-  void gateway.serve({ method, path: url, body: request, call: new RequestCall(request, response) }, answer);
+  const body = request.iterator({ destroyOnReturn: false });
+  void gateway.serve({ method, path: url, body, call: new RequestCall(request, response) }, answer);
 }
 
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {

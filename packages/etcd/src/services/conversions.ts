@@ -1,6 +1,6 @@
 /** Converts between the messages of etcd and the calls of the store. */
 import type { RangeQuery } from "@synod/client";
-import { etcdError } from "../errors.ts";
+import { codes, etcdError, GrpcError } from "../errors.ts";
 import { stepCount } from "../in-steps.ts";
 import type { Compare, KeyValue, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../messages/kv.ts";
 import type { Draft, List, Message } from "../protobuf/message.ts";
@@ -91,6 +91,8 @@ export function transactionOf({ compare, success, failure }: TxnRequest, room = 
 
 function operationOf(operation: RequestOp, room: number): Operation {
   const { request_range, request_put, request_delete_range, request_txn } = operation;
+  if (+!!request_range + +!!request_put + +!!request_delete_range + +!!request_txn > 1)
+    throw new GrpcError(codes.invalidArgument, "an operation of a transaction has several requests: expected one");
   if (request_range !== undefined) return { kind: "range", ...rangeOf(request_range) };
   if (request_put !== undefined) return putOf(request_put);
   if (request_delete_range !== undefined) return deleteOf(request_delete_range);
