@@ -74,6 +74,10 @@ test(
     expect((await backup("restore", "--output", keyFile)).stderr).toContain(`${keyFile} exists, and is not a backup`);
     for (const data of [world.dir, join(world.dir, "node1")])
       expect((await backup("restore", "--data", data)).stderr).toContain(`${data} does not belong to a peer`);
+    const peer = newFolder();
+    await backup("restore", "--data", peer);
+    // A restore is meant to go back, so it also replaces old peers that still run.
+    expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
 
     const lost = filesOf(`log/*/*-r${before + 3}-*.log`)[0] ?? expect.unreachable();
     const expectOffer = async (what: string): Promise<void> => {

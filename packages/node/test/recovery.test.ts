@@ -138,7 +138,9 @@ test("survivors from before an earlier recovery lack the writes since then", asy
   expect(generation).toBeGreaterThan(latestGeneration);
   const again = await Effect.runPromise(planRecovery(target, { from: folders.flatMap(({ kept }) => kept ?? []) }));
   expect(again.findings).toMatchObject({ isComplete: false, isOutdated: true });
-  expect((await plan(...nodes)).findings).toMatchObject({ isComplete: false, isOutdated: false, lostNodes: [1, 2] });
+  const next = await plan(...nodes);
+  expect(next.findings).toMatchObject({ isComplete: false, isOutdated: false, lostNodes: [1, 2] });
+  expect(next.latestGeneration).toBe(generation);
 });
 
 test("a survivor without the beginning of the state is refused", async () => {

@@ -145,7 +145,7 @@ function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target |
 function writeFolders(file: string, target: Target, latestGeneration: number) {
   return showing((onProgress) =>
     readBackup(file).pipe(
-      Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, onProgress })),
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, isRollback: true, onProgress })),
       Effect.scoped,
       Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
     ),

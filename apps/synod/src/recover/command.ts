@@ -41,7 +41,7 @@ export const recoverCommand = Command.make(
   { from, isDryRun, json, ...targetFlags },
   Effect.fnUntraced(function* (flags) {
     const tell = (lines: readonly string[]) => (flags.json ? Effect.void : print(lines.join("\n")));
-    const { findings, backup, target, former } = yield* showing((onProgress) =>
+    const { findings, backup, target, former, latestGeneration } = yield* showing((onProgress) =>
       Effect.flatMap(targetOf(flags), (named) =>
         planRecovery(named, { from: flags.from, dropsRemoved: Option.isSome(flags.dir), onProgress }),
       ),
@@ -49,7 +49,7 @@ export const recoverCommand = Command.make(
     yield* tell([...showFindings(findings), ...showPlan(target)]);
     const made = flags.isDryRun
       ? undefined
-      : yield* showing((onProgress) => writeNewCluster(backup, target, { former, onProgress }));
+      : yield* showing((onProgress) => writeNewCluster(backup, target, { former, latestGeneration, onProgress }));
     yield* tell(made ? [...showKept(made), showNext(target)] : ["nothing was written, because of --dry-run"]);
     if (flags.json) yield* print(JSON.stringify({ ...findings, ...made }));
   }),

@@ -15,7 +15,7 @@ import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
-import { isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
+import { isListOf, isText, lineageOf, readJson, recordOf, replaceableOf, type Replaceable } from "./peer-state.ts";
 
 /** Generations are microseconds, so these are all below that of the next recovery. */
 const generationsOfCopies = 100_000;
@@ -28,6 +28,8 @@ export interface KeptRecord extends PeerRecord {
   readonly member?: number | undefined;
   /** The addresses of the announced members, when it last read them from the log. */
   readonly memberAddresses?: readonly string[] | undefined;
+  /** Set from a recovery until the first start. */
+  readonly replaceable?: Replaceable | undefined;
 }
 
 export class PeerFolder {
@@ -48,8 +50,9 @@ export class PeerFolder {
     const record = recordOf(found);
     const member = Number.isSafeInteger(found.member) ? Number(found.member) : undefined;
     const memberAddresses = isListOf(found.memberAddresses, isText) ? found.memberAddresses : undefined;
+    const replaceable = replaceableOf(found.replaceable);
     this.record = record
-      ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses }
+      ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses, replaceable }
       : { token: randomUUID() };
     // Without its record, a peer must not take its data for none.
     if (record === undefined) this.keep({ hasOldData: this.#nodeFolders.length > 0 || isThere(join(path, "former")) });
@@ -73,6 +76,16 @@ export class PeerFolder {
     }
   }
 
+  /** The founder, if the folder was recovered and has not begun its cluster. */
+  get pendingFounder(): Founder | undefined {
+    return this.record.founders?.find(({ name }) => name === "");
+  }
+
+  /** The addresses at which the node of a recovered folder stops old nodes. @throws StorageError */
+  get formerAddresses(): readonly string[] {
+    return readGeneration(this.folderOf(1))?.former ?? [];
+  }
+
   /**
    * Completes a recovered folder before its first start. The folder may have been copied to other peers, which would write different
    * logs to the same backup, so each copy gets a generation of its own.
@@ -83,9 +96,9 @@ export class PeerFolder {
   beginRecovered(founder: Founder, name: string, addresses: readonly string[]): void {
     const { cluster, generation: first } = lineageOf([founder]);
     const [folder, generation] = [this.folderOf(1), first + randomInt(generationsOfCopies)];
-    const former = formerAddresses([...(readGeneration(folder)?.former ?? []), ...addresses]);
+    const former = formerAddresses([...this.formerAddresses, ...addresses]);
     if (isThere(folder)) writeGeneration(folder, { generation, former });
-    this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }] });
+    this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }], replaceable: undefined });
   }
 
   /** Leaves the cluster, and keeps its data for good. Returns where that is. */
@@ -131,10 +144,17 @@ export class PeerFolder {
  * Writes the record of a peer that is the only founder of a recovered cluster. The founder gets its name at the first start,
  * because the peer may have to find itself in its list first.
  */
-export function writeRecoveredPeer(data: string, into: string, recovered: Founder["recovered"]): void {
-  const { name, address } = Object(readJson(readIfThere(join(data, "peer.json"))));
+export function writeRecoveredPeer(
+  data: string,
+  into: string,
+  recovered: Founder["recovered"],
+  known: Replaceable,
+): void {
+  const { name, address, replaceable: earlier } = Object(readJson(readIfThere(join(data, "peer.json"))));
   const token = randomUUID();
-  writeRecord(into, { token, founders: [{ name: "", token, recovered }], node: 1, name, address });
+  // A repeated command also knows the generation that the first one wrote. That has never run, so it does not count.
+  const replaceable = { ...known, generation: replaceableOf(earlier)?.generation ?? known.generation };
+  writeRecord(into, { token, founders: [{ name: "", token, recovered }], node: 1, name, address, replaceable });
 }
 
 function writeRecord(folder: string, record: KeptRecord): void {

@@ -71,6 +71,33 @@ export function replaces(founders: readonly Founder[], others: readonly Founder[
   return (founders[0]?.name ?? "") > (others[0]?.name ?? "");
 }
 
+/** What a recovered folder may replace at its first start. The command that wrote it could not see what happens until then. */
+export interface Replaceable {
+  /** The latest generation that the command knew. */
+  readonly generation: number;
+  /** Whether the operator gives up the writes of a cluster that works, as with a restore. */
+  readonly evenIfWorking: boolean;
+}
+
+export function replaceableOf(said: unknown): Replaceable | undefined {
+  const { generation, evenIfWorking } = Object(said);
+  return isCount(generation) ? { generation, evenIfWorking: evenIfWorking === true } : undefined;
+}
+
+/**
+ * Whether a recovered folder that has not begun must give way to the cluster of another peer. Its generation is only the time of the
+ * command, so it may be later than that of a cluster with newer writes.
+ *
+ * @param replaceable undefined if an earlier release wrote the folder
+ */
+export function givesWay(founder: Founder, replaceable: Replaceable | undefined, other: PeerState): boolean {
+  const { founders = [], view } = other;
+  const { cluster, generation } = lineageOf(founders);
+  if (cluster !== lineageOf([founder]).cluster || founders[0]?.name === "") return false;
+  const isWorking = view !== undefined && view.lacksLeader !== true;
+  return generation > (replaceable?.generation ?? Infinity) || (isWorking && replaceable?.evenIfWorking !== true);
+}
+
 /** Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster. */
 export function clusterOf(founders: readonly Founder[]): string {
   const hex = createHash("sha256")

@@ -4,7 +4,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
-import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
@@ -20,7 +20,7 @@ import { PeerFolder } from "./peer-folder.ts";
 import { PeerHost } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
+import { clusterOf, givesWay, replaces, type PeerAnswer } from "./peer-state.ts";
 import { askAll, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
@@ -223,20 +223,37 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * The founder of a recovered cluster begins it, unless a peer with a copy of its folder has done so. Any other peer leaves the old
+   * The founder of a recovered cluster begins it, unless it finds a cluster that may have newer writes. Any other peer leaves the old
    * cluster, and then joins the new one.
    */
   async #followRecovery(answers: readonly PeerAnswer[], name: string, places: readonly Place[]): Promise<void> {
-    const { founders } = this.#folder.record;
+    const [{ founders }, { pendingFounder }] = [this.#folder.record, this.#folder];
     if (founders === undefined) return;
-    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced) {
-      if (founders[0]?.name === "") this.#folder.beginRecovered(founders[0], name, places.map(showPlace));
-      return;
-    }
+    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced)
+      return pendingFounder && this.#beginOrGiveWay(pendingFounder, answers, name, places.map(showPlace));
     await this.#host.listen();
     this.#announcements?.lose();
     this.#tell(
       `the cluster was recovered without this peer, which now joins it anew; its old data stays in ${this.#folder.setAside()}, and may have writes that the new cluster lacks`,
+      "members",
+    );
+  }
+
+  async #beginOrGiveWay(
+    founder: Founder,
+    answers: readonly PeerAnswer[],
+    name: string,
+    addresses: readonly string[],
+  ): Promise<void> {
+    // Its node would also stop a cluster at the addresses that the list lacks.
+    const unlisted = this.#folder.formerAddresses.filter((each) => !addresses.includes(each));
+    const asked = await this.#ask(unlisted.flatMap((each) => readPlace(each) ?? []));
+    const all = [...answers, ...asked.flatMap(({ answer }) => (typeof answer === "string" ? [] : [answer]))];
+    const other = all.find((each) => givesWay(founder, this.#folder.record.replaceable, each));
+    if (other === undefined) return this.#folder.beginRecovered(founder, name, addresses);
+    this.#tell(
+      `the cluster runs at ${other.address}, and may have writes that this recovered folder lacks, so this peer joins it; the recovered data stays in ${this.#folder.setAside()}; ` +
+        "to replace that cluster, stop all its peers, recover or restore again, and start this peer first",
       "members",
     );
   }
@@ -355,14 +372,14 @@ export class Peer implements AsyncDisposable {
     return this.#state();
   };
 
-  /** Its name is empty until it has found itself. */
+  /** Its name is empty until it has found itself, and while its recovered folder has not begun. Peers ignore such an answer. */
   async #state(): Promise<PeerAnswer> {
     const node = this.#host.isLost ? undefined : this.#host.node;
     const view = node && (await viewOf(node, this.#folder.metBy(node.config.node)));
     const { name = "", address = this.#config.listen } = this.#own ?? {};
     const { listed, proposal } = this.#role;
     const own = {
-      name,
+      name: this.#folder.pendingFounder === undefined ? name : "",
       address: showPlace(address),
       instance: this.#instance,
       size: sizeOf(this.#config),

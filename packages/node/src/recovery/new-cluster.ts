@@ -32,6 +32,8 @@ export interface NewClusterOptions {
   readonly latestGeneration?: number;
   /** By default, nothing is written while a node of the old cluster runs. Nodes of a later recovery must always be stopped. */
   readonly mayReplaceRunning?: boolean | undefined;
+  /** Whether the operator wants an earlier state. A peer then also replaces a cluster that works at its first start. */
+  readonly isRollback?: boolean;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
@@ -46,7 +48,13 @@ export interface NewGeneration {
 export const writeNewCluster = Effect.fnUntraced(function* (
   backup: Backup,
   target: Target,
-  { former: told = [], latestGeneration = 0, mayReplaceRunning = false, onProgress }: NewClusterOptions = {},
+  {
+    former: told = [],
+    latestGeneration = 0,
+    mayReplaceRunning = false,
+    isRollback = false,
+    onProgress,
+  }: NewClusterOptions = {},
 ) {
   const isPeer = "peer" in target;
   const nodes = isPeer ? [{ node: 1, data: target.peer.data }] : target.nodes;
@@ -66,6 +74,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   if (isPeer && !mayReplaceRunning) yield* requireNoOtherCluster(target, cluster);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
+  const replaceable = { generation: latest, evenIfWorking: mayReplaceRunning || isRollback };
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
   let snapshots: string | undefined;
@@ -82,7 +91,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     yield* attempt(data, () => {
       writeGeneration(path, { generation, former });
       if (revoked.size > 0) writeRevokedFile(path, [...revoked.values()]);
-      if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation });
+      if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation }, replaceable);
       else writePlaces(path, target.nodes);
     });
     // An interruption is noticed here.

@@ -53,6 +53,7 @@ export interface Recovery {
   readonly backup: Backup;
   readonly target: Target;
   readonly former: readonly string[];
+  readonly latestGeneration: number;
 }
 
 export function planRecovery(target: Target, options: RecoveryOptions = {}): Effect.Effect<Recovery, NodeError> {
@@ -135,6 +136,7 @@ const examine = Effect.fnUntraced(function* (
       revoked: [target, ...folders].flatMap(({ revoked = [] }) => revoked),
     },
     former: survivors.flatMap(({ addresses }) => addresses),
+    latestGeneration: generation,
   };
 }, Effect.scoped);
 
