@@ -22,3 +22,33 @@ test.each([
     address: { host: "10.0.0.1", port: 4400 },
   });
 });
+
+/** The name of the peer at a.test. The others answer with these names; undefined stands for no answer. */
+function nameBeside(names: readonly (string | undefined)[], record = {}, isLost = false, config = {}) {
+  const round = ["", ...names].map((name, index) => ({
+    ...{ entry: peers[index], place: peers[index] },
+    answer: name === undefined ? "it does not answer" : { name, instance: index === 0 ? "own" : `other ${index}` },
+  }));
+  const all = { peers, ...config } as unknown as PeerConfig;
+  return ownPlaceOf(all, { token: "t", ...record }, "own", round as Asked[], isLost)?.name;
+}
+
+test("a wiped peer takes the name that is left after peers have exchanged their addresses", () => {
+  expect(nameBeside(["a.test", "c.test"])).toBe("b.test");
+  expect(nameBeside(["c.test", "a.test"])).toBe("b.test");
+  expect(nameBeside(["a.test", "b.test"])).toBe("c.test");
+  expect(nameBeside(["b.test", "c.test"])).toBe("a.test");
+});
+
+test("a peer whose name another one has gives it up only when its node is lost", () => {
+  const record = { name: "b.test", node: 2 };
+  expect(nameBeside(["b.test", "c.test"], record)).toBe("b.test");
+  expect(nameBeside(["b.test", "c.test"], record, true)).toBe("a.test");
+  expect(nameBeside(["a.test", "c.test"], record, true)).toBe("b.test");
+});
+
+test("a peer takes no other name if its own was given, or the name of a listed peer is unknown", () => {
+  expect(nameBeside(["a.test", "c.test"], {}, false, { name: "a.test" })).toBe("a.test");
+  expect(nameBeside(["a.test", undefined])).toBe("a.test");
+  expect(nameBeside(["a.test", ""])).toBe("a.test");
+});

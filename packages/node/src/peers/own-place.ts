@@ -13,21 +13,47 @@ export interface OwnPlace {
   readonly address: Place;
 }
 
-/** Undefined while the peer cannot know them. @param instance identifies its own answer among those of the round */
+/**
+ * Undefined while the peer cannot know them.
+ *
+ * @param instance identifies its own answer among those of the round
+ * @param isLost whether the node in its record cannot continue
+ */
 export function ownPlaceOf(
   config: PeerConfig,
   record: KeptRecord,
   instance: string,
   round: readonly Asked[] = [],
+  isLost = false,
 ): OwnPlace | undefined {
   const answered = round.flatMap(({ answer, ...asked }) =>
-    typeof answer === "string" ? [] : [{ ...asked, isOwn: answer.instance === instance }],
+    typeof answer === "string" ? [] : [{ ...asked, name: answer.name, isOwn: answer.instance === instance }],
   );
   const found = answered.find(({ isOwn }) => isOwn);
   const isShared = answered.some(({ entry, isOwn }) => entry === found?.entry && !isOwn);
   const address = config.advertise ?? found?.place ?? stillValid(readPlace(record.address));
   const name = config.name ?? record.name ?? (found && nameOf(found, isShared, config));
-  return address === undefined || name === undefined ? undefined : { name, address };
+  if (address === undefined || name === undefined) return undefined;
+  // The log knows a node by the name of its peer.
+  const mayChange = config.name === undefined && (record.node === undefined || isLost);
+  // A peer that has not answered may have any name.
+  const isComplete = answered.filter((each) => each.isOwn || each.name !== "").length === round.length;
+  if (found === undefined || !mayChange || !isComplete) return { name, address };
+  const others = answered.filter(({ entry, isOwn }) => !isOwn && entry !== found.entry);
+  const taken = new Map(others.map((other) => [other.name, nameOf(other, false, config)]));
+  return { name: taken.has(name) ? freeName(nameOf(found, isShared, config), taken) : name, address };
+}
+
+/**
+ * A peer that moves keeps the name of its old address. The peer at that address then takes the name of the address to which the other
+ * has moved. After an exchange of addresses, that is the name of its own former node.
+ *
+ * @param taken for the name of each other peer, the name that its address would give it
+ */
+function freeName(name: string, taken: Map<string, string>): string {
+  const next = taken.get(name);
+  taken.delete(name);
+  return next === undefined ? name : freeName(next, taken);
 }
 
 /**

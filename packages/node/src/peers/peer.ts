@@ -173,7 +173,8 @@ export class Peer implements AsyncDisposable {
     const isMissing = ({ answer }: Asked) =>
       typeof answer === "string" || clusterOf(answer.founders ?? []) !== ownCluster;
     this.#toCall = this.#host.node !== undefined && asked.some(isMissing) ? listed : [];
-    if (this.#host.node === undefined) this.#own = ownPlaceOf(this.#config, this.#folder.record, this.#instance, asked);
+    if (this.#host.node === undefined)
+      this.#own = ownPlaceOf(this.#config, this.#folder.record, this.#instance, asked, this.#host.isLost);
     if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
     const answered = asked.flatMap(({ answer, place }) =>
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
