@@ -138,6 +138,10 @@ describe("a node that is no member yet", () => {
     "replaces a member that most do not list": [roundOf(member("d0", 4), both(listing("a0 b0 d0"))), change(4, 3)],
     "keeps a member that only its own list lacks": [roundOf(member("d0", 4), both(listing("a0 b0 c0 d0"))), stays],
     "keeps a member that the others do not reach": [roundOf(member("d0", 4), both(listing("a0 b0 d0", 4))), stays],
+    "keeps a member whose address leads most others to a copy of a folder": [
+      roundOf(member("d0", 4), both(listing("a0 a0 b0 d0"))),
+      stays,
+    ],
     "keeps a member that it does not reach": [roundOf(member("d0", 4), both(listing("a0 b0 d0")), silent), stays],
   });
 
@@ -152,6 +156,7 @@ describe("a node that is no member yet", () => {
 describe("a member", () => {
   const two = listing("a0 b0");
   const unreached = listing("a0 b0", 3);
+  const cloned = listing("a0 a0 b0");
   const [a, b] = [member("a0", 1, two), member("b0", 2, two)];
   table({
     "removes a member that no remaining one lists": [roundOf(a, [b]), change(0, 3)],
@@ -163,6 +168,10 @@ describe("a member", () => {
     "keeps a member that another one lists": [roundOf(a, [member("b0", 2)]), rest],
     "keeps a member that another one does not reach": [roundOf(a, [member("b0", 2, unreached)]), rest],
     "keeps a member whose address is silent": [roundOf(a, [b], silent), rest],
+    "keeps a member whose address leads to a copy of another one's folder": [
+      roundOf(member("a0", 1, cloned), [member("b0", 2, cloned), member("a0", 1, cloned)]),
+      rest,
+    ],
     "keeps a member that the DNS lacks": [roundOf(member("a0", 1, unreached), [member("b0", 2, unreached)]), rest],
   });
 });

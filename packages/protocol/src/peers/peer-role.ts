@@ -48,7 +48,7 @@ export class PeerRole {
     this.listed = identitiesOf(answers);
     this.proposal = undefined;
     if (own.node !== undefined && !isLost) return this.#withNode(round, own.node);
-    const twice = this.listed.find(({ name }, index) => this.listed[index + 1]?.name === name)?.name;
+    const twice = repeatedName(this.listed);
     if (twice !== undefined) return wait(`two peers have the name ${twice}; give each a name of its own`);
     if (placeOf(own, this.listed) === 0) return wait("its own address is not among the peers");
     const hasBelonged = [own, ...answers].some(({ founders, hasOldData }) => founders !== undefined || hasOldData);
@@ -120,9 +120,15 @@ export class PeerRole {
 /** Why the answers are not those of all listed peers; undefined if they are. */
 function lackOf({ own: { size }, answers, silent }: Round): string | undefined {
   if (silent.length > 0) return `there is no answer from ${silent.join("; ")}`;
+  // A peer on a copy of another one's folder has that one's name, and hides the member whose address it has.
+  if (repeatedName(answers) !== undefined) return "two peers have the same name";
   return size === undefined || answers.length === size
     ? undefined
     : `the list leads to ${answers.length} peers, not to ${size}`;
+}
+
+function repeatedName(peers: readonly PeerIdentity[]): string | undefined {
+  return peers.find(({ name }, index) => peers.findIndex((each) => each.name === name) < index)?.name;
 }
 
 function identitiesOf(answers: readonly PeerState[]): readonly PeerIdentity[] {
@@ -192,7 +198,9 @@ function enter(round: Round, cluster: Seen, add: number): PeerStep {
   if (former !== undefined) return { kind: "change", add, remove: former };
   if (members.length < (own.size ?? Infinity)) return { kind: "change", add, remove: 0 };
   // A member whose address is silent is still listed, so only complete lists count. One wrong list must not be enough.
-  const lists = cluster.members.flatMap(({ listed, size }) => (listed.length === size ? [listed] : []));
+  const lists = cluster.members.flatMap(({ listed, size }) =>
+    listed.length === size && repeatedName(listed) === undefined ? [listed] : [],
+  );
   const isUnlisted = (node: number): boolean => {
     const lacksIt = (list: readonly PeerIdentity[]): boolean => !list.some(({ name }) => name === nameOf(node));
     return lacksIt(answers) && 2 * lists.filter(lacksIt).length > members.length;
