@@ -108,6 +108,8 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["a stalled disk", third({ all: { runningSyncMs: 6000 } }), ["critical slow-disk 3"]],
   ["a damaged disk", third({ all: { storageDamages: 1 } }), ["warning damaged 3"]],
   ["a full disk", third({ all: { snapshotsWithoutRoom: 1 } }), ["critical full-disk 3"]],
+  ["a disk that is still full", third({ all: { snapshotsWithoutRoom: 1, lacksRoom: true } }), ["critical full-disk 3"]],
+  ["a disk that has room again", third({ all: { snapshotsWithoutRoom: 1, lacksRoom: false } }), []],
   ["a certificate near its end", third({ certificateEndsMs: inDays(29) }), ["warning certificate 3"]],
   ["an authority at its end", each([1, 2, 3], { authorityEndsMs: inDays(1) }), ["critical certificate 1,2,3"]],
   ["no backup", each([1, 2, 3], { backup: undefined }), ["warning backup"]],

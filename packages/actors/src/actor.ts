@@ -61,6 +61,8 @@ export interface ActorContext {
   readonly refused: (role: NodeRole, refusal: SnapshotRefusal) => void;
   /** Called when a part of the storage is damaged. The role continues, and gets the missing data from other nodes. */
   readonly damaged: (role: NodeRole, damage: StorageError) => void;
+  /** Called when snapshots have stopped fitting on the disk. The role continues. */
+  readonly lacksRoom?: (role: NodeRole, failure: StorageError) => void;
   /** Called for each slot that the state machine applies. */
   readonly applied?: ((slot: number, value: Uint8Array) => void) | undefined;
   readonly pushes?: RoleContext["pushes"];
@@ -121,6 +123,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     later: pulse.later,
     refused: (refusal: SnapshotRefusal) => refused(role, refusal),
     damaged: findsDamage,
+    lacksRoom: (failure: StorageError) => context.lacksRoom?.(role, failure),
     ...(applied && { applied }),
     pushes: context.pushes,
     machineFailed: (failure: MachineError) => machineFailed(role, failure),

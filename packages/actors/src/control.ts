@@ -169,10 +169,11 @@ export interface WorkerNotice {
    * - `machine`: the state machine failed. The role continues as far as it can.
    * - `refused`: another learner's snapshot was invalid.
    * - `damaged`: a part of the storage is damaged. Other nodes have the data.
+   * - `full`: a snapshot did not fit on the disk. The role continues.
    * - `removed`: the node is not a member and may stop.
    * - `clock`: the clock of another node runs faster than leases allow.
    */
-  readonly kind: "failed" | "machine" | "refused" | "damaged" | "removed" | "clock";
+  readonly kind: "failed" | "machine" | "refused" | "damaged" | "full" | "removed" | "clock";
   readonly role: NodeRole;
   readonly message: string;
   /** For a failure: the cause may disappear, as when the disk is full, so the storage is worth trying again. */
@@ -223,6 +224,7 @@ export const eventOf: Readonly<Record<WorkerNotice["kind"], NoticeEvent>> = {
   machine: "machineFailed",
   refused: "snapshotRefused",
   damaged: "storageDamaged",
+  full: "storageFailed",
   removed: "removed",
   clock: "clock",
 };

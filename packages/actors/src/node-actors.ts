@@ -133,6 +133,7 @@ export class NodeActors {
       machineFailed: (role, { message }) => notify({ kind: "machine", role, message }),
       refused: (role, { message }) => notify({ kind: "refused", role, message }),
       damaged: (role, { message }) => notify({ kind: "damaged", role, message }),
+      lacksRoom: (role, { message }) => notify({ kind: "full", role, message }),
       removed: (role, fromSlot) => notify({ kind: "removed", role, message: showRemoval(fromSlot) }),
       clockApart: (role, node) => notify({ kind: "clock", role, message: showClock(node) }),
       buffersChanged: (role, change) => notify({ kind: "buffers", role, ...change }),

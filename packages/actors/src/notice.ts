@@ -7,6 +7,8 @@ export function showNotice({ node }: ThreadPlan, { kind, role, message, mayPass 
     return `node ${node} ${role} stopped: ${message}${mayPass ? "; it is tried again until its disk works" : ""}`;
   }
   if (kind === "machine" || kind === "clock") return `node ${node} ${role}: ${message}`;
+  if (kind === "full")
+    return `node ${node} ${role} has no room for a snapshot: ${message}; make room, and it tries again by itself`;
   if (kind === "damaged")
     return `node ${node} ${role}: ${message}; it replaces the data from its own state or from other nodes`;
   return `node ${node} ${role} refused another learner's snapshot: ${message}`;

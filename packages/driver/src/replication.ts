@@ -184,6 +184,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       incomingBytes: this.#incoming?.sizeBytes ?? 0,
       snapshotsRefused: this.#snapshotsRefused,
       snapshotsWithoutRoom: this.#writing.withoutRoom,
+      ...(this.#writing.withoutRoom > 0 && { lacksRoom: this.#writing.lacksRoom }),
       sessions: this.#options.replica.sessions.size,
       commands: this.#options.replica.counters.commands,
       ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),

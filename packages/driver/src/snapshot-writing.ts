@@ -21,6 +21,8 @@ export interface WritingOptions<Message, Entry> {
   readonly later: (job: () => void) => void;
   /** Called when storage failed. The learner must stop. */
   readonly failed: (failure: StorageError) => void;
+  /** Called when a snapshot did not fit on the disk, and again only after one has fit. The learner continues. */
+  readonly lacksRoom?: ((failure: StorageError) => void) | undefined;
   /** Called when `apply` or `snapshot` of the state machine failed. Without this function, the error is thrown. */
   readonly machineFailed?: (failure: MachineError) => void;
   /** A snapshot is due after values with this many bytes were applied, or later if it is large: see `snapshotIntervalBytes`. */
@@ -74,6 +76,8 @@ export class SnapshotWriting<Message, Entry> {
   /** The numbers of snapshots that were written, and that did not fit on the disk. */
   taken = 0;
   withoutRoom = 0;
+  /** Whether the last snapshot did not fit. */
+  lacksRoom = false;
 
   constructor(options: WritingOptions<Message, Entry>, snapshots: OwnSnapshots, state: ReplicaState) {
     this.#options = options;
@@ -195,6 +199,7 @@ export class SnapshotWriting<Message, Entry> {
     this.#declined = 0;
     this.#nextDeclined = 1;
     this.taken += 1;
+    this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
     act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
@@ -208,6 +213,8 @@ export class SnapshotWriting<Message, Entry> {
   readonly #unwritten = (failure: StorageError): void => {
     if (failure.reason !== "full") return this.#options.failed(failure);
     this.withoutRoom += 1;
+    if (!this.lacksRoom) this.#options.lacksRoom?.(failure);
+    this.lacksRoom = true;
     this.#goOnWithout();
     // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
     // due earlier.

@@ -62,6 +62,7 @@ export class LearnerStage {
   readonly failures: StorageError[] = [];
   readonly refusals: SnapshotRefusal[] = [];
   readonly damages: StorageError[] = [];
+  readonly lacksOfRoom: StorageError[] = [];
   readonly machineFailures: MachineError[] = [];
   readonly replica: Replica;
   readonly learner: multi.Learner;
@@ -106,6 +107,7 @@ export class LearnerStage {
       failed: (failure) => this.failures.push(failure),
       refused: (refusal) => this.refusals.push(refusal),
       damaged: (damage) => this.damages.push(damage),
+      lacksRoom: (failure) => this.lacksOfRoom.push(failure),
       machineFailed: (failure) => this.machineFailures.push(failure),
       snapshotBytes,
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),

@@ -344,6 +344,26 @@ test.each(["begin", "append", "commit"] as const)("a learner without room for a 
   expect(stage.get(`k${stage.replica.appliedSlot}`)).toBeDefined();
 });
 
+test("a lack of room is reported once, and again after a snapshot has fit", () => {
+  const { store, failure } = failingStore("begin", "full");
+  const roomy = new MemorySnapshots(newMemorySnapshotArea(1_000_000));
+  let disk = store;
+  const stage = new LearnerStage({ snapshots: { ...store, begin: (slot) => disk.begin(slot) }, snapshotBytes: 1000 });
+  const after = (next: SnapshotStore) => {
+    disk = next;
+    stage.fill(1, 2000);
+    stage.work();
+    return [stage.lacksOfRoom.length, stage.replication.status()["lacksRoom"]];
+  };
+  expect([store, store, roomy, store].map(after)).toEqual([
+    [1, true],
+    [1, true],
+    [1, false],
+    [2, true],
+  ]);
+  expect(stage.lacksOfRoom).toEqual([failure, failure]);
+});
+
 test("if a large state does not fit on the disk, the next attempt comes much earlier than usual", () => {
   const { snapshots } = withSnapshot(4);
   const { store } = failingStore("begin", "full");

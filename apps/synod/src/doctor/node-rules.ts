@@ -66,13 +66,15 @@ export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
         "Check the disk for errors (dmesg, smartctl), and replace the node if it happens again. Each start reports a damaged log file until a snapshot has replaced it.",
     };
   }
-  if (highestOf(seen, "snapshotsWithoutRoom") > 0) {
+  // An earlier release does not report whether a snapshot has fit since.
+  if (highestOf(seen, "snapshotsWithoutRoom") > 0 && !valuesOf(seen, "lacksRoom").includes(false)) {
     yield {
       kind: "full-disk",
       severity: "critical",
       nodes: [node],
-      problem: `the disk of node ${node} had no room for a snapshot since the node started`,
-      remedy: "Make room or enlarge the volume, because the log grows until a snapshot fits. Then restart the node.",
+      problem: `the disk of node ${node} had no room for a snapshot`,
+      remedy:
+        "Make room or enlarge the volume, because the log grows until a snapshot fits. The node tries again by itself.",
     };
   }
 }

@@ -55,6 +55,8 @@ export interface ActorContext {
    * remember its promises: that role stops instead.
    */
   readonly damaged?: ((damage: StorageError) => void) | undefined;
+  /** Called when snapshots have stopped fitting on the disk. The role continues. */
+  readonly lacksRoom?: (failure: StorageError) => void;
   /**
    * Called for each slot that the state machine applies. Only for protocols in which the commands in a slot are the
    * same on all nodes.
