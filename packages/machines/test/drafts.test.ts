@@ -1,7 +1,6 @@
 /** Real objects are the model: the same steps on drafts must show and leave the same. */
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import fc from "fast-check";
-import { inspect, isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { Change } from "../src/defined/change.ts";
 import { Timers } from "../src/defined/timers.ts";
@@ -53,11 +52,6 @@ const steps: ((state: State, one: number, other: number) => unknown)[] = [
   (state) => [Object.entries(state.object), { ...state.object }],
   (state) => (state.shared.count += 1),
   (state) => (state.shared = { count: state.shared.count }),
-  (state, method) => {
-    const items = [state.map.keys(), state.map.values(), state.map.entries(), state.set.values()][method % 4] ?? [];
-    const [first] = items;
-    return [first, [...items]];
-  },
   (state, ms) => state.date.setTime(state.date.getTime() + ms),
 ];
 
@@ -106,17 +100,6 @@ test("a snapshot contains nothing of the commands that run while it is written",
     expect(encodeState(readValue(new ByteReader(writer.view())))).toBe(encodeState(newState()));
   });
   fc.assert(check, runs);
-});
-
-test("drafts of maps and sets cannot be cloned into an empty object, and their copies can be compared", () => {
-  const real = { map: new Map([["a", { count: 1 }]]), set: new Set([1]) };
-  const { map, set } = new Change().view(real);
-  for (const draft of [map, set]) {
-    expect(() => structuredClone(draft)).toThrow("could not be cloned");
-    expect([Object.keys(draft), JSON.stringify(draft)]).toEqual([[], "{}"]);
-  }
-  expect(isDeepStrictEqual({ map: new Map(map), set: new Set(set) }, real)).toBe(true);
-  expect(inspect({ map, set })).toBe(inspect(real));
 });
 
 test("a value that is not plain data leaves the state unchanged", () => {

@@ -102,3 +102,16 @@ export class Change implements Drafts {
     }
   }
 }
+
+/**
+ * A change that is only tried, so it may be stricter than one that a log repeats. `structuredClone` silently turns the draft of a map or set into
+ * an empty object, and a migration would lose its entries. Here these drafts have a property that cannot be cloned.
+ */
+export class TriedChange extends Change {
+  override view<Value>(value: Value): Value {
+    const view = super.view(value);
+    return view instanceof Map || view instanceof Set ? Object.assign(view, notCloneable) : view;
+  }
+}
+
+const notCloneable = { entriesOfState: Symbol("a map or set of the state") };

@@ -65,8 +65,11 @@ function* piecesOf(value: ValueWriter): Generator<Uint8Array, undefined> {
 }
 
 /** The state with which a version begins, and the change that must be committed for it. Throws what the user's code throws. */
-export function firstState({ initial, migrate }: MachineDefinition, old: MachineState | undefined): [object, Change] {
-  const change = new Change();
+export function firstState(
+  { initial, migrate }: MachineDefinition,
+  old: MachineState | undefined,
+  change = new Change(),
+): [object, Change] {
   const before = change.view(old?.state);
   return [change.asState(before === undefined ? initial() : migrate ? migrate(before as never) : before), change];
 }

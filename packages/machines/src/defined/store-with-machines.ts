@@ -18,6 +18,7 @@ import type { MachineDefinition } from "./definition.ts";
 import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
+import { TriedChange } from "./change.ts";
 import { fingerprintOf, has, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */
@@ -217,7 +218,7 @@ export class StoreWithMachines implements StateMachine {
   #whyFails(next: MachineDefinition): string | undefined {
     if (this.#trials.has(next)) return this.#trials.get(next);
     try {
-      firstState(next, this.#states.get(next.name))[1].prepare();
+      firstState(next, this.#states.get(next.name), new TriedChange())[1].prepare();
       this.#trials.set(next, undefined);
     } catch (failure) {
       this.#failedToBegin(next, failure);

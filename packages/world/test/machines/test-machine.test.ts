@@ -56,6 +56,11 @@ test.for<[string, Parts, string]>([
   ["migrate", { migrate: () => ({ last: Math.random() }) }, "migrate of version 2 is not deterministic: state.last"],
   ["a query", { read: () => Date.now() }, "the query read\\(\\) is not deterministic"],
   ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring\\(\\{ id: \\d+ \\}\\) throws"],
+  [
+    "a migration that would lose a map by cloning it",
+    { initial: () => ({ last: 0, seen: new Map([[1, 2]]) }), migrate: (old) => structuredClone({ ...old }) },
+    "migrate failed.*a map or set of the state",
+  ],
   ["a migration that throws", { migrate: () => JSON.parse("") }, "cannot begin: migrate failed"],
 ])("reports %s", async ([, parts, message]) => {
   await expect(testWith(parts)).rejects.toThrow(new RegExp(message));

@@ -27,15 +27,11 @@ export function setDraft(original: Set<unknown>, drafts: Drafts): Draft {
 
 type Visit = (value: unknown, key: unknown, all: unknown) => void;
 
-/** `structuredClone` refuses an object that is a weak set inside. It would silently turn an ordinary one into an empty object. */
-const NotCloneable: new () => object = WeakSet;
-
-class MapView extends NotCloneable {
+class MapView {
   readonly #original: { readonly size: number };
   readonly #entries: Entries;
 
   constructor(original: { readonly size: number }, entries: Entries) {
-    super();
     this.#original = original;
     this.#entries = entries;
   }
@@ -66,15 +62,15 @@ class MapView extends NotCloneable {
   }
 
   keys(): Iterable<unknown> {
-    return this.#iterate((key) => key);
+    return this.#entries.keys();
   }
 
-  values(): Iterable<unknown> {
-    return this.#iterate((key) => this.get(key));
+  *values(): Iterable<unknown> {
+    for (const key of this.keys()) yield this.get(key);
   }
 
-  entries(): IterableIterator<[unknown, unknown]> {
-    return this.#iterate((key) => [key, this.get(key)]);
+  *entries(): Generator<[unknown, unknown], void> {
+    for (const key of this.keys()) yield [key, this.get(key)];
   }
 
   forEach(visit: Visit, self?: unknown): void {
@@ -84,24 +80,12 @@ class MapView extends NotCloneable {
   [Symbol.iterator](): Iterator<[unknown, unknown]> {
     return this.entries();
   }
-
-  /** Like the iterator of a real map, and unlike a generator, this one continues after a loop over it has ended early. */
-  #iterate<Item>(itemOf: (key: unknown) => Item): IterableIterator<Item> {
-    const keys = this.#entries.keys();
-    return Iterator.from<Item>({
-      next() {
-        const result = keys.next();
-        return result.done === true ? result : { value: itemOf(result.value), done: false };
-      },
-    });
-  }
 }
 
-class SetView extends NotCloneable {
+class SetView {
   readonly #members: MapView;
 
   constructor(original: Set<unknown>, entries: Entries) {
-    super();
     this.#members = new MapView(original, entries);
   }
 
