@@ -4,19 +4,27 @@
  */
 import { messageOf } from "@synod/replica/internal";
 
+const host: { structuredClone: (...given: unknown[]) => unknown } = Object(globalThis);
+
 /** The message of an error thrown before the first change; undefined when the command changes something or succeeds. */
 export function thrownUnchanged<State>(state: State, act: (state: State) => unknown): string | undefined {
   const view = new View();
-  // It fails on any view. A command that catches this error would take another path than it does with the state.
-  const clone: unknown = Reflect.get(globalThis, "structuredClone");
-  Reflect.set(globalThis, "structuredClone", view.change);
+  const { structuredClone: clone } = host;
+  host.structuredClone = (...given) => {
+    try {
+      return clone(...given);
+    } catch {
+      // It fails on any view. If the command caught this error, it would take another path than it does with the state.
+      return view.change();
+    }
+  };
   try {
     act(view.of(state));
     return undefined;
   } catch (failure) {
     return view.wouldChange ? undefined : messageOf(failure);
   } finally {
-    Reflect.set(globalThis, "structuredClone", clone);
+    host.structuredClone = clone;
   }
 }
 
@@ -35,8 +43,6 @@ class View {
   /** A read-only view of a value and everything in it. */
   of<Value>(value: Value): Value {
     if (typeof value !== "object" || value === null || this.#originals.has(value)) return value;
-    // A proxy cannot behave like these, so what the command does with them is unknown.
-    if (ArrayBuffer.isView(value) || !Object.isExtensible(value)) this.change();
     const view: object = this.#views.get(value) ?? new Proxy<object>(value, this.#handler);
     this.#views.set(value, view);
     this.#originals.set(view, value);
@@ -52,7 +58,7 @@ class View {
   readonly #handler: ProxyHandler<object> = {
     get: (target, key, view) => {
       const isCollection = target instanceof Map || target instanceof Set;
-      if (!isCollection && !(target instanceof Date)) return this.of(Reflect.get(target, key, view));
+      if (!isCollection && !(target instanceof Date)) return this.#heldBy(target, Reflect.get(target, key, view));
       // Their methods take nothing but the object itself.
       const found: unknown = Reflect.get(target, key, target);
       if (typeof found !== "function" || key === "constructor") return found;
@@ -61,7 +67,9 @@ class View {
     },
     getOwnPropertyDescriptor: (target, key) => {
       const descriptor = Reflect.getOwnPropertyDescriptor(target, key);
-      return descriptor && "value" in descriptor ? { ...descriptor, value: this.of(descriptor.value) } : descriptor;
+      return descriptor && "value" in descriptor
+        ? { ...descriptor, value: this.#heldBy(target, descriptor.value) }
+        : descriptor;
     },
     set: this.change,
     defineProperty: this.change,
@@ -69,6 +77,12 @@ class View {
     setPrototypeOf: this.change,
     preventExtensions: this.change,
   };
+
+  /** A proxy must give the very objects that a frozen one holds, so the rehearsal cannot go on there. */
+  #heldBy(target: object, value: unknown): unknown {
+    const view = this.of(value);
+    return view !== value && Object.isFrozen(target) ? this.change() : view;
+  }
 
   /** Returns methods that only read a collection. Every other use counts as a change. */
   #methodOf(target: Collection, key: PropertyKey): unknown {

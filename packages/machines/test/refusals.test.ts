@@ -16,6 +16,7 @@ import {
   RequestWriter,
   type StateMachine,
 } from "../src/index.ts";
+import { thrownUnchanged } from "../src/rehearsal.ts";
 
 interface Item {
   count: number;
@@ -116,6 +117,13 @@ test.for<[string, (state: { nested: object }) => unknown]>([
     applied(machine, null);
     expect([outcome(machine, 1), stateOf(machine)]).toEqual(["failed", before]);
   }
+});
+
+test("a command that clones its input and reads frozen settings is still known to have changed nothing", () => {
+  const refuse = ({ max }: { readonly max: number }): never => {
+    throw new Error(`more than ${structuredClone({ max }).max}`);
+  };
+  expect(thrownUnchanged(Object.freeze({ max: 3 }), refuse)).toBe("more than 3");
 });
 
 test("replicas stay equal, whenever they started and whatever was refused", () => {
