@@ -58,14 +58,21 @@ test("a command runs while the client holds the lock, and ends when the lock is 
 });
 
 test("the programs that a command has started end before the lock is released, also after SIGHUP", async () => {
-  const lock = ["lock", ...(await beginCluster(newFolder())), "--ttl", "5000", "jobs"];
+  const cluster = await beginCluster(newFolder());
+  const lockFor = (ttl: string) => ["lock", ...cluster, "--ttl", ttl, `jobs ${ttl}`];
+  const lock = lockFor("10000");
+  // This program needs longer to end than a lost lock would allow.
+  const careful = `(trap 'echo ends; sleep 1; echo done; exit' TERM; echo works; while :; do sleep 0.1; done) 2>/dev/null; true`;
+  const first = new Program(...lock, "sh", "-c", careful);
+  expect(await first.line()).toBe("works");
+  void first.signal("SIGHUP");
+  expect(await first.line()).toBe("ends");
+  expect(await first.signal("SIGHUP")).toMatchObject({ code: 143, stdout: "works\nends\ndone\n" });
   // It keeps stdout open, so `ended` waits for it.
   const stubborn = "(trap '' TERM; echo works; sleep 1000); true";
-  for (const signal of ["SIGTERM", "SIGHUP"] as const) {
-    const holder = new Program(...lock, "sh", "-c", stubborn);
-    expect(await holder.line()).toBe("works");
-    expect(await holder.signal(signal)).toMatchObject({ code: 143 });
-  }
+  const second = new Program(...lockFor("3000"), "sh", "-c", stubborn);
+  expect(await second.line()).toBe("works");
+  expect(await second.signal("SIGTERM")).toMatchObject({ code: 143 });
   expect(await run([...lock, "echo", "--ttl", "1", "--", "-x"])).toMatchObject({ code: 0, stdout: "--ttl 1 -- -x\n" });
   expect(await run([...lock, ""])).toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*cannot be run.*\n$/) });
 });

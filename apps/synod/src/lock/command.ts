@@ -32,7 +32,7 @@ const runWithLock = Effect.fnUntraced(
     const lock = yield* client
       .lock(name, options)
       .pipe(Effect.mapError(({ message }) => new ProgramError({ message })));
-    return yield* runHeld(lock, command, graceOfTtl * ttl);
+    return yield* runHeld(lock, command, { graceMs: graceOfTtl * ttl, lingerMs: ttl });
   },
   Effect.scoped,
   failWith,

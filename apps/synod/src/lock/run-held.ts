@@ -14,19 +14,28 @@ import { environmentOf } from "./held-lock.ts";
 const signalBase = 128;
 const pollMs = 20;
 
+interface Times {
+  /** How long the command may still run after the lock is lost. */
+  readonly graceMs: number;
+  /** How long the programs that it has started may outlive a command that was asked to end. A zombie process would never go. */
+  readonly lingerMs: number;
+}
+
 /**
- * Succeeds with the exit code of the command. When the lock is lost, the command is asked to end, and killed after
- * `graceMs`, before another client can get the lock. When this program is interrupted, it asks the command to end and
+ * Succeeds with the exit code of the command. When the lock is lost, the command is asked to end, and killed
+ * before another client can get the lock. When this program is interrupted, it asks the command to end and
  * waits for it.
  */
 export function runHeld(
   lock: Lock,
   [program = "", ...words]: readonly string[],
-  graceMs: number,
+  times: Times,
 ): Effect.Effect<number, ProgramError> {
   return Effect.callback((resume) => {
     const interrupted = new AbortController();
-    const done = run(lock, { program, words, graceMs }, interrupted.signal).then(
+    // By default this signal would end only this program, and the command would go on without the lock.
+    process.on("SIGHUP", () => interrupted.signal.aborted || process.kill(process.pid, "SIGTERM"));
+    const done = run(lock, { program, words, ...times }, interrupted.signal).then(
       // If the lock was lost, the command was stopped early, so its exit code must not report success.
       (code) => resume(Effect.succeed(lock.isHeld ? code : code || 1)),
       (failure: unknown) =>
@@ -39,13 +48,16 @@ export function runHeld(
   });
 }
 
-interface Command {
+interface Command extends Times {
   readonly program: string;
   readonly words: readonly string[];
-  readonly graceMs: number;
 }
 
-async function run(lock: Lock, { program, words, graceMs }: Command, interrupted: AbortSignal): Promise<number> {
+async function run(
+  lock: Lock,
+  { program, words, graceMs, lingerMs }: Command,
+  interrupted: AbortSignal,
+): Promise<number> {
   // The command gets its own process group, so that everything it started can be stopped with it. At a terminal it
   // must stay in the terminal's group.
   const detached = process.platform !== "win32" && !process.stdin.isTTY;
@@ -58,20 +70,17 @@ async function run(lock: Lock, { program, words, graceMs }: Command, interrupted
     killing = setTimeout(send, graceMs, "SIGKILL");
   });
   using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
-  // By default this signal would end only this program, and the command would go on without the lock.
-  const hangUp = (): void => void process.kill(process.pid, "SIGTERM");
-  process.once("SIGHUP", hangUp);
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
     if (lock.signal.aborted || interrupted.aborted) {
       // A script ends at once, while the programs that it has started may still work.
-      for (let waitedMs = 0; waitedMs < graceMs && send(0); waitedMs += pollMs) await pause(pollMs);
+      const until = performance.now() + (lock.signal.aborted ? graceMs : lingerMs);
+      while (performance.now() < until && send(0)) await pause(pollMs);
       send("SIGKILL");
     }
     return code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
   } finally {
     clearTimeout(killing);
-    process.off("SIGHUP", hangUp);
   }
 }
 
