@@ -45,7 +45,7 @@ test("a registered entry keeps its value", async () => {
 test("iterations keep their prefix", async () => {
   using client = newClient();
   await Promise.all(["z", "a"].map((key) => client.put(key, "")));
-  await using keys = reusing(["a"], (prefix) => client.allKeys(prefix));
+  await using keys = reusing(["a", "A"], (prefix, after) => client.allKeys(prefix, { after }));
   await using watch = reusing(["a"], (prefix) => client.watch(prefix));
   await using changes = reusing(["a"], (key) => client.changes({ key, from: 1 }))[Symbol.asyncIterator]();
   expect((await keys.next()).value).toBe("a");

@@ -112,6 +112,8 @@ describe("a defined machine", () => {
     await using answers = cluster.clientOf(echoes).echo.subscribe(input);
     input.id = "second";
     expect((await answers.next()).value).toEqual({ id: "first" });
+    const invalid = cluster.clientOf(echoes).echo.subscribe(Object.assign(new URL("http://example.com"), input));
+    await expect(invalid.next()).rejects.toThrow("cannot be stored or sent");
   });
 
   test("is offered for Effect, with its errors in the type", async () => {

@@ -241,7 +241,10 @@ export class KeyValueClient extends CoordinationClient {
    */
   allKeys(prefix: string | Uint8Array = "", options?: PageOptions): AsyncGenerator<string, undefined> {
     requireKnown("allKeys", options, pageOptions);
-    return leavable((signal) => this.#eachKey(copyOf(prefix), { ...options, signal }), options?.signal);
+    return leavable(
+      (signal) => this.#eachKey(copyOf(prefix), { ...options, after: copyOf(options?.after), signal }),
+      options?.signal,
+    );
   }
 
   async *#eachKey(prefix: string | Uint8Array, options: PageOptions): AsyncGenerator<string, void, void> {

@@ -42,13 +42,7 @@ export class MachineCalls {
 
   subscribe(name: string, input: unknown, options?: Pick<CallOptions, "signal">): AsyncGenerator<unknown, undefined> {
     requireKnown("subscribe", options, { signal: true });
-    // The caller may change its input as soon as this returns.
-    const copy = new ByteWriter();
-    writePlainData(copy, input);
-    return leavable(
-      (signal) => this.#answers(name, readPlainData(new ByteReader(copy.view())), signal),
-      options?.signal,
-    );
+    return leavable((signal) => this.#answers(name, copyOfInput(input), signal), options?.signal);
   }
 
   /** Resolves when the cluster runs at least this version. Rejects with the reason why it does not. */
@@ -131,6 +125,19 @@ export class MachineCalls {
 }
 
 const noMachines = "its nodes run an earlier release, or a state machine in place of the store";
+
+/** The caller may change its input as soon as `subscribe` returns. */
+function copyOfInput(input: unknown): unknown {
+  const copy = new ByteWriter();
+  try {
+    writePlainData(copy, input);
+  } catch (failure) {
+    if (!(failure instanceof TypeError)) throw failure;
+    // The first answer rejects with this error.
+    return input;
+  }
+  return readPlainData(new ByteReader(copy.view()));
+}
 
 function answerOf(outcome: Outcome | undefined): unknown {
   if (outcome !== undefined && "error" in outcome) throw outcome.error;
