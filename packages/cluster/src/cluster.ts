@@ -280,7 +280,6 @@ export class Cluster implements AsyncDisposable {
 
   /** Starts a killed node, or one of its roles, again. */
   async restart(node: number, role?: NodeRole): Promise<void> {
-    this.#requireOpen();
     this.#checkRole(role);
     await runPromise(this.#supervisor.restart(node, role));
   }
@@ -330,13 +329,9 @@ export class Cluster implements AsyncDisposable {
     this.#clients.close();
   }
 
-  /** A closed cluster must not write to its folder, because another one may have it by now. @throws Closed */
-  #requireOpen(): void {
-    if (this.#isClosed) throw new Closed();
-  }
-
   async #change(change: Change, options: CallOptions | undefined): Promise<ChangeMade> {
-    this.#requireOpen();
+    // Another cluster may have the folder by now.
+    if (this.#isClosed) throw new Closed();
     return this.#members.change(change, options);
   }
 

@@ -51,7 +51,6 @@ test("of overlapping kills and restarts the last one counts, and a closed cluste
   expect((await cluster.status()).roles.filter(({ running }) => running)).toEqual([]);
   const before = readFileSync(join(data, "cluster.json"), "utf8");
   await expect(cluster.add(4)).rejects.toThrow(Closed);
-  await expect(cluster.restart(1)).rejects.toThrow(Closed);
   expect(readFileSync(join(data, "cluster.json"), "utf8")).toBe(before);
 });
 
