@@ -72,6 +72,10 @@ test.each<[string, Situation]>([
 
 test.each<[string, Situation]>([
   ["a cluster without a leader", { generation: 7, lacksLeader: true }],
+  [
+    "a later one that only its repeated recovery knew",
+    { commands: [{}, { latestGeneration: 2000 }], generation: 2000, lacksLeader: true },
+  ],
   ["a working cluster after a restore", { commands: [restore], generation: 7 }],
   ["a working cluster if it is forced", { commands: [{ mayReplaceRunning: true }], generation: 7 }],
 ])("a recovered peer replaces %s", async (_, situation) => {

@@ -150,10 +150,14 @@ export function writeRecoveredPeer(
   recovered: Founder["recovered"],
   known: Replaceable,
 ): void {
-  const { name, address, replaceable: earlier } = Object(readJson(readIfThere(join(data, "peer.json"))));
+  const { name, address, founders, replaceable: earlier } = Object(readJson(readIfThere(join(data, "peer.json"))));
   const token = randomUUID();
   // A repeated command also knows the generation that the first one wrote. That has never run, so it does not count.
-  const replaceable = { ...known, generation: replaceableOf(earlier)?.generation ?? known.generation };
+  const isOwn = known.generation === founders?.[0]?.recovered?.generation;
+  const replaceable = {
+    ...known,
+    generation: (isOwn ? replaceableOf(earlier)?.generation : undefined) ?? known.generation,
+  };
   writeRecord(into, { token, founders: [{ name: "", token, recovered }], node: 1, name, address, replaceable });
 }
 
