@@ -50,9 +50,8 @@ export class Registration implements AsyncDisposable {
   /** Replaces the data of the entry. Rejects with the reason of `signal` after that has fired. */
   async update(value: Data, options?: CallOptions): Promise<void> {
     requireKnown("update", options, storeOptions);
-    // An earlier update may write the newest value, so it must not get one that is refused.
-    encodeValue(value);
-    const [values, own] = [this.#values, { value: copyOf(value) }];
+    // Encoding refuses an invalid value now, before an earlier update may write it as the newest one.
+    const [values, own] = [this.#values, { value: encodeValue(value) }];
     values.push(own);
     try {
       await this.#write(own.value, options);

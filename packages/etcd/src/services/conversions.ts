@@ -91,7 +91,7 @@ export function transactionOf({ compare, success, failure }: TxnRequest, room = 
 
 function operationOf(operation: RequestOp, room: number): Operation {
   const { request_range, request_put, request_delete_range, request_txn } = operation;
-  if (+!!request_range + +!!request_put + +!!request_delete_range + +!!request_txn > 1)
+  if ([request_range, request_put, request_delete_range, request_txn].filter(Boolean).length > 1)
     throw new GrpcError(codes.invalidArgument, "an operation of a transaction has several requests: expected one");
   if (request_range !== undefined) return { kind: "range", ...rangeOf(request_range) };
   if (request_put !== undefined) return putOf(request_put);
