@@ -3,7 +3,9 @@
  */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
+import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { writeBackup } from "../src/remote/write-backup.ts";
@@ -60,5 +62,9 @@ test("a backup that fails does not damage another one that is written to the sam
 test("if the file cannot be written, the cluster is not asked for a backup", async () => {
   const folder = newFolder();
   await expect(writeBackup(folder, twoParts())).rejects.toThrow(`${folder} is a folder: name a file in it`);
+  const pipe = join(folder, "pipe");
+  await using server = createServer().listen(pipe);
+  await once(server, "listening");
+  await expect(writeBackup(pipe, twoParts())).rejects.toThrow(`${pipe} is a device or a pipe`);
   await expect(writeBackup(join(folder, "no", "file"), twoParts())).rejects.toThrow("file cannot be written: ENOENT");
 });

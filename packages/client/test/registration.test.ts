@@ -1,6 +1,7 @@
 import * as Effect from "effect/Effect";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cancelled, Closed, KeyValue, KeyValueClient, LimitError, Timeout } from "../src/index.ts";
+import { nothingToDo } from "../src/key-value/write-options.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -51,6 +52,24 @@ test("an entry comes again without the data of updates that were refused", async
   await answerTo(store.deletePrefix("billing/"));
   await after(ttlMs);
   expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "stored" }]);
+});
+
+test("an update that waits for a new entry does not undo a later one", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  await answerTo(store.deletePrefix("billing/"));
+  const [transact, answered] = [store.transact.bind(store), Promise.withResolvers<void>()];
+  // The read with which the earlier update waits is answered only after the later one.
+  vi.spyOn(store, "transact").mockImplementation(async (request, options) => {
+    if (request === nothingToDo) await answered.promise;
+    return transact(request, options);
+  });
+  const earlier = entry.update("earlier");
+  await after(ttlMs / 4);
+  await answerTo(entry.update("later"));
+  answered.resolve();
+  await answerTo(earlier);
+  expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "later" }]);
 });
 
 test("an update keeps its deadline while the entry cannot be made again", async () => {

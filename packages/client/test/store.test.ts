@@ -5,7 +5,7 @@ import { StoreError } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
 import { newKeyValueMachine } from "@synod/machines";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
 import { commandsOf, revisionVerbs, runLine, showText, storeVerbs } from "../src/prompt/index.ts";
@@ -64,6 +64,17 @@ test("reads of a transaction function that overlap see one revision, so no updat
     ],
     "11",
   ]);
+});
+
+test("the reads that decide about writes accept no older answer, even with staleMs", async () => {
+  const { connection } = connectToOneNode();
+  using client = new KeyValueClient(connection);
+  await client.put("a", "1");
+  const query = vi.spyOn(connection.session, "query");
+  const shared = { staleMs: 500, deadlineMs: 60_000 };
+  await client.atomically((attempt) => attempt.get("a"), shared);
+  await client.deletePrefix("a", shared);
+  expect(query.mock.calls.map(([, , options]) => options?.staleMs)).toEqual([0, 0]);
 });
 
 test("a read can leave the store of an earlier release without revisions", async () => {
