@@ -1,14 +1,15 @@
 /** Runs a command of the system while a lock is held. */
 import type { Lock } from "@synod/client";
-import { errorCode, errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { constants } from "node:os";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as pause } from "node:timers/promises";
 import { ProgramError } from "@synod/cli/failure";
 import { environmentOf } from "./held-lock.ts";
+import { isGroupRunning, signalGroup } from "./process-group.ts";
 
 /** Shells add the number of a signal to this to get the exit code. */
 const signalBase = 128;
@@ -17,7 +18,7 @@ const pollMs = 20;
 interface Times {
   /** How long the command may still run after the lock is lost. */
   readonly graceMs: number;
-  /** How long the programs that it has started may outlive a command that was asked to end. A zombie process would never go. */
+  /** How long the programs that it has started may outlive a command that was asked to end. */
   readonly lingerMs: number;
 }
 
@@ -62,7 +63,9 @@ async function run(
   // must stay in the terminal's group.
   const detached = process.platform !== "win32" && !process.stdin.isTTY;
   const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environmentOf(lock) }, detached });
-  const send = (signal: NodeJS.Signals | 0): boolean => (detached ? signalGroup(child, signal) : child.kill(signal));
+  const group = detached ? child.pid : undefined;
+  const send = (signal: NodeJS.Signals): boolean =>
+    group === undefined ? child.kill(signal) : signalGroup(group, signal);
   let killing: NodeJS.Timeout | undefined;
   using _lost = addAbortListener(lock.signal, () => {
     process.stderr.write(`synod: ${errorMessage(lock.signal.reason)}; ending ${program}\n`);
@@ -72,24 +75,14 @@ async function run(
   using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-    if (lock.signal.aborted || interrupted.aborted) {
+    if (group !== undefined && (lock.signal.aborted || interrupted.aborted)) {
       // A script ends at once, while the programs that it has started may still work.
       const until = performance.now() + (lock.signal.aborted ? graceMs : lingerMs);
-      while (performance.now() < until && send(0)) await pause(pollMs);
+      while (performance.now() < until && isGroupRunning(group)) await pause(pollMs);
       send("SIGKILL");
     }
     return code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
   } finally {
     clearTimeout(killing);
-  }
-}
-
-/** Returns false if the group has no process left that this program may signal. */
-function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return pid !== undefined && process.kill(-pid, signal);
-  } catch (failure) {
-    if (errorCode(failure) === "ESRCH" || errorCode(failure) === "EPERM") return false;
-    throw failure;
   }
 }
