@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
 import { storageOf } from "./legacy/upgrading-accounts.ts";
-import { withLongBounds } from "./legacy/long-bounds.ts";
+import { withLongBounds } from "./long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
 import { CallCounts } from "./server/call-counts.ts";
 import { Gateway, type Page } from "./server/gateway.ts";

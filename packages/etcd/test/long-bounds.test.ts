@@ -1,7 +1,7 @@
 /** An earlier store has keys of at most 1 KiB, but clients may ask for longer ones, and must get etcd's answers. */
 import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { withLongBounds } from "../src/legacy/long-bounds.ts";
+import { withLongBounds } from "../src/long-bounds.ts";
 import { isWithin } from "../src/ranges.ts";
 import type { EtcdStore, KeyRange, Operation, StoreStatus } from "../src/store.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";

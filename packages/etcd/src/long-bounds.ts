@@ -1,10 +1,10 @@
 /**
- * The store of an earlier release refuses keys and bounds of ranges that are longer than 1 KiB, but clients of etcd may
- * ask for them. Such a key does not exist there, and such a bound can be replaced by a shorter one that selects the same
- * keys.
+ * Clients of etcd may ask for keys and bounds of ranges of any length. A watch with a long bound asks the store for a wider range.
+ * The store of an earlier release refuses more than 1 KiB in all calls. Such a key does not exist there, and such a bound can be
+ * replaced by a shorter one that selects the same keys.
  */
-import { isWithin } from "../ranges.ts";
-import type { CallOptions, EtcdStore, KeyRange, Operation, StoreInternals, Transaction } from "../store.ts";
+import { isWithin } from "./ranges.ts";
+import type { CallOptions, EtcdStore, KeyRange, Operation, StoreInternals, Transaction } from "./store.ts";
 
 const maxKeyBytes = 1024;
 const noKeys = { key: Uint8Array.of(1), end: Uint8Array.of(1) };
