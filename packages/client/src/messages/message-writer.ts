@@ -11,7 +11,7 @@ import { sound } from "../base/texts.ts";
 /** The size of the number before each message, and of the mark. */
 export const wordBytes = 4;
 
-/** Writes a message into `view`, from the byte `at` on; `index` counts them from 0. */
+/** Writes a message into `view`, from the byte `at` on; `index` counts them from 0. Must not wait: the message leaves when it returns. */
 export type WriteMessage = (view: DataView, at: number, index: number) => void;
 
 /** A value that is being written. */
