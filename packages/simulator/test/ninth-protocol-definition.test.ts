@@ -1,5 +1,5 @@
 /**
- * The definition of the example protocol of docs/adding-a-protocol.md. `apps/synod/test/ninth-protocol.test.ts` runs it in threads.
+ * The definition of the example protocol of docs/adding-a-protocol.md. `apps/synod/test/ninth-protocol.long.ts` runs it in threads.
  */
 import { loadProtocol } from "@synod/actors";
 import type { ProtocolDefinition } from "@synod/protocol";
