@@ -355,7 +355,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #rotate(): boolean {
     const { log, role, codec } = this.#options;
     try {
-      log.rotate(role.checkpoint().map((entry) => codec.encode(entry).slice()));
+      log.rotate(role.checkpoint().map((entry) => new Uint8Array(codec.encode(entry))));
       this.#fullBytes = Math.max(this.#segmentBytes, 2 * log.segmentBytes);
       this.#unsynced = false;
       this.#syncedBytes = this.#loggedBytes;

@@ -299,3 +299,9 @@ describe("a role that lets syncs wait", () => {
     expect(stageWithDelay().turn(keep("a".repeat(256 * 1024)))).toContain("sync");
   });
 });
+
+test("each entry of a checkpoint keeps its bytes, although the codec writes all into one Buffer", () => {
+  const stage = new Stage({ segmentBytes: 3 });
+  stage.role.checkpoint = () => [entry("first"), entry("second")];
+  expect(stage.turn(vote("a"))).toContain("rotate first@0,second@0");
+});

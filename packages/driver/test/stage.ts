@@ -55,8 +55,10 @@ class ScriptedRole implements RoleMachine<Message, Entry, Delivery> {
   }
 }
 
+/** A codec may use its memory again at the next call. */
+const scratch = Buffer.alloc(32 * 1024 * 1024);
 const codec: EntryCodec<Entry> = {
-  encode: ({ name, slot }) => new TextEncoder().encode(`${name}@${slot}`),
+  encode: ({ name, slot }) => scratch.subarray(0, scratch.write(`${name}@${slot}`)),
   encodeParts: ({ name, slot }) => [name, `@${slot}`].map((part) => new TextEncoder().encode(part)),
   decode(record) {
     const [name = "", slot = ""] = new TextDecoder().decode(record).split("@");

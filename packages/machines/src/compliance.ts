@@ -123,7 +123,7 @@ export const stateMachineCases: readonly Case[] = [
       const snapshot = machine.snapshot();
       for (const command of secondHalf(commands)) applied(machine, command);
       for (const part of snapshot) {
-        parts.push(part.slice());
+        parts.push(new Uint8Array(part));
         for (const command of commands) applied(machine, command);
       }
       same(joined(parts), before, "a snapshot shows a later command");
@@ -138,9 +138,10 @@ export const stateMachineCases: readonly Case[] = [
       const copies: Uint8Array[] = [];
       for (const part of machine.snapshot()) {
         parts.push(part);
-        copies.push(part.slice());
+        copies.push(new Uint8Array(part));
       }
       applyAll(machine, commands);
+      saved(machine);
       same(joined(parts), joined(copies), "a part changed after it was returned");
     },
   },
@@ -227,7 +228,7 @@ function answers(machine: StateMachine, queries: readonly Uint8Array[]): Uint8Ar
 }
 
 function saved(machine: StateMachine): Uint8Array {
-  return joined(Array.from(machine.snapshot(), (part) => part.slice()));
+  return joined(Array.from(machine.snapshot(), (part) => new Uint8Array(part)));
 }
 
 function sameFromHere(

@@ -71,6 +71,10 @@ const brokenMachines: Readonly<Record<string, Broken>> = {
       },
     }),
   ),
+  "writes each snapshot into the same Buffer": broken("the parts of a snapshot do not change afterwards", (good) => {
+    const scratch = Buffer.alloc(1024 * 1024);
+    return { snapshot: () => [scratch.subarray(0, Buffer.concat([...good.snapshot()]).copy(scratch))] };
+  }),
   "restores on top of what is there": broken("restoring replaces the state rather than adding to it", (good) => ({
     restore(parts) {
       const wasEmpty = isEmpty(good);

@@ -224,7 +224,7 @@ export function runnable<Message extends AnyMessage, Entry extends Message, Deli
     rejoining(settings, context, codec) {
       // This cast is safe for the reason given below.
       const { encode } = entryCodec(codec as unknown as Codec<Message>, protocol);
-      return protocol.rejoining?.(settings as Settings, context).map((entry) => encode(entry).slice());
+      return protocol.rejoining?.(settings as Settings, context).map((entry) => new Uint8Array(encode(entry)));
     },
     beginning: (settings, slot) => protocol.beginning?.(settings as Settings, slot),
     newActor(role, settings, context, surroundings) {

@@ -56,7 +56,7 @@ export const logCompliance: readonly ComplianceCase<Log>[] = [
       const { log } = open(place);
       const whole = [sampleBytes(100, 1), sampleBytes(100_000, 2), sampleBytes(50, 3)];
       for (const [index, record] of whole.entries()) {
-        const copy = record.slice();
+        const copy = new Uint8Array(record);
         const parts = [copy.subarray(0, 20), copy.subarray(20, -10), copy.subarray(-10)];
         if (log.appendParts === undefined) log.append(copy, index);
         else log.appendParts(parts, index);
@@ -126,7 +126,7 @@ export const logCompliance: readonly ComplianceCase<Log>[] = [
   onPlace("copies the bytes of a record before append returns", async (place) => {
     const first = open(place);
     const record = sampleBytes(100, 1);
-    const before = record.slice();
+    const before = new Uint8Array(record);
     first.log.append(record, 1);
     record.fill(0);
     await sync(first.log);
