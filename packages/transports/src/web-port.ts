@@ -65,7 +65,7 @@ export class WebPortTransport implements Transport {
   send(to: Endpoint, frame: Uint8Array<ArrayBuffer>): boolean {
     const path = this.#paths.get(to);
     const sizeBytes = frame.length;
-    if (path === undefined || path.waitingBytes + sizeBytes > this.#pathBytes) {
+    if (path === undefined || !this.#hasRoom(path, sizeBytes)) {
       this.counters.droppedFrames += 1;
       return false;
     }
@@ -89,6 +89,11 @@ export class WebPortTransport implements Transport {
   close(): void {
     this.#closed = true;
     for (const endpoint of [...this.#paths.keys()]) this.disconnect(endpoint);
+  }
+
+  /** The receiver does not report less than a quarter of the limit, so those bytes must not keep a large frame out forever. */
+  #hasRoom({ waitingBytes }: Path, sizeBytes: number): boolean {
+    return (waitingBytes < this.#pathBytes / 4 ? 0 : waitingBytes) + sizeBytes <= this.#pathBytes;
   }
 
   #hear(endpoint: Endpoint, path: Path, said: unknown): void {

@@ -86,3 +86,12 @@ describe("the suite refuses a transport that", () => {
     expect(transportCompliance.map(({ name }) => name).filter((name) => !caught.has(name))).toEqual([]);
   });
 });
+
+test("a web port accepts a large frame after a small one that the receiver has not reported", async () => {
+  const ends = await webPort.connect([1, 2]);
+  const arrived = new Promise((resolve) => ends.get(2)?.receive(resolve));
+  ends.get(1)?.send(2, new Uint8Array(200_000));
+  await arrived;
+  expect([900_000, 900_000].map((sizeBytes) => ends.get(1)?.send(2, new Uint8Array(sizeBytes)))).toEqual([true, false]);
+  for (const end of ends.values()) end.close();
+});

@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { explainDialled } from "../src/network/failures.ts";
-import { loopback, networkHarness, newNetworkEnd, portHarness, until } from "./network-harness.ts";
+import { loopback, networkHarness, newNetworkEnd, openGate, portHarness, until } from "./network-harness.ts";
 import { OtherRelease, said } from "./other-release.ts";
 
 describe("a network without TLS", () => {
@@ -112,4 +112,54 @@ test("when too many bytes wait for all clients, those that do not read are disco
   expect(hungUp).toEqual([JSON.parse(said("client-hello.txt")).endpoint]);
   await until(() => server.connected.size === 1);
   expect(server.connected.has(addressOf("client", 1))).toBe(true);
+});
+
+async function connected(options: Parameters<typeof newNetworkEnd>[1] = {}) {
+  const [server, client] = [newNetworkEnd(endpointOfNode(1), options), newNetworkEnd(endpointOfNode(2), options)];
+  onTestFinished(() => [server, client].forEach((end) => end.close()));
+  const arrived: Uint8Array[] = [];
+  server.receive((frame) => void arrived.push(frame));
+  client.dial(await server.listen(loopback));
+  await until(() => client.connected.size === 1);
+  return { client, arrived };
+}
+
+test("large frames that are parts of one Buffer arrive as they were when they were sent", async () => {
+  const { client, arrived } = await connected();
+  const buffer = Buffer.alloc(600_000);
+  for (let index = 0; index < 24; index++) {
+    expect(client.send(endpointOfNode(1), buffer.fill(index).subarray(0, 500_000))).toBe(true);
+  }
+  await until(() => arrived.length === 24);
+  expect(arrived.filter((frame, index) => Buffer.alloc(500_000, index).equals(frame)).length).toBe(24);
+});
+
+test("a frame that the other end would refuse is dropped, and the next one arrives", async () => {
+  const { client, arrived } = await connected({ pathBytes: 64 * 1024 * 1024 });
+  expect(client.send(endpointOfNode(1), new Uint8Array(16 * 1024 * 1024 + 1))).toBe(false);
+  expect(client.send(endpointOfNode(1), Uint8Array.of(7))).toBe(true);
+  await until(() => arrived.length === 1);
+  expect([...(arrived[0] ?? [])]).toEqual([7]);
+});
+
+test.each(["admit", "recognise"])("a gate whose %s fails refuses the connection", async (method) => {
+  const gate = { ...openGate, [method]: () => JSON.parse("{") };
+  const refusal = Promise.withResolvers<Error>();
+  const server = newNetworkEnd(endpointOfNode(1), { gate });
+  const client = newNetworkEnd(endpointOfNode(2), { gate, events: { refused: (_place, why) => refusal.resolve(why) } });
+  onTestFinished(() => [server, client].forEach((end) => end.close()));
+  client.dial(await server.listen(loopback));
+  expect((await refusal.promise).message).toContain("the greeting caused an error: SyntaxError");
+  expect(client.connected.size).toBe(0);
+});
+
+test("close frees every port, and ends the attempts to listen", async () => {
+  const [server, next] = [newNetworkEnd(endpointOfNode(1)), newNetworkEnd(endpointOfNode(1))];
+  onTestFinished(() => next.close());
+  const places = [await server.listen(loopback), await server.listen(loopback)];
+  const begun = server.listen(loopback);
+  server.close();
+  await expect(begun).rejects.toThrow("the transport is closed");
+  await expect(server.listen(places[0] ?? loopback)).rejects.toThrow("the transport is closed");
+  for (const place of places) expect(await next.listen(place)).toEqual(place);
 });

@@ -131,13 +131,13 @@ export class Connection {
     return { sentBytes: this.#socket.bytesWritten, receivedBytes: this.#socket.bytesRead };
   }
 
-  /** @returns false when too many bytes wait for the other end */
+  /** @returns false when too many bytes wait for the other end, or when it would refuse so large a frame */
   send(frame: Uint8Array<ArrayBuffer>): boolean {
     const { length } = frame;
-    if (!this.#hasRoom(length)) return false;
+    if (length > limits.frameBytes || !this.#hasRoom(length)) return false;
     // If the socket cannot write at once, it reads a large frame later, and the sender may have used the buffer again by then.
     if (length <= joinedBytes) this.#write(chunksOf(frame));
-    else if (length < frame.buffer.byteLength) this.#write(chunksOf(frame.slice()));
+    else if (length < frame.buffer.byteLength) this.#write(chunksOf(new Uint8Array(frame)));
     else this.#write(chunksOf(new Uint8Array(frame.buffer.transfer())));
     return true;
   }

@@ -7,6 +7,7 @@
  */
 import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import type { Server } from "node:net";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { Server as TlsServer } from "node:tls";
@@ -125,7 +126,7 @@ export class NetworkTransport implements Transport {
   readonly #strangers = new Set<AnySocket>();
   readonly #trust: Trust;
   #tls: TlsKeys | undefined;
-  #listener: Server | undefined;
+  readonly #listeners = new Set<Server>();
   #take: TakeFrame | undefined;
   /** Frames that arrived before there was a receiver; limited by the paths. */
   readonly #early: [frame: Uint8Array, from: Connection][] = [];
@@ -133,7 +134,7 @@ export class NetworkTransport implements Transport {
   #uncountedBytes = 0;
   #ticking: NodeJS.Timeout | undefined;
   readonly #stopWatching: (() => void) | undefined;
-  #closed = false;
+  readonly #closing = new AbortController();
 
   constructor(options: NetworkOptions) {
     this.#options = options;
@@ -148,7 +149,7 @@ export class NetworkTransport implements Transport {
 
   /**
    * Accepts connections from now on. Resolves with the address, which contains the chosen port if `port` was 0. Rejects
-   * when the port is in use.
+   * when the port is in use, or the transport is closed.
    */
   async listen({ host, port }: Place): Promise<Place> {
     // Invalid lists must be reported here, and not when somebody calls.
@@ -158,10 +159,13 @@ export class NetworkTransport implements Transport {
       // A failed handshake is reported, but is not an error of this end.
       failed: (caller, failure) => this.#refused(caller, failure),
     });
-    this.#listener = listener;
-    await new Promise<void>((resolve, reject) => {
-      listener.once("error", reject).listen(listeningOptions({ host, port }), () => resolve());
-    });
+    this.#listeners.add(listener);
+    try {
+      await once(listener.listen(listeningOptions({ host, port })), "listening", { signal: this.#closing.signal });
+    } catch (failure) {
+      this.#listeners.delete(listener.close());
+      throw this.#closed ? new Error("the transport is closed, and cannot listen") : failure;
+    }
     listener.on("error", (failure) => this.#refused("somebody", failure));
     const bound = listener.address();
     return { host, port: typeof bound === "object" && bound !== null ? bound.port : port };
@@ -173,7 +177,8 @@ export class NetworkTransport implements Transport {
   }
 
   /**
-   * Keeps a connection to this address open from now on.
+   * Keeps a connection to this address open from now on. Only one of two ends may dial the other, because a new connection
+   * replaces the present one.
    *
    * @param longestPauseMs the longest pause between two attempts; the last call counts
    */
@@ -188,7 +193,7 @@ export class NetworkTransport implements Transport {
       openPort: () => this.#options.portTo?.(name),
       tls: () => this.#tls,
       hello: () => ({ endpoint, instance, about: gate.introduce() }),
-      recognise: (welcome, socket) => gate.recognise(welcome, this.#trustedPeerOf(socket, "it")),
+      recognise: (welcome, socket) => askGate(() => gate.recognise(welcome, this.#trustedPeerOf(socket, "it"))),
       opened: (welcome, socket) => {
         // One endpoint answers at two addresses. The newest connection stays, because otherwise the two would replace
         // each other again and again.
@@ -228,7 +233,8 @@ export class NetworkTransport implements Transport {
     const issuer = this.#trust.ownIssuer;
     this.#trust.renew(tls);
     this.#tls = tls;
-    if (this.#listener instanceof TlsServer) this.#listener.setSecureContext(contextOptionsOf(tls));
+    for (const listener of this.#listeners)
+      if (listener instanceof TlsServer) listener.setSecureContext(contextOptionsOf(tls));
     this.#closeUntrusted();
     // Before the old authority is removed, the nodes must see that no client needs it any more.
     if (roleOf(this.#options.endpoint) !== "client" || issuer === this.#trust.ownIssuer) return;
@@ -300,17 +306,21 @@ export class NetworkTransport implements Transport {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closing.abort();
     clearInterval(this.#ticking);
     this.#ticking = undefined;
     this.#stopWatching?.();
-    this.#listener?.close();
+    for (const listener of this.#listeners) listener.close();
     for (const dialler of this.#diallers.values()) dialler.close();
     this.#diallers.clear();
     for (const socket of this.#strangers) socket.destroy();
     for (const connection of [...this.#paths.values()]) connection.close("this end has closed");
     this.#paths.clear();
     this.#early.length = 0;
+  }
+
+  get #closed(): boolean {
+    return this.#closing.signal.aborted;
   }
 
   /**
@@ -381,10 +391,8 @@ export class NetworkTransport implements Transport {
       // The limit does not apply to nodes, because without them nothing is chosen.
       const isGuest = roleOf(hello.endpoint) === "client" && !this.#paths.has(hello.endpoint);
       if (isGuest && this.#paths.size >= connections) throw busy;
-      const admission = gate.admit(
-        hello,
-        this.#trustedPeerOf(socket, "the caller"),
-        this.#paths.get(hello.endpoint)?.instance,
+      const admission = askGate(() =>
+        gate.admit(hello, this.#trustedPeerOf(socket, "the caller"), this.#paths.get(hello.endpoint)?.instance),
       );
       say(socket, { synod: version, endpoint, about: admission.about });
       this.#open(socket, hello.endpoint, hello.instance, admission);
@@ -440,6 +448,15 @@ export class NetworkTransport implements Transport {
   #refused(place: string, why: Error, dialled?: Place): void {
     this.counters.refusedFrames += 1;
     this.#options.events?.refused?.(place, why, dialled);
+  }
+}
+
+/** A gate that fails on a greeting refuses it, because the other end must not be able to end this process. @throws Refused */
+function askGate<Answer>(ask: () => Answer): Answer {
+  try {
+    return ask();
+  } catch (cause) {
+    throw cause instanceof Refused ? cause : new Refused(`the greeting caused an error: ${String(cause)}`, { cause });
   }
 }
 
