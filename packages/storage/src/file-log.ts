@@ -10,6 +10,7 @@ import type { FileLayer } from "./files.ts";
 import type { AcceptsLoss, Log, Recovery } from "./log.ts";
 import { LogReading, type OlderSegment } from "./log-reading.ts";
 import { nodeFiles } from "./node-files.ts";
+import { requireBytes, requireTrimPosition } from "./log-arguments.ts";
 import { headerBytes, maxRecordBytes, sealPosition } from "./segment.ts";
 import { SegmentFolder, type CurrentSegment } from "./segment-folder.ts";
 import { SegmentWriter, Staging } from "./segment-writer.ts";
@@ -87,13 +88,14 @@ export class FileLog implements Log {
 
   appendParts(parts: readonly Uint8Array[], position: number): void {
     let sizeBytes = 0;
-    for (const { length } of parts) sizeBytes += length;
+    for (const part of parts) {
+      requireBytes(part);
+      sizeBytes += part.length;
+    }
     if (!Number.isSafeInteger(position) || position < 0 || position === sealPosition) {
       throw new RangeError(`position: expected an integer from 0 to ${sealPosition - 1}, got ${position}`);
     }
-    if (sizeBytes > maxRecordBytes) {
-      throw new RangeError(`record: expected at most ${maxRecordBytes} bytes, got ${sizeBytes}`);
-    }
+    requireFit(sizeBytes);
     const writer = this.#usable();
     try {
       writer.append(parts, sizeBytes, position);
@@ -103,8 +105,8 @@ export class FileLog implements Log {
   }
 
   sync(done: Done): void {
-    if (this.#syncing) this.#next.push(done);
-    else this.#begin([done]);
+    this.#next.push(done);
+    if (!this.#syncing) this.#begin(this.#takeNext());
   }
 
   rotate(checkpoint: readonly Uint8Array[]): void {
@@ -112,6 +114,10 @@ export class FileLog implements Log {
     // The operating system may report a lost write only to the sync that is running. A second sync could then succeed
     // although data was lost.
     if (this.#syncing) throw new RangeError("rotate: a sync is running; wait until it is done");
+    for (const record of checkpoint) {
+      requireBytes(record);
+      requireFit(record.length);
+    }
     try {
       writer.flush();
       // Only the last segment may have an incomplete end, so this one is completed before the next begins.
@@ -136,6 +142,7 @@ export class FileLog implements Log {
   }
 
   trim(position: number, enoughBytes = Infinity): void {
+    requireTrimPosition(position);
     this.#usable();
     const before = this.#olderBytes;
     this.#trimming = { position, through: this.#older.at(-1)?.number ?? 0 };
@@ -266,4 +273,9 @@ export class FileLog implements Log {
     this.#older.push(segment);
     this.#olderBytes += segment.sizeBytes;
   }
+}
+
+function requireFit(sizeBytes: number): void {
+  if (sizeBytes > maxRecordBytes)
+    throw new RangeError(`record: expected at most ${maxRecordBytes} bytes, got ${sizeBytes}`);
 }

@@ -70,9 +70,14 @@ export class MemoryHalf {
     const most = this.#buffer.maxByteLength;
     const wholeBytes = sizeBytes + elsewhereBytes;
     if (wholeBytes > most) throw new StorageError("full", this.#what, `needs ${wholeBytes} bytes, has ${most}`);
+    if (sizeBytes <= this.bytes.length) return;
     const length = this.#buffer.byteLength;
-    if (sizeBytes <= length) return;
-    this.#buffer.grow(Math.min(most, Math.max(sizeBytes, length * 2)));
+    if (sizeBytes > length) this.#buffer.grow(Math.min(most, Math.max(sizeBytes, length * 2)));
+    this.refresh();
+  }
+
+  /** Extends the views to the whole half, which another user of the area may have grown. */
+  refresh(): void {
     this.bytes = new Uint8Array(this.#buffer, 0, this.#buffer.byteLength);
     this.view = new DataView(this.#buffer, 0, this.#buffer.byteLength);
   }

@@ -10,6 +10,7 @@
 import { copyBytes, joinedParts } from "@synod/wire";
 import { StorageError } from "./error.ts";
 import { LogBuffers, type BufferChange, type KeptBuffers, type ReferringRecord } from "./kept-buffers.ts";
+import { requireBytes, requireTrimPosition } from "./log-arguments.ts";
 import type { Log, Recovery } from "./log.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 
@@ -85,6 +86,7 @@ export class MemoryLog implements Log {
   recover(visit: (record: Uint8Array) => void): Recovery {
     if (this.#segments.length > 0) throw new Error("the log was recovered before");
     this.#used = Atomics.load(this.#control, 0) === 0 ? 0 : 1;
+    for (const half of this.#halves) half.refresh();
     const { bytes, view } = this.#halves[this.#used];
     const end = Atomics.load(this.#control, lengthWords + this.#used);
     const recovery = { records: 0, sizeBytes: 0, tornBytes: 0 };
@@ -119,6 +121,7 @@ export class MemoryLog implements Log {
     if (!Number.isSafeInteger(position) || position < 0) {
       throw new RangeError(`position: expected an integer from 0, got ${position}`);
     }
+    for (const part of parts) requireBytes(part);
     // A record in one part has no long fields.
     const referring = this.#mayRefer && parts.length > 1 ? this.#buffers.refer(parts) : undefined;
     if (referring === undefined) this.#put(parts, isRecord, position);
@@ -134,6 +137,7 @@ export class MemoryLog implements Log {
   }
 
   rotate(checkpoint: readonly Uint8Array[]): void {
+    for (const record of checkpoint) requireBytes(record);
     const start = this.#end;
     this.#put([], beginsSegment, 0);
     if (start > 0) this.#segments.push(newSegment(start));
@@ -142,6 +146,7 @@ export class MemoryLog implements Log {
   }
 
   trim(position: number): void {
+    requireTrimPosition(position);
     this.#requireUsable();
     const kept = this.#segments.findIndex(
       ({ maxPosition }, index) => maxPosition > position || index === this.#segments.length - 1,

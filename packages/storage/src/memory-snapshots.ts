@@ -1,5 +1,6 @@
 /** Volatile snapshots in shared memory. The newest one survives the end of its thread, but not of its process. */
 import { copyBytes } from "@synod/wire";
+import { StorageError } from "./error.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 import type { SnapshotInfo, SnapshotStore, SnapshotWriter } from "./snapshots.ts";
 
@@ -39,6 +40,7 @@ export class MemorySnapshots implements SnapshotStore {
     const half = this.#usedHalf();
     const latest = this.latest();
     if (half === undefined || latest?.slot !== slot) return undefined;
+    this.#halves[half].refresh();
     return this.#halves[half].bytes.slice(offset, Math.min(offset + sizeBytes, latest.sizeBytes));
   }
 
@@ -49,19 +51,26 @@ export class MemorySnapshots implements SnapshotStore {
     const half = this.#usedHalf() === 0 ? 1 : 0;
     const target = this.#halves[half];
     let size = 0;
+    let failure: StorageError | undefined;
     const requireOpen = (): void => {
       if (this.#writer !== writer) throw new Error("the snapshot was committed or abandoned");
     };
     const writer: SnapshotWriter = {
       append: (bytes) => {
         requireOpen();
-        target.reserve(size + bytes.length);
+        try {
+          target.reserve(size + bytes.length);
+        } catch (cause) {
+          if (cause instanceof StorageError) failure = cause;
+          throw cause;
+        }
         copyBytes(bytes, 0, bytes.length, target.bytes, size);
         size += bytes.length;
       },
       commit: (done) => {
         requireOpen();
         this.#writer = undefined;
+        if (failure !== undefined) return done(failure);
         this.#fields[slotWord(half)] = slot;
         this.#fields[sizeWord(half)] = size;
         Atomics.store(this.#used, 0, half + 1);

@@ -29,12 +29,11 @@ export interface NodeFilesOptions {
 
 export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
   const settings = {
-    sync: "blocking",
-    syncs: new SyncTimes(),
-    blocks: () => undefined,
-    defers: () => () => undefined,
-    ...options,
-  } as const;
+    sync: options.sync ?? "blocking",
+    syncs: options.syncs ?? new SyncTimes(),
+    blocks: options.blocks ?? (() => undefined),
+    defers: options.defers ?? (() => () => undefined),
+  };
   const removal = new GradualRemoval();
   return {
     open(path, mode) {

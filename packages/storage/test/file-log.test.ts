@@ -1,7 +1,7 @@
 import { readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { FileLog, StorageError } from "@synod/storage";
+import { FileLog, nodeFiles, StorageError } from "@synod/storage";
 import { FaultyFiles, type Fault, type FileOperation } from "@synod/storage/faults";
 import { temporaryFolder } from "./places.ts";
 
@@ -375,4 +375,36 @@ describe("a trim in the background", () => {
     pending.shift()?.(failure);
     expect([syncNow(log), segments()]).toEqual([failure, 3]);
   });
+});
+
+describe("wrong arguments change nothing", () => {
+  test("a checkpoint with a record that is too large, a text, and a trim without a position", () => {
+    const { log, files } = logOf(["one"]);
+    log.rotate([]);
+    expect(() => log.rotate([new Uint8Array(64 * 1024 * 1024 + 1)])).toThrow("expected at most 67108864 bytes");
+    expect(() => log.rotate(["text" as never])).toThrow("expected a Uint8Array, got string");
+    expect(() => log.append("text" as never, 2)).toThrow("expected a Uint8Array, got string");
+    for (const position of [undefined as never, NaN]) expect(() => log.trim(position)).toThrow("expected a number");
+    log.append(record("two"), 2);
+    expect(syncNow(log)).toBeUndefined();
+    expect(recovered(files).records).toEqual(["one", "two"]);
+  });
+});
+
+test("a sync that begins in a callback is reported after those that already wait", async () => {
+  const log = new FileLog(temporaryFolder(), owner, nodeFiles({ sync: "later" }));
+  log.recover(() => undefined);
+  const reported: number[] = [];
+  const write = (position: number, then?: () => void): void => {
+    log.append(record("some"), position);
+    log.sync(() => {
+      reported.push(position);
+      then?.();
+    });
+  };
+  write(1, () => write(3));
+  write(2);
+  await expect.poll(() => reported.length).toBe(3);
+  expect(reported).toEqual([1, 2, 3]);
+  log.close();
 });

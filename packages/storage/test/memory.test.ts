@@ -89,3 +89,31 @@ function startWorker(logArea: MemoryLogArea, snapshotArea: MemoryArea, acknowled
     execArgv: ["--conditions=@synod/source"],
   });
 }
+
+test("a log and a snapshot are read whole, although the memory has grown since their readers were made", () => {
+  const bytes = new Uint8Array(200_000).fill(7);
+  const [logArea, area] = [newMemoryLogArea(), newMemorySnapshotArea()];
+  const [standbyLog, standby] = [new MemoryLog(logArea), new MemorySnapshots(area)];
+  const log = new MemoryLog(logArea);
+  log.recover(() => undefined);
+  log.append(bytes, 1);
+  expect(() => log.append("text" as never, 2)).toThrow("expected a Uint8Array");
+  expect(() => log.trim(NaN)).toThrow("expected a number");
+  syncNow(log);
+  const writer = new MemorySnapshots(area).begin(1);
+  writer.append(bytes);
+  writer.commit(() => undefined);
+  const found = [standby.read(1, 0, bytes.length)];
+  standbyLog.recover((record) => found.push(record));
+  expect(found.map((each) => each && Buffer.compare(each, bytes))).toEqual([0, 0]);
+});
+
+test("a snapshot of which a part did not fit cannot be committed", () => {
+  const store = new MemorySnapshots(newMemorySnapshotArea(100));
+  const writer = store.begin(1);
+  writer.append(new Uint8Array(60));
+  expect(() => writer.append(new Uint8Array(60))).toThrow("needs 120 bytes");
+  const reported: unknown[] = [];
+  writer.commit((failure) => reported.push(failure?.reason));
+  expect([reported, store.latest()]).toEqual([["full"], undefined]);
+});
