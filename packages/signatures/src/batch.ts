@@ -16,6 +16,11 @@ const verifying = 1;
 const itemBytes = 12;
 const nothing = new Uint8Array(0);
 
+/** A string would be copied as zeros, so its signature would be valid for all strings of its length. @throws TypeError */
+export function requireBytes(text: Uint8Array): void {
+  if (!ArrayBuffer.isView(text)) throw new TypeError(`text: expected a Uint8Array, got ${typeof text}`);
+}
+
 export function packAsked(asked: Asked): Uint8Array<ArrayBuffer> {
   const statements =
     asked.what === "verify"
@@ -28,7 +33,9 @@ export function packAsked(asked: Asked): Uint8Array<ArrayBuffer> {
   packed[0] = asked.what === "verify" ? verifying : signing;
   let at = 1;
   for (const { signer, text, signature } of statements) {
-    view.setUint32(at, signer);
+    requireBytes(text);
+    // No node has the number 0.
+    view.setUint32(at, signer === signer >>> 0 ? signer : 0);
     view.setUint32(at + 4, text.length);
     packed.set(text, at + 8);
     at += 8 + text.length;

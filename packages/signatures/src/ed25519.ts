@@ -1,6 +1,7 @@
 /** Signs and verifies a batch immediately. */
 import { signatureBytes, type Statement } from "@synod/protocol";
 import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from "node:crypto";
+import { requireBytes } from "./batch.ts";
 import type { SigningKeys } from "./keys.ts";
 
 /** Signs and verifies with the keys of one node. */
@@ -12,8 +13,8 @@ export class Ed25519 {
 
   /** @throws Error for an invalid key */
   constructor({ cluster, privateKey, publicKeys }: SigningKeys) {
-    this.#privateKey = createPrivateKey(privateKey);
-    this.#publicKeys = publicKeys.map((key) => createPublicKey(key));
+    this.#privateKey = requireEd25519(createPrivateKey(privateKey));
+    this.#publicKeys = publicKeys.map((key) => requireEd25519(createPublicKey(key)));
     this.#prefix = new TextEncoder().encode(`${cluster}\0`);
   }
 
@@ -34,9 +35,17 @@ export class Ed25519 {
   }
 
   #inCluster(text: Uint8Array): Uint8Array {
+    requireBytes(text);
     const whole = new Uint8Array(this.#prefix.length + text.length);
     whole.set(this.#prefix);
     whole.set(text, this.#prefix.length);
     return whole;
   }
+}
+
+function requireEd25519(key: KeyObject): KeyObject {
+  if (key.asymmetricKeyType === "ed25519") return key;
+  throw new Error(
+    `expected an Ed25519 key, got one of the type ${key.asymmetricKeyType}: make the keys with newKeyPair`,
+  );
 }

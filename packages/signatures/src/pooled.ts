@@ -34,14 +34,19 @@ export function pooledSignatures({ ports }: PoolPath, options: PooledOptions): P
     items: readonly Item[],
     pack: (part: readonly Item[]) => Asked,
     unpack: (packed: Uint8Array) => readonly Answer[],
-    finish: (done: () => void) => void,
+    takeTurn: () => (done: () => void) => void,
     done: (answers: readonly Answer[]) => void,
   ): void => {
-    const parts = split(items, leastPart, lines.length);
+    // Packing may throw, and a turn that is never finished would stop all later answers.
+    const parts = split(items, leastPart, lines.length).map((part) => ({
+      size: part.length,
+      request: packAsked(pack(part)),
+    }));
+    const finish = takeTurn();
     const answers: (readonly Answer[])[] = [];
     let missing = parts.length;
-    for (const [index, part] of parts.entries()) {
-      leastBusy(lines).ask(packAsked(pack(part)), part.length, (packed) => {
+    for (const [index, { size, request }] of parts.entries()) {
+      leastBusy(lines).ask(request, size, (packed) => {
         answers[index] = unpack(packed);
         missing -= 1;
         if (missing === 0) finish(() => done(answers.flat()));
@@ -51,9 +56,9 @@ export function pooledSignatures({ ports }: PoolPath, options: PooledOptions): P
   const signing = inOrder();
   const verifying = inOrder();
   return {
-    sign: (texts, done) => ask(texts, (part) => ({ what: "sign", texts: part }), unpackSignatures, signing(), done),
+    sign: (texts, done) => ask(texts, (part) => ({ what: "sign", texts: part }), unpackSignatures, signing, done),
     verify: (statements, done) =>
-      ask(statements, (part) => ({ what: "verify", statements: part }), unpackValid, verifying(), done),
+      ask(statements, (part) => ({ what: "verify", statements: part }), unpackValid, verifying, done),
     close() {
       closed = true;
       for (const line of lines) line.close();

@@ -1,4 +1,5 @@
 import type { Signatures, Statement } from "@synod/protocol";
+import { generateKeyPairSync } from "node:crypto";
 import fs, { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
@@ -193,4 +194,17 @@ test("a node's key is created once, and only its owner can read it", () => {
 test("the digest is SHA-256", () => {
   const hexadecimal = Buffer.from(sha256(bytes("abc"))).toString("hex");
   expect(hexadecimal).toBe("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+});
+
+test.each(both)("%s signatures refuse strings, and signers that are no whole numbers of nodes", async (_name, each) => {
+  await expect(sign(each, ["pay" as never])).rejects.toThrow("expected a Uint8Array, got string");
+  const text = bytes("pay");
+  const [signature = text] = await sign(each, [text]);
+  const statements = [1, 1.5, 2 ** 32 + 1].map((signer) => ({ signer, text, signature }));
+  expect(await verify(each, statements)).toEqual([true, false, false]);
+});
+
+test("a key of another type is refused before it reaches a thread", () => {
+  const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "pkcs8", format: "pem" });
+  expect(() => pool.connect({ ...signingKeys, privateKey: String(key) })).toThrow("expected an Ed25519 key");
 });
