@@ -476,3 +476,13 @@ test("a JSON machine refuses commands that its check refuses, and answers the ot
     { accounts: { vault: 600, é: 400 } },
   ]);
 });
+
+test("a replica that could not finish a slot halts, and gives no snapshot of its state", () => {
+  const { replica } = new Host();
+  const respond = (): never => {
+    throw new Error("the socket is closed");
+  };
+  expect(() => replica.apply(1, Buffer.concat([open(1), open(2)]), respond)).toThrow("the socket is closed");
+  expect(replica.halted?.message).toContain("the socket is closed");
+  expect(() => replica.snapshot()).toThrow("the socket is closed");
+});

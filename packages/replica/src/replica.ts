@@ -113,7 +113,13 @@ export class Replica {
         this.#counters.malformed += 1;
         break;
       }
-      this.#applyEntry(value, respond);
+      try {
+        this.#applyEntry(value, respond);
+      } catch (failure) {
+        // If `respond` throws, the rest of the slot is not applied, so this replica differs from the others.
+        this.#halted ??= new MachineError(this.#machine.name, "apply", failure);
+        throw failure;
+      }
       at = end;
     }
     this.#recent.add(slot, value, this.#notRun);
@@ -174,9 +180,10 @@ export class Replica {
    * have applied the same slots.
    *
    * @param mayOverwrite the caller copies each part before it asks for the next one, which may use the same memory
-   * @throws MachineError when the machine cannot save its state; also while the parts are read
+   * @throws MachineError when the replica has halted, or the machine cannot save its state; also while the parts are read
    */
   snapshot(mayOverwrite = false): IterableIterator<Uint8Array> {
+    if (this.#halted !== undefined) throw this.#halted;
     const sessions = this.#sessions.capture();
     const saved = this.#saving(() => this.#machine.snapshot(true)[Symbol.iterator]());
     const machine = { next: () => this.#saving(() => saved.next()) };
