@@ -2,6 +2,7 @@ import { keyValueModel } from "@synod/linearizability";
 import { describe, expect, test } from "vitest";
 import {
   jsonMachine,
+  jsonModel,
   jsonWorkload,
   keyValueWorkload,
   simulate,
@@ -251,4 +252,13 @@ describe("an invalid workload ends the run with an error, not with a violation:"
     expect(run).toThrow("workload: its model throws Error: no such thing");
     expect(run).toThrow(WorkloadError);
   });
+});
+
+test("a misspelled model is refused, because no answer would be checked", () => {
+  expect(() => jsonWorkload({ next, modle: counter } as never)).toThrow("there is no option modle");
+});
+
+test("a model distinguishes states whose properties have different orders, because a machine can see the order", () => {
+  const model = jsonModel({ initial: () => ({}), apply: (state: object) => Object.keys(state)[0] });
+  expect(model.keyOf({ a: 1, b: 1 })).not.toBe(model.keyOf({ b: 1, a: 1 }));
 });

@@ -56,7 +56,9 @@ export async function testMachine<Machine extends MachineDefinition>(
   const { calls, invariant, beforeRun, seeds = defaultSeeds, faults } = test;
   const executed = (state: unknown, execution: Execution): void => {
     if (execution.version !== machine.version) return;
-    if (invariant?.(state as ReturnType<Machine["initial"]>, execution) === false) throw new Error("it returns false");
+    const holds: unknown = invariant?.(state as ReturnType<Machine["initial"]>, execution);
+    if (holds === false) throw new Error("it returns false");
+    if (holds instanceof Promise) throw new Error("it returns a promise, but must be synchronous");
   };
   const versions = versionsOf(machine);
   const runs: Run[] = [];

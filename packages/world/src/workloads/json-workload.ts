@@ -34,6 +34,11 @@ export interface JsonWorkloadOptions<State, Command, Reply, Query, Answer> {
 export function jsonWorkload<State, Command = unknown, Reply = unknown, Query = unknown, Answer = unknown>(
   options: JsonWorkloadOptions<State, Command, Reply, Query, Answer>,
 ): Workload {
+  // With a misspelled `model`, no answer would be checked.
+  const unknown = Object.keys(options).find((name) => name !== "next" && name !== "model");
+  if (unknown !== undefined && options.model === undefined) {
+    throw new WorkloadError(`jsonWorkload: there is no option ${unknown}, only next and model`);
+  }
   return {
     ...(options.model === undefined ? {} : { model: jsonModel(options.model) }),
     next(randomness, unique) {
@@ -116,14 +121,14 @@ function canonicalJson(value: unknown): string {
   return JSON.stringify(value ?? null, inOrder);
 }
 
-/** Converts a state to text, as JSON if possible. Different states have different texts. */
+/** Converts a state to text, as JSON if possible. Different states have different texts, also if only the order of their properties differs. */
 function showState(state: unknown): string {
-  return JSON.stringify(state ?? String(state), (name, part: unknown) => {
+  return JSON.stringify(state ?? String(state), (_name, part: unknown) => {
     if (part instanceof Map) return { Map: [...part] };
     if (part instanceof Set) return { Set: [...part] };
     const hasJson =
       part !== undefined && typeof part !== "bigint" && !(typeof part === "number" && !Number.isFinite(part));
-    return hasJson ? inOrder(name, part) : { [typeof part]: String(part) };
+    return hasJson ? part : { [typeof part]: String(part) };
   });
 }
 
