@@ -76,7 +76,9 @@ const renew = Command.make(
       return yield* new ProgramError({ message: "--new-key: name the folders whose keys are to be replaced" });
     const { renewCertificates } = yield* load;
     const renewed = yield* renewCertificates(dir, folders, { newKey });
-    for (const { file, until, isRevoked } of renewed) {
+    for (const { file, until, isRevoked, authorityFile } of renewed) {
+      if (authorityFile !== undefined)
+        yield* Console.log(`${shown(authorityFile)}: has the present authorities now, so copy it too`);
       yield* Console.log(
         `${shown(file)}: ${isRevoked ? "not renewed, because its key is revoked" : `valid until ${until}`}`,
       );

@@ -3,6 +3,7 @@
  * is.
  */
 import { identityOf, type Identity, type TlsKeys } from "@synod/transports/network";
+import { certificatesIn, leadsTo } from "@synod/transports/network/internal";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { CertificateFiles } from "../config/node-config.ts";
 import { showCause } from "../config/sources.ts";
@@ -34,7 +35,11 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
     }
   };
   const authorities = read("authority", "the certificate of the authority", readCertificates);
-  const certificate = read("certificate", "a certificate", (text) => new X509Certificate(text));
+  const certificate = read(
+    "certificate",
+    "a certificate",
+    (text) => certificatesIn(text)[0] ?? new X509Certificate(text),
+  );
   const key = read("key", "a private key without a passphrase", createPrivateKey);
   try {
     if (files.crl !== undefined) texts.crl = readCrlFile(files.crl);
@@ -46,7 +51,7 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
   if (key !== undefined && !certificate.checkPrivateKey(key)) {
     faults.push(["key", `${files.key}: not the key of ${files.certificate}`]);
   }
-  if (authorities?.some((authority) => isSignedBy(certificate, authority)) === false) {
+  if (authorities !== undefined && !isSignedBy(texts.certificate ?? "", authorities)) {
     faults.push(["certificate", `${files.certificate}: it was not signed by ${files.authority}`]);
   }
   if (now > new Date(certificate.validTo)) {
@@ -97,6 +102,11 @@ function readCertificates(text: string): readonly X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
-function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
+/** The file of a certificate may continue with intermediate authorities. */
+function isSignedBy(text: string, authorities: readonly X509Certificate[]): boolean {
+  const chain = certificatesIn(text);
+  return leadsTo(
+    authorities.filter((authority) => chain.some((each) => each.checkIssued(authority))),
+    chain,
+  );
 }

@@ -6,6 +6,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { isThere } from "@synod/storage";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import type { CertifiedKey } from "../certificates/authority.ts";
 import { check, failWithAll } from "../config/faults.ts";
@@ -102,6 +103,19 @@ export const readAuthority = Effect.fnUntraced(function* (
     ...(next?.signs ? next : present),
     trusted: `${present.certificate.trimEnd()}\n${next?.certificate ?? ""}`,
   };
+  const isPair = yield* Effect.try({
+    try: () => new X509Certificate(authority.certificate).checkPrivateKey(createPrivateKey(authority.key)),
+    catch: (cause) =>
+      new ConfigurationError({ message: `${folder}: its certificate or key cannot be read: ${showCause(cause)}` }),
+  });
+  if (!isPair) {
+    const [file, of] =
+      signing === undefined
+        ? [certificateNames.key, certificateNames.certificate]
+        : [changeNames.signing, "its certificate"];
+    const message = `${join(folder, file)}: not the key of ${of}, so its signatures would be invalid; restore the folder from your newest copy`;
+    return yield* new ConfigurationError({ message });
+  }
   const former = (yield* readIfThere(changeNames.former)) ?? "";
   const placesIn = (named: Readonly<Record<string, Place>> = {}): ReadonlyMap<number, Place> =>
     new Map(Object.entries(named).map(([node, place]) => [Number(node), place]));

@@ -23,7 +23,10 @@ export const readHolders = Effect.fnUntraced(function* (
   return yield* Effect.forEach(chosen, (folder) => readHolder(folder, ofAuthority));
 });
 
-/** Adds the present authorities to a holder's file, and removes the former ones. Those that the operator has added stay. */
+/**
+ * Adds the present authorities to a holder's file, and removes the former ones. Those that the operator has added stay.
+ * Returns the file if it has changed.
+ */
 export const updateTrust = Effect.fnUntraced(function* (folder: string, { authority, former }: AuthorityFolder) {
   const file = join(folder, certificateNames.authority);
   const changed = yield* Effect.try({
@@ -39,6 +42,7 @@ export const updateTrust = Effect.fnUntraced(function* (folder: string, { author
     catch: (cause) => new ConfigurationError({ message: `${file}: cannot be read: ${showCause(cause)}` }),
   });
   if (changed !== undefined) yield* replaceFile(folder, certificateNames.authority, changed);
+  return changed === undefined ? undefined : file;
 });
 
 /** The folders that contain a certificate of a node or client. */

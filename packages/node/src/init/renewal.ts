@@ -20,6 +20,8 @@ export interface Renewed {
   readonly isRevoked?: true;
   /** If the key was replaced and is not revoked yet, the file in which its certificate is kept. */
   readonly former?: string;
+  /** The file of the trusted authorities, if it was changed too. */
+  readonly authorityFile?: string;
 }
 
 /**
@@ -34,6 +36,11 @@ export const renewCertificates = Effect.fnUntraced(function* (
 ): Effect.fn.Return<readonly Renewed[], ConfigurationError> {
   const ofAuthority = yield* readAuthority(resolve(dir));
   const { authority } = ofAuthority;
+  const { validTo } = new X509Certificate(authority.certificate);
+  if (Date.parse(validTo) < Date.now()) {
+    const message = `the authority expired on ${validTo}, and so would each certificate; change it with synod certificate rotate`;
+    return yield* new ConfigurationError({ message });
+  }
   const revoked = new Set((yield* readRevoked(resolve(dir))).map(({ key }) => key));
   const holders = yield* readHolders(dir, folders, ofAuthority);
   const refused = holders.find(({ old }) => revoked.has(keyIdOf(old)));
@@ -49,7 +56,7 @@ export const renewCertificates = Effect.fnUntraced(function* (
       continue;
     }
     // The folder may have been elsewhere while the authority was changed.
-    yield* updateTrust(folder, ofAuthority);
+    const authorityFile = yield* updateTrust(folder, ofAuthority);
     const former = newKey && !isRevoked ? `former-${keyIdOf(old).slice(0, 16)}.pem` : undefined;
     if (former !== undefined) yield* replaceFile(folder, former, old.toString());
     const replaced = newKey ? replaceKey(authority, old.toString()) : undefined;
@@ -57,7 +64,13 @@ export const renewCertificates = Effect.fnUntraced(function* (
     const text = replaced?.certificate ?? renewCertificate(authority, old.toString());
     yield* replaceFile(folder, certificateNames.certificate, text);
     const until = new X509Certificate(text).validTo;
-    renewed.push({ file, identity, until, ...(former !== undefined && { former: join(folder, former) }) });
+    renewed.push({
+      file,
+      identity,
+      until,
+      ...(former !== undefined && { former: join(folder, former) }),
+      ...(authorityFile !== undefined && { authorityFile }),
+    });
   }
   return renewed;
 });

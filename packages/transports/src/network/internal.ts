@@ -4,5 +4,5 @@ export { slowFrameMs, type PathProgress } from "./connection.ts";
 export { revocationListsIn } from "./crl.ts";
 export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";
-export { certificatesIn, keyIdOf, Trust } from "./trust.ts";
+export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";
 export { RenewableKeys } from "./renewable-keys.ts";

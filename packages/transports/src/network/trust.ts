@@ -82,7 +82,7 @@ export class Trust {
 }
 
 /** The other end chose the issuers in its chain, so each signature on the way is checked. */
-function leadsTo(authorities: readonly X509Certificate[], chain: readonly X509Certificate[]): boolean {
+export function leadsTo(authorities: readonly X509Certificate[], chain: readonly X509Certificate[]): boolean {
   for (const [index, certificate] of chain.entries()) {
     if (authorities.some(({ publicKey }) => certificate.verify(publicKey))) return true;
     const issuer = chain[index + 1];
