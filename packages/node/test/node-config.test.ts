@@ -288,6 +288,10 @@ describe("the environment and flags", () => {
       environment: {
         SYNOD_READS: "x",
         SYNOD_LISTNE: "a:1",
+        SYNOD_URL: "https://example.com",
+        SYNOD_MODE: "test",
+        SYNOD_HOME: "/opt",
+        SYNOD_DAAT: "d",
         SYNOD_SERVICE_HOST: "10.0.0.9",
         SYNOD_PORT: "tcp://10.0.0.9:80",
       },
@@ -296,6 +300,7 @@ describe("the environment and flags", () => {
     const message = await load.then(String, (reason: Error) => reason.message);
     expect(message.split(";\n")).toEqual([
       "SYNOD_LISTNE: there is no such variable; did you mean SYNOD_LISTEN?",
+      "SYNOD_DAAT: there is no such variable; did you mean SYNOD_DATA?",
       '--nodes: 2: expected HOST:PORT, such as 10.0.0.1:4400; got ""',
       'SYNOD_READS: expected confirmed or leased; got "x"',
     ]);

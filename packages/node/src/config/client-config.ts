@@ -92,6 +92,12 @@ const withSecret = Effect.fnUntraced(function* (
   secret: string | undefined,
   misspelt: readonly string[],
 ) {
+  if ("token" in settings.all) {
+    const { where } = settings.originOf(["token"]);
+    yield* failWithAll([
+      `${where}: a token replaces the secret; leave the secret out, and give authority.pem of a peer with --authority`,
+    ]);
+  }
   const { sound, faults } = check({ endpoints: clientFields.endpoints, secretFile: clientFields.secretFile }, settings);
   yield* failWithAll([...misspelt, ...faults]);
   const { keysFromSecret } = yield* Effect.promise(() => import("../certificates/secret.ts"));

@@ -74,8 +74,16 @@ function misspeltIn(environment: Environment): readonly string[] {
   const strangers = Object.keys(environment).filter((name) => /^synod_/i.test(name) && !allNames.includes(name));
   return strangers.flatMap((name) => {
     const meant = nearest(name, allNames, 2);
-    return meant === undefined ? [] : [`${name}: there is no such variable; did you mean ${meant}?`];
+    return meant === undefined || isOtherWord(name, meant)
+      ? []
+      : [`${name}: there is no such variable; did you mean ${meant}?`];
   });
+}
+
+/** Short words differ in few letters: SYNOD_URL is not a misspelt SYNOD_CRL. Only their letter case and order may be wrong. */
+function isOtherWord(name: string, meant: string): boolean {
+  const lettersOf = (word: string): string => [...word.toUpperCase()].sort().join("");
+  return meant.length <= "SYNOD_NODE".length && lettersOf(name) !== lettersOf(meant);
 }
 
 /** The file, or the reason why it cannot be read; undefined when it does not exist and `mayBeMissing` is true. */
