@@ -1,7 +1,7 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
 import { readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
 import { readCrlFile, watchFiles } from "@synod/node/internal";
-import { RenewableKeys } from "@synod/transports/network/internal";
+import { certificatesIn, RenewableKeys } from "@synod/transports/network/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
@@ -12,14 +12,16 @@ import { ProgramError } from "@synod/cli/failure";
 type Followed = Effect.fn.Return<RenewableKeys | undefined, ProgramError, Scope.Scope>;
 
 /** The keys of the node itself; undefined for a cluster without TLS. */
-export const followNodeKeys = Effect.fnUntraced(function* (
-  config: NodeConfig,
-  tell: (notice: string) => void,
-): Followed {
+export const followNodeKeys = Effect.fnUntraced(function* (config: NodeConfig): Followed {
   const first = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ProgramError({ message })));
   if (first === undefined) return undefined;
   const keys = new RenewableKeys(first);
-  yield* watchKeys(config, (renewed) => keys.renew(renewed), tell);
+  // The node watches the same files, and logs their faults.
+  yield* watchKeys(
+    config,
+    (renewed) => keys.renew(renewed),
+    () => undefined,
+  );
   return keys;
 });
 
@@ -36,7 +38,7 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
   );
   const changed = (): void => {
     try {
-      keys.renew(keysOf(files));
+      keys.renew(requireUnexpired(keysOf(files), files));
     } catch (cause) {
       tell(`${faultOf(cause)}; the node continues with the present one`);
     }
@@ -56,11 +58,23 @@ export function keysOf(files: Files): TlsKeys {
   if (files.authority !== undefined && !authority.includes("CERTIFICATE-----")) {
     throw new Error(`${files.authority} contains no certificate`);
   }
+  if (authority.split("-----BEGIN ").length !== authority.split(/-----END [A-Z0-9 ]+-----/).length) {
+    throw new Error(`${files.authority} is incomplete`);
+  }
+  // Throws for a damaged certificate, which TLS would skip.
+  certificatesIn(authority);
   if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
     throw new Error(`${files.key} is not the key of ${files.certificate}`);
   }
   createSecureContext({ cert: certificate, key });
   return { authority, certificate, key, crl: files.crl === undefined ? undefined : readCrlFile(files.crl) };
+}
+
+/** A certificate that clients would refuse must not replace one that works. @throws Error */
+function requireUnexpired(keys: TlsKeys, files: Files): TlsKeys {
+  const { validTo } = new X509Certificate(keys.certificate ?? "");
+  if (Date.parse(validTo) < Date.now()) throw new Error(`${files.certificate} expired on ${validTo}`);
+  return keys;
 }
 
 function faultOf(cause: unknown): string {

@@ -1,6 +1,6 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
 import type { Remote } from "@synod/actors/internal";
-import { etcdUrlOf, type Node } from "@synod/node";
+import { etcdUrlOf, type Node, type Notice } from "@synod/node";
 import { clusterOf, hasJoined, observationOf, prometheusText, revokedOf, serviceOf } from "@synod/node/internal";
 import { statusOf, type PeerOfNode } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
@@ -21,12 +21,14 @@ const pause = "200 millis";
 /** How long a thread that is blocked may delay the end. The server itself waits up to 3 seconds for its calls. */
 const closing = "5 seconds";
 
+type Tell = (message: string, event: Notice["event"]) => void;
+
 interface Serving {
   readonly node: Node;
   readonly settings: EtcdSettings;
   readonly keys: ServerKeys;
   readonly peer: PeerOfNode | undefined;
-  readonly tell: (notice: string) => void;
+  readonly tell: Tell;
 }
 
 /** Serves until the scope closes. The server starts again with each new thread of the node. */
@@ -34,12 +36,13 @@ export const serveNode = Effect.fnUntraced(
   function* (
     node: Node,
     settings: EtcdSettings,
-    tell: (notice: string) => void,
+    tell: Tell,
     peer?: PeerOfNode,
   ): Effect.fn.Return<never, ProgramError, Scope.Scope> {
     const { config } = node;
-    const own = yield* followNodeKeys(config, tell);
-    const shown = config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, tell);
+    const own = yield* followNodeKeys(config);
+    const shown =
+      config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate"));
     for (;;) {
       yield* serveInThread({ node, settings, keys: { own, shown }, peer, tell });
       yield* Effect.sleep(pause);
@@ -94,9 +97,9 @@ const serve = Effect.fnUntraced(function* (
   while (!(yield* Effect.promise(() => server.connect({ ...plan, keys: present() })))) yield* Effect.sleep(pause);
   const renew = (): Promise<void> => server.renew(present());
   const failed = (failure: unknown): void =>
-    tell(`the server for clients of etcd keeps its previous certificates: ${errorMessage(failure)}`);
+    tell(`the server for clients of etcd keeps its previous certificates: ${errorMessage(failure)}`, "certificate");
   const renewShown = (): void =>
-    void renew().then(() => tell("clients of etcd are served with the renewed certificate"), failed);
+    void renew().then(() => tell("clients of etcd are served with the renewed certificate", "certificate"), failed);
   const stops = [
     keys.own?.watch?.(() => void renew().catch(failed)),
     keys.shown?.watch?.(renewShown),
@@ -110,7 +113,7 @@ const serve = Effect.fnUntraced(function* (
   if (typeof port === "string") return yield* new ProgramError({ message: port });
   const [first] = settings.addresses;
   const served = { ...config, etcd: { ...first, port }, ...(first.isPlain && { etcdTls: "plain" as const }) };
-  tell(`clients of etcd are served at ${etcdUrlOf(served) ?? ""}`);
+  tell(`clients of etcd are served at ${etcdUrlOf(served) ?? ""}`, "started");
   return yield* Effect.never;
 });
 

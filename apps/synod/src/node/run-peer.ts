@@ -24,7 +24,7 @@ export const runPeer = Effect.fnUntraced(function* (
     freeMemoryAfterStart();
     if (etcd === undefined) return;
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
-    const serving = serveNode(started, etcd, (notice) => tell(notice, "started"), peer);
+    const serving = serveNode(started, etcd, tell, peer);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
   });
   // The supervisor of the process, such as systemd, can start the peer again.

@@ -47,9 +47,7 @@ const run = Effect.fnUntraced(function* (
   const { etcd } = config;
   if (etcd !== undefined) {
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
-    const serving = serveNode(started, { addresses: [{ ...etcd, flag: "--etcd" }] }, (notice) =>
-      tell(notice, "started"),
-    );
+    const serving = serveNode(started, { addresses: [{ ...etcd, flag: "--etcd" }] }, tell);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
   }
   tell(`node ${node} runs at ${showPlace(listen)}, with its data in ${data}`, "started");
