@@ -159,3 +159,14 @@ test("what an earlier release or a silent store does not report is named, not as
   ]);
   expect(unchecked).toEqual([expect.stringContaining("the quota"), expect.stringContaining("of node 3")]);
 });
+
+test("the remedy for a node that does not answer fits its certificate and its protocol", () => {
+  const downIn = (nodes: readonly SeenNode[]) => diagnose(findings(nodes)).problems.find(({ kind }) => kind === "down");
+  const why = "node 3 is not connected: it shows a certificate that has expired";
+  expect(downIn([up(1), up(2), { ...down(3), why }])).toMatchObject({
+    problem: expect.stringContaining(why),
+    remedy: expect.stringContaining("synod certificate renew"),
+  });
+  const fixed = each([1, 2], { all: { membership: undefined as never, connectedNodes: "1,2" } });
+  expect(downIn([...fixed, down(3)])?.remedy).toContain("cannot replace a member");
+});

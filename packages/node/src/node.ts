@@ -68,7 +68,7 @@ export interface NodeStatus {
   /** The version of Synod, or "bundled". Earlier releases lack this field and the following ones. */
   readonly release?: string;
   readonly isPeer?: boolean | undefined;
-  /** How many members must work, if the setting `quorums` replaces the majority. */
+  /** How many members must work, if the members are fixed or the setting `quorums` replaces the majority. */
   readonly quorum?: number | undefined;
   /** When its certificate and the authority that signed it expire, in milliseconds since 1970; only with TLS. */
   readonly certificateEndsMs?: number | undefined;
@@ -232,7 +232,8 @@ export class Node implements AsyncDisposable {
       config.backup && (yield* continuousBackup(config.backup, { node, data, snapshots, tail, onNotice }));
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
-    started.#quorum = config.quorums && plan.leastAcceptors;
+    // The plan has only the first members, so it says nothing about the majority of members that change.
+    if (config.quorums !== undefined || plan.joiners === undefined) started.#quorum = plan.leastAcceptors;
     supervisors.set(started, supervisor);
     observers.set(started, observer);
     revocations.set(started, revoked);

@@ -11,6 +11,7 @@ import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { ProgramError } from "@synod/cli/failure";
+import { expectedMembers } from "../remote/expected-members.ts";
 import { attempt, reach, type Place } from "../remote/reach.ts";
 
 export interface NodeReport {
@@ -28,7 +29,7 @@ export interface Reports {
   readonly members: readonly number[];
   /** Of the nodes that answered, also those that are not members. There is at least one. */
   readonly reports: readonly NodeReport[];
-  /** Why each of the other members has not answered. */
+  /** Why each of the other members has not answered, also one that is only expected back. */
   readonly silent: ReadonlyMap<number, string>;
   /** The keys that any node has revoked. */
   readonly revoked: readonly RevokedKey[];
@@ -44,14 +45,16 @@ export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) 
 });
 
 export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {
-  const members = membersIn((yield* attempt(() => cluster.status())).roles) ?? [...cluster.nodes.keys()];
-  const nodes = [...new Set([...members, ...cluster.nodes.keys()])].sort((one, other) => one - other);
+  const { roles } = yield* attempt(() => cluster.status());
+  const known = [...cluster.nodes.keys()];
+  const [members, expected] = [membersIn(roles) ?? known, expectedMembers(roles, known)];
+  const nodes = [...new Set([...expected, ...known])].sort((one, other) => one - other);
   const answers = yield* Effect.promise(() => Promise.all(nodes.map((node) => reportOf(cluster, node))));
   const reports = answers.filter((answer) => typeof answer !== "string");
   const silent = new Map<number, string>();
   for (const [index, answer] of answers.entries()) {
     const node = nodes[index] ?? 0;
-    if (typeof answer === "string" && members.includes(node)) silent.set(node, answer);
+    if (typeof answer === "string" && expected.includes(node)) silent.set(node, answer);
   }
   if (reports.length === 0) return yield* new ProgramError({ message: [...silent.values()].join("; ") });
   return {

@@ -23,6 +23,10 @@ interface Named extends RevokedKey {
   readonly certificate: X509Certificate | undefined;
 }
 
+const whileRevoked = "the others tell it nothing while it has the revoked key, so start it only with a new one";
+const withoutMajority =
+  "no majority of the members has the list yet, so the others could serve the key: keep a node that has it running while you start them";
+
 export const revokeCommand = Command.make(
   "revoke",
   {
@@ -53,10 +57,13 @@ export const revokeCommand = Command.make(
         yield* Console.log(
           `${dir} lacks the authority of this cluster; run this again with --dir, so that renew skips the key`,
         );
-      for (const why of asked.silent.values()) {
+      for (const [node, why] of asked.silent) {
         if (why.endsWith(isOfEarlierRelease)) failures.push(why);
+        else if (named.some(({ name }) => name === `node ${node}`)) yield* Console.log(`${why}; ${whileRevoked}`);
         else yield* Console.log(`${why}; it gets the revoked keys as soon as it reaches another node`);
       }
+      if (asked.members.filter((node) => confirmed.includes(node)).length <= asked.members.length / 2)
+        yield* Console.log(withoutMajority);
       if (failures.length > 0) return yield* new ProgramError({ message: failures.join("; ") });
     },
     Effect.scoped,

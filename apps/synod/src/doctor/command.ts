@@ -37,7 +37,7 @@ async function askNode(cluster: RemoteCluster, node: number, address: string): P
       return { node, address, status: Array.isArray(Object(answer).roles) ? (answer as NodeStatus) : undefined };
     } catch (failure) {
       if (!(failure instanceof NotAnswered)) throw failure;
-      if (performance.now() >= untilMs) return { node, address, status: undefined };
+      if (performance.now() >= untilMs) return { node, address, status: undefined, why: failure.message };
     }
   }
 }
@@ -70,6 +70,8 @@ interface Asked extends Place {
 const checkCluster = Effect.fnUntraced(function* ({ ignore, json: asJson, ...flags }: Asked) {
   const settings = yield* settingsOf(flags);
   const cluster = yield* Effect.mapError(connectWith(settings), ({ message }) => {
+    // The nodes run, and have said what is wrong with the certificate.
+    if (message.includes("certificate")) return new ProgramError({ message });
     const remedy = "check these addresses, and start the nodes; if all are lost, follow docs/drills.md";
     return new ProgramError({ message: `${message}; ${remedy}` });
   });

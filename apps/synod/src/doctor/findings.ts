@@ -8,6 +8,8 @@ export interface SeenNode {
   readonly address: string;
   /** Undefined if the node does not answer. */
   readonly status: NodeStatus | undefined;
+  /** Why it does not answer. */
+  readonly why?: string;
 }
 
 export interface AnsweringNode extends SeenNode {

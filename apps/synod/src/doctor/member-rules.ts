@@ -1,7 +1,7 @@
 /** The problems of a cluster as a whole: its members, their connections, and how many of them may still fail. */
 import { witnessesOf } from "@synod/client/internal";
-import { membersOf } from "@synod/client/prompt";
 import { limits } from "@synod/protocol";
+import { expectedMembers, reportsViews } from "../remote/expected-members.ts";
 import { highestOf, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
 import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
 
@@ -16,21 +16,18 @@ export interface Members {
 
 const answers = (node: SeenNode): node is AnsweringNode => node.status !== undefined;
 
-/** `cheap` and `derecho` continue without a node that fails. It still counts here, because it is expected back. */
 export function membersAmong(nodes: readonly SeenNode[]): Members {
   const known = nodes.filter(answers);
   const roles = known.flatMap(({ status }) => status.roles);
-  const hasViews = known.some((node) => valuesOf(node, "lives").length > 0);
-  const [latest] = known.toSorted((one, other) => highestOf(other, "membership") - highestOf(one, "membership"));
-  const present = (hasViews ? undefined : membersOf(roles)) ?? nodes.map(({ node }) => node);
-  const all = [...present, ...(latest === undefined ? [] : nodesIn(latest, "absent"))].sort(
-    (one, other) => one - other,
+  const all = expectedMembers(
+    roles,
+    nodes.map(({ node }) => node),
   );
   const seen = all.map(
     (node) => nodes.find((each) => each.node === node) ?? { node, address: "an unknown address", status: undefined },
   );
   const silent = seen.filter((node) => !answers(node));
-  return { all, answering: seen.filter(answers), silent, witnesses: witnessesOf(roles), hasViews };
+  return { all, answering: seen.filter(answers), silent, witnesses: witnessesOf(roles), hasViews: reportsViews(roles) };
 }
 
 export function* quorumProblems(members: Members): Generator<Problem> {
@@ -93,13 +90,22 @@ function knowsLeader(node: AnsweringNode): boolean {
 }
 
 export function* downProblems({ answering, silent, hasViews }: Members): Generator<Problem> {
-  for (const { node, address } of silent) {
+  const canReplace = answering.some((each) => valuesOf(each, "membership").length > 0);
+  for (const { node, address, why } of silent) {
+    if (why?.includes("certificate") === true) {
+      const remedy =
+        "Give it a valid certificate with synod certificate renew, and a new key if its key was revoked. Its log says more.";
+      yield { kind: "down", severity: "critical", nodes: [node], problem: `${why} (at ${address})`, remedy };
+      continue;
+    }
     const connected = answering.filter((each) => nodesIn(each, "connectedNodes").includes(node));
     const replace = hasViews
       ? "start it with --joining true"
       : answering.some(({ status }) => status.isPeer === true)
         ? "start its peer with an empty folder"
-        : `replace it: synod members replace ${node} NEW`;
+        : canReplace
+          ? `replace it: synod members replace ${node} NEW`
+          : "start a new cluster from a backup, because this protocol cannot replace a member";
     yield {
       kind: "down",
       severity: "critical",

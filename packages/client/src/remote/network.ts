@@ -109,6 +109,7 @@ export class ClientNetwork {
       events: {
         opened: (endpoint) => {
           this.#order = undefined;
+          this.#failures.delete(this.#nodes.get(nodeOf(endpoint)) ?? "");
           this.questions.arrived(nodeOf(endpoint));
           this.#pathChanged(endpoint, true);
           this.#dialMissing();
@@ -133,7 +134,10 @@ export class ClientNetwork {
         },
       },
     });
-    this.questions = new Questions((node, text) => this.#transport.say(endpointOfNode(node), text));
+    this.questions = new Questions(
+      (node, text) => this.#transport.say(endpointOfNode(node), text),
+      (node) => this.#failures.get(this.#nodes.get(node) ?? ""),
+    );
   }
 
   /** Resolves once a node has answered. Rejects with Unreachable. */

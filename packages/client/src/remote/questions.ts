@@ -14,13 +14,18 @@ interface Open {
 
 export class Questions {
   readonly #say: (node: number, text: string) => boolean;
+  readonly #lastFailureOf: ((node: number) => string | undefined) | undefined;
   readonly #open = new Map<number, Open>();
   readonly #arrivals = new Map<number, number>();
   #last = 0;
 
-  /** @param say sends a text to a node; returns false when the node is not connected */
-  constructor(say: (node: number, text: string) => boolean) {
+  /**
+   * @param say sends a text to a node; returns false when the node is not connected
+   * @param lastFailureOf why the last attempt to connect to a node has failed
+   */
+  constructor(say: (node: number, text: string) => boolean, lastFailureOf?: (node: number) => string | undefined) {
     this.#say = say;
+    this.#lastFailureOf = lastFailureOf;
   }
 
   /** Sends a node a question with its arguments. Rejects with NotAnswered, and with Cancelled when the signal fires. */
@@ -35,7 +40,9 @@ export class Questions {
         const why = `node ${node} has not answered within ${timeoutMs} ms`;
         const stopWaiting = whenLate(timeoutMs, () => this.#fail(id, why));
         this.#open.set(id, { node, resolve, reject, stopWaiting });
-        if (!this.#say(node, JSON.stringify({ id, ask, ...about }))) this.#fail(id, `node ${node} is not connected`);
+        if (this.#say(node, JSON.stringify({ id, ask, ...about }))) return;
+        const failure = this.#lastFailureOf?.(node);
+        this.#fail(id, `node ${node} is not connected${failure === undefined ? "" : `: ${failure}`}`);
       });
     } finally {
       signal?.removeEventListener("abort", cancel);

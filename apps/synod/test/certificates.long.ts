@@ -1,0 +1,98 @@
+/** Tests certificates that are incomplete, expired or signed in two steps, and rotations while a node is down. */
+import { checkCertificateFiles } from "@synod/node/internal";
+import { loadNodeConfigPromise, Node } from "@synod/node";
+import { freePorts } from "@synod/transports/network";
+import * as Effect from "effect/Effect";
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { followEtcdKeys, keysOf } from "../src/etcd/certificates.ts";
+import { run } from "./etcd-members.ts";
+import { newFolder } from "./program.ts";
+import { runHere } from "./run-here.ts";
+
+/** The authority `root` signs the authority `team`, which signs two certificates of one key: `valid` and `expired`. */
+async function chain(): Promise<(name: string) => string> {
+  const cwd = newFolder();
+  const openssl = (words: string) => run("openssl", words.split(" "), { cwd });
+  const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
+  const signer = (name: string): string => `x509 -req -in request -set_serial 1 -CA ${name}.crt -CAkey ${name}.key`;
+  writeFileSync(join(cwd, "uses"), "basicConstraints=CA:true");
+  await openssl(`req -x509 ${key} -subj /CN=root -keyout root.key -out root.crt`);
+  await openssl(`req ${key} -subj /CN=team -keyout team.key -out request`);
+  await openssl(`${signer("root")} -extfile uses -out team.crt`);
+  await openssl(`req ${key} -subj /CN=holder -keyout holder.key -out request`);
+  await openssl(`${signer("team")} -out valid.crt`);
+  await openssl(`${signer("team")} -days 0 -out expired.crt`);
+  return (name) => join(cwd, name);
+}
+
+test("a certificate may be followed by its intermediate authority", async () => {
+  const path = await chain();
+  writeFileSync(path("both.crt"), `${readFileSync(path("valid.crt"))}${readFileSync(path("team.crt"))}`);
+  const faultsOf = (name: string) =>
+    checkCertificateFiles({ certificate: path(name), key: path("holder.key"), authority: path("root.crt") }).faults;
+  expect(faultsOf("both.crt")).toEqual([]);
+  expect(faultsOf("valid.crt")).toEqual([["certificate", expect.stringContaining("it was not signed by")]]);
+});
+
+test("the server for clients of etcd takes no incomplete authority, and no expired certificate", async () => {
+  const path = await chain();
+  const files = { certificate: path("valid.crt"), key: path("holder.key"), authority: path("root.crt") };
+  const [root, valid] = [readFileSync(files.authority, "utf8"), readFileSync(files.certificate, "utf8")];
+  for (const text of [root.slice(0, 300), `${root}${root.slice(0, 300)}`]) {
+    writeFileSync(path("half.crt"), text);
+    expect(() => keysOf({ ...files, authority: path("half.crt") })).toThrow("half.crt is incomplete");
+  }
+  const faults: string[] = [];
+  const replace = (): string | undefined => (copyFileSync(path("expired.crt"), files.certificate), faults.at(-1));
+  const following = followEtcdKeys(files, (fault) => void faults.push(fault));
+  const expectFault = Effect.promise(() => expect.poll(replace, { interval: 1500 }).toContain("expired on"));
+  const keys = await Effect.runPromise(Effect.scoped(Effect.tap(following, () => expectFault)));
+  expect(keys?.certificate).toBe(valid);
+});
+
+test("renew names each file that it changes, and refuses a key that is not the authority's", async () => {
+  const [dir, far] = [join(newFolder(), "D"), join(newFolder(), "far")];
+  const certificate = (...words: string[]) => runHere(["certificate", ...words, "--dir", dir]);
+  await runHere(["init", "--dir", dir]);
+  cpSync(join(dir, "client"), far, { recursive: true });
+  const earlierKey = readFileSync(join(dir, "authority", "key.pem"));
+  for (const step of ["trust", "sign", "finish"]) await certificate("rotate", step, "--force");
+  expect((await certificate("renew", far)).stdout).toMatch(/far\/authority.pem: .*copy it too/);
+  expect((await certificate("renew", far)).stdout).not.toContain("authority.pem");
+  writeFileSync(join(dir, "authority", "key.pem"), earlierKey);
+  expect(await certificate("renew")).toMatchObject({ code: 1, stderr: expect.stringContaining("not the key of") });
+});
+
+test.each([
+  ["cheap", "no-tolerance"],
+  ["derecho", "no-tolerance"],
+  ["generalized", "no-quorum"],
+])("with %s, a node that is down stops a rotation, and the doctor finds %s", async (protocol, problem) => {
+  const dir = join(newFolder(), "D");
+  const ports = await freePorts(3);
+  const hosts = ports.flatMap((port, index) => ["--host", `${index + 1}=127.0.0.1:${port}`]);
+  await runHere(["init", "--dir", dir, "--protocol", protocol, ...hosts]);
+  const start = async (node: number): Promise<Node> => {
+    const sources = { file: join(dir, `node${node}`, "node.yaml"), flags: { observe: "127.0.0.1:0" } };
+    const started = await Node.start(await loadNodeConfigPromise(sources), { onNotice: () => undefined });
+    onTestFinished(() => started.close());
+    return started;
+  };
+  const nodes = await Promise.all([1, 2, 3].map(start));
+  const ask = (...words: string[]) => runHere([...words, "--config", join(dir, "client", "synod.yaml")]);
+  await expect.poll(async () => (await ask("put", "a", "1")).code).toBe(0);
+  await nodes[1]?.close();
+  if (problem === "no-tolerance") await expect.poll(async () => (await ask("put", "a", "2")).code).toBe(0);
+  await expect.poll(async () => (await ask("doctor")).stdout).toContain(`(${problem})`);
+  await ask("certificate", "rotate", "trust", "--dir", dir);
+  expect(await ask("certificate", "rotate", "sign", "--dir", dir)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("node 2 is not connected: nothing listens there"),
+  });
+  await nodes[0]?.close();
+  await runHere(["certificate", "client", "billing", "--may", "read", "--dir", dir]);
+  const revoked = await ask("certificate", "revoke", join(dir, "client-billing"), "--dir", dir);
+  expect(revoked.stdout).toContain("no majority of the members has the list yet");
+});
