@@ -48,3 +48,12 @@ test("a running etcd gets keys, leases and users, and a second export changes no
   await exportToEtcd(synod.store, connection);
   expect(await etcd.ctl('get "" --prefix -w json')).toBe(before);
 });
+
+test("a value that etcd refuses ends the export, which names its key", async () => {
+  await using synod = await startSynod();
+  await put(synod, "a large one", "x".repeat(1536 * 1024));
+  for (let each = 0; each < 30; each++) await put(synod, `b${each}`, "x".repeat(100_000));
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await expect(exportToEtcd(synod.store, connection)).rejects.toThrow('the value of "a large one" has 1572864 bytes');
+});

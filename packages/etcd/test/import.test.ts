@@ -7,6 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdStore } from "../src/index.ts";
+import { Access } from "../src/auth/access.ts";
+import { addUser } from "../src/auth/accounts.ts";
 import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
@@ -186,8 +188,22 @@ describe("a store with data", () => {
     const store = await newStore();
     await imported(store, await snapshotOf([[2, "a", "first"]]));
     await imported(store, await snapshotOf([[2, "b", "second"]]));
-    await imported(store, await snapshotOf([[50, "c", "third"]], { compacted: 50 }));
+    const notices = await imported(store, await snapshotOf([[50, "c", "third"]], { compacted: 50 }));
+    expect(notices).toContain(
+      '1 keys of the last import remain in the cluster, although this etcd does not have them: "b"',
+    );
     expect(await stateOf(store)).toEqual([54, "a=first 2 2 1", "b=second 4 4 1", "c=third 54 54 1"]);
+  });
+
+  test("keeps its users and roles, and names those that differ from etcd's", async () => {
+    const store = await newStore();
+    const access = new Access(store);
+    onTestFinished(() => access.close());
+    await access.ready();
+    await access.change((accounts) => addUser(accounts, "bob", undefined));
+    expect(await imported(store, await snapshotOf(history))).toMatch(
+      /keeps its own version of 1 accounts.*: user "bob"/,
+    );
   });
 
   test("gets everything again if an imported key has changed", async () => {

@@ -171,6 +171,9 @@ const download = Effect.fnUntraced(function* (
   return path;
 });
 
+const loginsAreOff =
+  "the cluster requires logins, but an export does not turn them on in etcd; unless they are on, run: etcdctl auth enable";
+
 const exportEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, ...flags }: Asked) {
     const cluster = yield* reach(flags);
@@ -192,6 +195,7 @@ const exportEtcd = Effect.fnUntraced(
     const etcd = yield* open(endpoints, flags);
     const copied = yield* attemptCopy(where, () => exportToEtcd(client, etcd, (done) => show(`${done} keys`)));
     const { keys, leases, users, withoutPassword } = copied;
+    if ((yield* attempt(() => storedAccounts(client))).isEnabled) noticeAbove(show)(loginsAreOff);
     const next = withoutPassword.map((name) => `\ngive ${name} a password: etcdctl user passwd ${name}`).join("");
     yield* print(
       asJson ? JSON.stringify(copied) : `copied ${keys} keys, ${leases} leases and ${users} users to ${where}${next}`,
@@ -274,7 +278,7 @@ export const copyCommands = [
   Command.make(
     "export",
     {
-      where: where("to-etcd", "The endpoints of etcd, or a new file for etcdctl snapshot restore"),
+      where: where("to-etcd", "The endpoints of etcd, or a file to write for etcdctl snapshot restore"),
       ...etcdFlags,
       json,
       ...place,

@@ -56,12 +56,14 @@ export async function copy(
     copied += batch.length;
     tell(copied);
   };
+  let hasFailed = false;
   const underWay = new Set<Promise<void>>();
   for await (const batch of batchesOf(records)) {
-    const one = put(batch).finally(() => underWay.delete(one));
-    one.catch(() => undefined);
+    // A batch that has failed stays in the set, so that its error is thrown below.
+    const one: Promise<void> = put(batch).then(() => void underWay.delete(one));
+    one.catch(() => (hasFailed = true));
     underWay.add(one);
-    if (underWay.size >= mostUnderWay) await Promise.race(underWay);
+    if (hasFailed || underWay.size >= mostUnderWay) await Promise.race(underWay);
   }
   await Promise.all(underWay);
   for (const lease of left.values()) await target.grant(lease);

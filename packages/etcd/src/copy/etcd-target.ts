@@ -44,13 +44,14 @@ export function etcdTarget(etcd: EtcdConnection): CopyTarget {
       const request = isCompared
         ? { compare: records.flatMap(isThere), success: [], failure: puts }
         : { compare: [], success: puts, failure: [] };
-      return unless("leaseNotFound", etcd.call("/etcdserverpb.KV/Txn", TxnRequest, HeaderOnly, request));
+      const written = etcd.call("/etcdserverpb.KV/Txn", TxnRequest, HeaderOnly, request);
+      return unless("leaseNotFound", written).catch((failure: unknown) => Promise.reject(withKey(failure, records)));
     },
   };
 }
 
 /**
- * Adds roles and users that the etcd lacks. It accepts no hashed passwords, so each new user gets a random password
+ * Adds roles, permissions and users that the etcd lacks, and gives users their roles. It accepts no hashed passwords, so each new user gets a random password
  * that nobody knows.
  *
  * @returns the users that need a new password
@@ -76,6 +77,15 @@ export async function addAccounts(etcd: EtcdConnection, { users, roles }: Accoun
     }
   }
   return withoutPassword;
+}
+
+/** Names the largest key if etcd refuses the size of a request. */
+function withKey(failure: unknown, records: readonly KeyRecord[]): unknown {
+  if (!(failure instanceof GrpcError) || !/too large|larger than max/.test(failure.message)) return failure;
+  const [largest] = records.toSorted((one, other) => other.value.length - one.value.length);
+  const key = JSON.stringify(new TextDecoder().decode(largest?.key.subarray(0, 200)));
+  const advice = `the value of ${key} has ${largest?.value.length} bytes: start etcd with a larger --max-request-bytes`;
+  return new GrpcError(failure.code, `${failure.message}; ${advice}`);
 }
 
 /** Whether a call succeeded. etcd may refuse it only for the given reason. */

@@ -129,7 +129,7 @@ export async function planOf(
     isSameEtcd,
     continues,
     ownKeys: new Set(deleted.filter(({ isImported }) => !(isSameEtcd && isImported)).map(({ name }) => name)),
-    staleKeys: isSameEtcd ? staleKeys : [],
+    staleKeys: isSameEtcd ? staleKeys : staleKeys.filter((name) => !histories.has(name)),
     isWritten: (record) =>
       continues &&
       record.modRevision === through + 1 &&

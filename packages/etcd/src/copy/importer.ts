@@ -2,8 +2,9 @@
 import { LimitError } from "@synod/client";
 import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { Access } from "../auth/access.ts";
-import { merge, type Accounts } from "../auth/accounts.ts";
+import { merge, type Accounts, type User } from "../auth/accounts.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
 import { endedLease, pagesOf, readable, refusalOf } from "../snapshot/read-store.ts";
@@ -33,6 +34,7 @@ const maxBatchBytes = 1280 * 1024;
 /** At most what a change needs besides its key and value. */
 const changeBytes = 48;
 const maxShownKeys = 5;
+const maxShownAccounts = 50;
 
 export class Importer implements Disposable {
   readonly leases: ImportedLeases;
@@ -135,6 +137,8 @@ export class Importer implements Disposable {
     const access = new Access(this.#store);
     try {
       await access.ready();
+      const differing = differencesOf(access.accounts, accounts);
+      if (differing.length > 0) this.#notice(keptAccounts(differing));
       await access.change((there) => merge(there, accounts));
     } finally {
       access.close();
@@ -144,13 +148,15 @@ export class Importer implements Disposable {
   /** The changes that make the store equal to the snapshot. */
   *#missing(
     snapshot: EtcdSnapshot,
-    { staleKeys, ownKeys, isWritten }: Plan,
+    { isSameEtcd, staleKeys, ownKeys, isWritten }: Plan,
     counted: Counted,
   ): Generator<KeyChange, void> {
     const { offset, through } = this.#position;
     // In a store with data, a stale key cannot be told from one that its own clients wrote during the import.
-    if (staleKeys.length > 0) this.#notice((offset === 0 ? deletedKeys : remainingKeys)(staleKeys));
-    if (offset === 0) for (const name of staleKeys) yield deletionOf(name, through + 1);
+    const deletes = isSameEtcd && offset === 0;
+    if (staleKeys.length > 0)
+      this.#notice((deletes ? deletedKeys : isSameEtcd ? remainingKeys : unknownKeys)(staleKeys));
+    if (deletes) for (const name of staleKeys) yield deletionOf(name, through + 1);
     for (const change of snapshot.changes()) {
       if (change.record.modRevision <= through) continue;
       const name = nameOf(change.record.key);
@@ -201,6 +207,19 @@ class Counted {
   }
 }
 
+/** The users and roles of the cluster that etcd has in another form, or does not have. */
+function differencesOf(own: Accounts, ofEtcd: Accounts): readonly string[] {
+  const essentials = (user: User | undefined) => user && [user.password, user.roles.toSorted()];
+  const users = Object.keys(own.users).filter(
+    (name) => !isDeepStrictEqual(essentials(own.users[name]), essentials(ofEtcd.users[name])),
+  );
+  const roles = Object.keys(own.roles).filter((name) => !isDeepStrictEqual(own.roles[name], ofEtcd.roles[name]));
+  return [
+    ...users.map((name) => `user ${JSON.stringify(name)}`),
+    ...roles.map((name) => `role ${JSON.stringify(name)}`),
+  ];
+}
+
 function bytesOf({ record: { key, value } }: KeyChange): number {
   return key.length + value.length + changeBytes;
 }
@@ -236,6 +255,10 @@ const otherWriters =
 
 const higherRevisions = (offset: number): string =>
   `the cluster already had data, so each revision is ${offset} higher than in etcd; keys keep their order of creation. Restart the clients that come from etcd: a resumed watch would repeat changes, and comparisons and locks would use the old revisions`;
+const keptAccounts = (names: readonly string[]): string =>
+  `the cluster keeps its own version of ${names.length} accounts that differ from etcd's or that etcd lacks; change or delete them with etcdctl: ${names.slice(0, maxShownAccounts).join(", ")}`;
+const unknownKeys = (names: readonly string[]): string =>
+  `${names.length} keys of the last import remain in the cluster, although this etcd does not have them: ${shown(names)}`;
 const deletedKeys = (names: readonly string[]): string =>
   `etcd has compacted changes that were not copied yet; deleting ${names.length} keys that it no longer has: ${shown(names)}`;
 const remainingKeys = (names: readonly string[]): string =>
