@@ -4,7 +4,7 @@
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
 import { once } from "node:events";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -67,4 +67,14 @@ test("if the file cannot be written, the cluster is not asked for a backup", asy
   await once(server, "listening");
   await expect(writeBackup(pipe, twoParts())).rejects.toThrow(`${pipe} is a device or a pipe`);
   await expect(writeBackup(join(folder, "no", "file"), twoParts())).rejects.toThrow("file cannot be written: ENOENT");
+});
+
+test("a backup removes the unfinished files of its name that nobody writes any more", async () => {
+  const folder = newFolder();
+  const id = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b1";
+  const [abandoned, inUse, others] = [`backup.${id}1.new`, `backup.${id}2.new`, [`backup.new`, `other.${id}1.new`]];
+  for (const name of [abandoned, inUse, ...others]) writeFileSync(join(folder, name), "part");
+  for (const name of [abandoned, ...others]) utimesSync(join(folder, name), 0, 0);
+  await writeBackup(join(folder, "backup"), [Uint8Array.of(1)]);
+  expect(readdirSync(folder).sort()).toEqual(["backup", inUse, ...others]);
 });

@@ -3,9 +3,13 @@
  */
 import { errorCode, errorMessage, nodeFiles } from "@synod/storage";
 import { randomUUID } from "node:crypto";
-import { open, rename, rm, stat, type FileHandle } from "node:fs/promises";
-import { dirname } from "node:path";
+import { rmSync } from "node:fs";
+import { open, readdir, rename, rm, stat, type FileHandle } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { ShellError } from "@synod/client/prompt";
+
+/** An unfinished file that has not changed for this long has no writer any more. */
+const abandonedMs = 3_600_000;
 
 export interface Written {
   readonly path: string;
@@ -20,9 +24,13 @@ export async function writeBackup(
 ): Promise<Written> {
   // Another process may write the same backup at the same time.
   const unfinished = `${path}.${randomUUID()}.new`;
+  // After Ctrl-C, the process may end before the code below has cleaned up.
+  const removeAtExit = (): void => rmSync(unfinished, { force: true });
+  process.once("exit", removeAtExit);
   try {
     const file = await create(path, unfinished);
     try {
+      await removeAbandoned(path);
       const sizeBytes = await fill(file, parts, signal);
       await rename(unfinished, path);
       nodeFiles().syncFolder(dirname(path));
@@ -35,7 +43,22 @@ export async function writeBackup(
     // Errors of files have a code; other errors come from the cluster.
     if (errorCode(failure) === undefined) throw failure;
     throw new ShellError(`${path} cannot be written: ${errorMessage(failure)}`);
+  } finally {
+    process.off("exit", removeAtExit);
   }
+}
+
+/** Removes the unfinished files of processes that were killed. A folder that others use too may not allow that. */
+async function removeAbandoned(path: string): Promise<void> {
+  const [folder, name] = [dirname(path), basename(path)];
+  const remove = async (file: string): Promise<void> => {
+    if (Date.now() - (await stat(file)).mtimeMs > abandonedMs) await rm(file);
+  };
+  const names = await readdir(folder).catch((failure: unknown) =>
+    errorCode(failure) === "EACCES" ? [] : Promise.reject(failure),
+  );
+  const unfinished = names.filter((each) => each.replace(/\.[\da-f-]{36}\.new$/, "") === name && each !== name);
+  await Promise.allSettled(unfinished.map((each) => remove(join(folder, each))));
 }
 
 /** The file contains the whole state of the cluster, so only its owner may read it. */
