@@ -7,6 +7,7 @@ import { encodeGet, readValue } from "@synod/store";
 import { freePorts } from "@synod/transports/network";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
+import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
 import { patiently } from "./peers.ts";
@@ -25,14 +26,23 @@ export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
     onTestFinished(() => started.close());
     return started;
   };
+  const unused = join(newFolder(), "data");
+  cpSync(config.data, unused, { recursive: true });
   const node = await start();
   const settings = await loadClientConfigPromise({ file: join(dir, "client", "synod.yaml") });
-  const cluster = await connect({ ...settings, deadlineMs: patiently.timeout });
+  const reach = () => connect({ ...settings, deadlineMs: patiently.timeout });
+  const cluster = await reach();
   onTestFinished(() => cluster.close());
   const client = cluster.client();
   const spans = async () => spansOf(await (await openArchive(backup)).catalog());
   return {
-    ...{ dir, node, start, cluster, client, notices, spans, backup },
+    ...{ dir, node, start, cluster, client, notices, spans, backup, reach },
+    /** Replaces the data folder of the stopped node by the one from before its first start. */
+    async empty(): Promise<void> {
+      await cluster.close();
+      rmSync(config.data, { recursive: true });
+      cpSync(unused, config.data, { recursive: true });
+    },
     /** Resolves with the present revision, when that can be restored. */
     async backedUp(): Promise<number> {
       const revision = (await client.revision()) - 1;

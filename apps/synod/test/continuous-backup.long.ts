@@ -1,3 +1,4 @@
+import { internalsOf } from "@synod/client/internal";
 import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -154,4 +155,52 @@ test("a target that fails is reported, and the backup continues afterwards", { t
   const { stdout } = await runHere([...whole, "--dry-run"]);
   expect(stdout).toContain(`its writes since then are in --source ${world.cluster.name}.17`);
   expect(stdout).toContain(`the nodes belong to ${other.cluster.name}`);
+});
+
+test("a folder that was unmounted for a while gets the writes of that time", { timeout }, async () => {
+  const target = join(newFolder(), "backup");
+  const world = await backedUpNode({ backup: target });
+  await world.client.put("state", "before");
+  await world.backedUp();
+  renameSync(target, `${target}.away`);
+  await world.client.put("state", "meanwhile");
+  const meanwhile = await world.backedUp();
+  await vi.waitFor(() => {
+    rmSync(target, { recursive: true, force: true });
+    renameSync(`${target}.away`, target);
+  }, patiently);
+  expect(await world.backedUp()).toBe(meanwhile);
+  expect(await world.restored({}, "state")).toEqual(["meanwhile"]);
+  expect(await world.spans()).toHaveLength(1);
+  expect(world.notices).toContainEqual(expect.stringContaining("has disappeared: is the target still mounted?"));
+});
+
+test("a cluster that starts again from empty folders does not continue its old backup", { timeout }, async () => {
+  const world = await backedUpNode({ backup: join(newFolder(), "backup") });
+  await world.client.put("state", "old");
+  await world.backedUp();
+  await world.node.close();
+  const before = await world.spans();
+  await world.empty();
+  const node = await world.start();
+  await using cluster = await world.reach();
+  for (let count = 0; count < 100; count++) await cluster.client().put("state", "new");
+  const failure = expect.stringContaining("has the log of another cluster with the same name");
+  await vi.waitFor(async () => expect((await node.status()).backup).toMatchObject({ failure }), patiently);
+  expect(await world.spans()).toEqual(before);
+  expect(await world.restored({}, "state")).toEqual(["old"]);
+});
+
+test("a revision inside a batch of an import is refused, with the nearest ones", { timeout }, async () => {
+  const world = await backedUpNode({ backup: join(newFolder(), "backup") });
+  await world.backedUp();
+  const changes = [2, 3, 4].map((modRevision) => {
+    const [key, value] = [Buffer.from("key"), Buffer.from(`${modRevision}`)];
+    const record = { key, value, createRevision: 2, modRevision, version: modRevision - 1, lease: 0n };
+    return { kind: "put", record, previous: undefined } as const;
+  });
+  await internalsOf(world.client)?.importChanges({ source: "etcd", changes, through: 4 });
+  expect(await world.backedUp()).toBe(4);
+  await expect(world.restored({ revision: 3 })).rejects.toThrow("as an import does: choose 1 or 4");
+  expect(await world.restored({ revision: 4 }, "key")).toEqual(["4"]);
 });

@@ -106,6 +106,11 @@ export class Archive {
     return { snapshots, logs: logs.flat().sort((one, other) => one.first - other.first) };
   }
 
+  /** Whether a file that was written has disappeared. False if the target is not asked that. */
+  async hasLost(name: string): Promise<boolean> {
+    return (await this.#target.lacks?.(this.#path(name))) === true;
+  }
+
   async write(name: string, body: Uint8Array, previous?: string): Promise<void> {
     const [key] = this.#keys;
     const salt = BackupKey.newSalt();

@@ -152,6 +152,10 @@ class Replay {
     this.#applied();
     if (!(await this.#applyLogs())) await this.#requireEnd();
     const point = this.#point;
+    if (revision !== undefined && point.revision > revision) {
+      const nearest = `choose ${this.#store?.previousRevision} or ${point.revision}`;
+      throw new BackupError(`revision ${revision} was written together with later ones, as an import does: ${nearest}`);
+    }
     return {
       about: { ...about, slot: point.slot },
       point,

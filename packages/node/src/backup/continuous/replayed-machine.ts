@@ -16,13 +16,17 @@ export interface MachineCode {
 /** One slot may write many revisions, so a replay must be able to end inside it. */
 export class ReplayedStore extends StoreWithMachines {
   lastRevision = Infinity;
+  /** The revision before the last command. One command of an import writes many. */
+  previousRevision = 0;
 
   get revision(): number {
     return this.store.revisions?.current ?? 0;
   }
 
   override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-    if (this.revision < this.lastRevision) super.apply(command, reply, slot);
+    if (this.revision >= this.lastRevision) return;
+    this.previousRevision = this.revision;
+    super.apply(command, reply, slot);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { readGeneration, type NoticeEvent, type TailReport } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
-import type { LogRecords } from "@synod/machines/internal";
+import { recordsOf, type LogRecords } from "@synod/machines/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -14,6 +14,7 @@ import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import type { BackupsOptions } from "../backups.ts";
 import { Archive } from "./archive.ts";
+import { BackupError } from "./backup-error.ts";
 import { logFolder, logName, snapshotFolder, type LogEntry } from "./names.ts";
 import { keysOf, openTarget } from "./open.ts";
 import { removeOldFiles } from "./retention.ts";
@@ -64,6 +65,8 @@ type Task = "back up its log" | "back up a snapshot" | "remove old files of the 
 interface Position {
   readonly archive: Archive;
   newest: LogEntry | undefined;
+  /** Whether `newest` is known to belong to the log of this node. */
+  isOwnLog: boolean;
   folder: string | undefined;
   filesInFolder: number;
   snapshot: { readonly slot: number; readonly atMs: number } | undefined;
@@ -151,9 +154,11 @@ export class BackupWriter {
       return true;
     }
     const { records } = report;
+    if (isDue || records !== undefined) await this.#requireNewest(position);
     if (records !== undefined) {
       // A node whose log begins later would need a snapshot, and only the leader writes those.
       if (records.first > after + 1 && !this.#leads) return false;
+      if (!position.isOwnLog) await this.#requireOwnLog(position);
       await this.#writeLog(position, records);
     } else if (!isDue) return false;
     // A new leader may still be catching up. Or the target has the log of a copy of this cluster.
@@ -186,10 +191,31 @@ export class BackupWriter {
     const snapshot = await archive.newestSnapshot();
     const position = {
       ...{ archive, newest, folder: undefined, filesInFolder: 0, bytesSinceSnapshot: 0, loggedAtMs: 0, tidiedAtMs: 0 },
-      ...{ snapshot, unloggedSlot: 0 },
+      ...{ snapshot, unloggedSlot: 0, isOwnLog: false },
     };
     const restorable = isRestorable(position) ? newest?.last : snapshot;
     return { ...position, restorableAtMs: restorable?.atMs ?? this.#writesSinceMs ?? Date.now() };
+  }
+
+  /** After a folder was unmounted or mounted again, the log would otherwise continue behind a gap. */
+  async #requireNewest({ archive, newest }: Position): Promise<void> {
+    if (newest === undefined || !(await archive.hasLost(newest.name))) return;
+    this.#position = undefined;
+    throw new BackupError(`${archive.show(newest.name)} has disappeared: is the target still mounted?`);
+  }
+
+  /** Compares the newest file with this node's values, as far as it still has them and can read the file. */
+  async #requireOwnLog(position: Position): Promise<void> {
+    const { archive, newest } = position;
+    const own = newest && (await this.#source.tail(newest.first - 1, 0))?.records;
+    if (newest !== undefined && own !== undefined && own.first <= newest.last.slot) {
+      const [file] = await Promise.allSettled([archive.read(newest.name)]);
+      if (file.status === "fulfilled" && differ(own, { first: newest.first, bytes: file.value.body })) {
+        const remedy = "restore that backup, or give this cluster another target";
+        throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${remedy}`);
+      }
+    }
+    position.isOwnLog = true;
   }
 
   async #writeLog(position: Position, { first, last, bytes }: LogRecords): Promise<void> {
@@ -273,6 +299,16 @@ export class BackupWriter {
   #tell(what: string, event: NoticeEvent): void {
     this.#source.onNotice(`node ${this.#source.node} ${what}`, event);
   }
+}
+
+type Records = Pick<LogRecords, "first" | "bytes">;
+
+/** Whether two parts of a log have different values in a slot. */
+function differ(one: Records, other: Records): boolean {
+  const values = new Map(Array.from(recordsOf(one.first, one.bytes), ({ slot, value }) => [slot, value]));
+  return [...recordsOf(other.first, other.bytes)].some(
+    ({ slot, value }) => Buffer.compare(values.get(slot) ?? value, value) !== 0,
+  );
 }
 
 /** Whether the log continues the newest snapshot without a gap. */
