@@ -45,7 +45,7 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
       );
     },
     list: (folder) => attempt(folder, "list", () => list(folder)),
-    createFolder: (folder) => attempt(folder, "create", () => createFolder(resolve(folder))),
+    createFolder: (folder) => attempt(folder, "create", () => createFolder(resolve(folder), 0o700)),
     rename: (from, to) => attempt(from, "rename", () => fs.renameSync(from, to)),
     remove: (path) =>
       attempt(path, "remove", () => (settings.sync === "later" ? removeLater(path) : fs.unlinkSync(path))),
@@ -206,13 +206,15 @@ function list(folder: string): readonly string[] {
  *
  * Creates one level at a time. With the option `recursive`, Node never returns on file systems such as /proc, which
  * report that the new folder does not exist.
+ *
+ * @param mode the permissions of the folder itself. Data may contain secrets, but its parents may be shared
  */
-function createFolder(folder: string): void {
+function createFolder(folder: string, mode?: number): void {
   if (isFolder(folder)) return;
   const above = dirname(folder);
   createFolder(above);
   try {
-    fs.mkdirSync(folder);
+    fs.mkdirSync(folder, { mode });
   } catch (cause) {
     // If another thread has created the folder meanwhile, this is not an error.
     if (!isFolder(folder)) throw cause;

@@ -97,3 +97,9 @@ test("a log is stalled after a sync of 100 ms, until the next one is quick", asy
   log.close();
   expect(stalled).toEqual([false, true, false]);
 });
+
+test("only its owner may read a new data folder", () => {
+  const folder = join(temporaryFolder(), "parent", "data");
+  lockFolder(folder).release();
+  expect(fs.statSync(folder).mode & 0o777).toBe(process.platform === "win32" ? 0o666 : 0o700);
+});
