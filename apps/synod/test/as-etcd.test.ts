@@ -43,13 +43,29 @@ test.each([
   expect(options.announced).toMatchObject({ clientUrls });
 });
 
+test.each([
+  ["--listen-peer-urls http://0.0.0.0:2380", "http://localhost:2380"],
+  ["--listen-peer-urls http://127.0.0.1:41234", "http://localhost:41234"],
+  ["--listen-peer-urls http://10.0.0.1:2380", "http://10.0.0.1:2380"],
+])("a single member with only %s advertises an address that leads to it", (flags, url) => {
+  expect(configOf(flags)).toMatchObject({ options: { announced: { peerUrls: [url] } }, faults: [] });
+});
+
+test("the list may have members that have not started, and so have no name", () => {
+  const list = "--initial-cluster =http://a:2380,default=http://localhost:2380,=http://b:2380";
+  expect(configOf(list)).toMatchObject({
+    peer: { peers: [{ host: "localhost" }, { host: "a" }, { host: "b" }] },
+    faults: [],
+  });
+});
+
 test("a file replaces flags and variables, however it was saved", () => {
   const file = join(newFolder(), "etcd.yaml");
   const lines = [
     ...["\ufeffname: a", "initial-cluster-state: existing", "discovery:", "proxy: 'off'", "log-outputs: [stderr]"],
     ...["watch-progress-notify-interval: 2000000000", "auto-compaction-retention: 1h30m"],
     ...["cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256]"],
-    ...["peer-transport-security:", "  cert-file:", "  auto-tls: false"],
+    ...["peer-transport-security:", "  cert-file:", "  auto-tls: false", "---", ""],
   ];
   writeFileSync(file, lines.join("\r\n"), "utf16le");
   expect(configOf(`--config-file ${file} --name b`, { ETCD_QUOTA_BACKEND_BYTES: "2000000" })).toMatchObject({

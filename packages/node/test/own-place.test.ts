@@ -52,3 +52,18 @@ test("a peer takes no other name if its own was given, or the name of a listed p
   expect(nameBeside(["a.test", undefined])).toBe("a.test");
   expect(nameBeside(["a.test", ""])).toBe("a.test");
 });
+
+test.each([
+  ["the announced one, if the setting leads elsewhere", "old", ["listed"], "listed"],
+  ["the announced one, if the setting leads to it only on this host", "localhost", ["localhost", "listed"], "listed"],
+  ["the setting, which may have been announced meanwhile", "new", ["new", "listed"], "new"],
+  ["the setting, if no announced address leads to it", "new", [], "new"],
+])("the address of a member with data is %s", (_, setting, own, host) => {
+  const round = [setting, "listed", "other"].map((each) => ({
+    ...{ entry: { host: each, port: 2380 }, place: { host: each, port: 2380 } },
+    answer: { name: each, instance: (own as string[]).includes(each) ? "own" : each },
+  }));
+  const config = { name: "a", peers, advertise: { host: setting, port: 2380 } } as unknown as PeerConfig;
+  const record = { token: "t", memberAddresses: ["other:2380", "listed:2380"] };
+  expect(ownPlaceOf(config, record, "own", round as Asked[])?.address.host).toBe(host);
+});

@@ -86,7 +86,7 @@ export function memberConfigOf(given: Given): MemberConfig {
   const name = read.get("name", anyText) ?? "default";
   const data = read.file("data-dir") ?? resolve(`${name}.etcd`);
   const listen = read.get("listen-peer-urls", urls) ?? localUrls(2380);
-  const advertise = read.get("initial-advertise-peer-urls", urls) ?? localUrls(2380);
+  const advertise = read.get("initial-advertise-peer-urls", urls) ?? defaultPeerUrls(read, listen[0]);
   const listed = listedIn(read, name, advertise, isThere(join(data, "peer.json")));
   const others = [...listed].flatMap(([each, [url]]) => (each === name || url === undefined ? [] : [url]));
   const peers = [advertise[0], ...others].map(({ host, port }) => ({ host, port }));
@@ -147,6 +147,14 @@ function localUrls(port: number): Urls {
   return [{ host: "localhost", port, text: `http://localhost:${port}`, isPlain: true }];
 }
 
+/** A member must reach itself. So one that lists no others and listens elsewhere cannot use etcd's default. */
+function defaultPeerUrls(read: Reader, listen: Url): Urls {
+  const { host, port } = placeOf(listen);
+  const isLocal = host === "::" || host === "127.0.0.1";
+  if ((isLocal && port === 2380) || read.get("initial-cluster", anyText) !== undefined) return localUrls(2380);
+  return isLocal && listen.isPlain ? localUrls(port) : [listen];
+}
+
 /** Clients such as Patroni call the URLs of the member list, so these must lead to the member. */
 function clientUrlsOf(read: Reader, peerUrl: Url): readonly string[] {
   const advertised = read.get("advertise-client-urls", urls);
@@ -170,7 +178,11 @@ function placeOf({ host, port }: Url): Place {
 function listedIn(read: Reader, name: string, own: Urls, hasData: boolean): ReadonlyMap<string, readonly Url[]> {
   const entries = read.get("initial-cluster", namedUrls) ?? own.map((url) => ({ name, url }));
   const listed = new Map<string, readonly Url[]>();
-  for (const entry of entries) listed.set(entry.name, [...(listed.get(entry.name) ?? []), entry.url]);
+  for (const entry of entries) {
+    // `etcdctl member add` prints no name for a member that has not started yet.
+    const key = entry.name || entry.url.text;
+    listed.set(key, [...(listed.get(key) ?? []), entry.url]);
+  }
   const shown = entries.map(({ url }) => showPlace(url));
   const twice = shown.find((each, index) => shown.indexOf(each) !== index);
   if (twice !== undefined) read.fault("initial-cluster", `${twice} is listed twice`);

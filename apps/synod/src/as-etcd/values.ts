@@ -69,7 +69,7 @@ function readUrl(typed: string): Url | undefined {
 export const urls = listOf("URLs such as http://10.0.0.1:2380, with http or https and a port", readUrl);
 
 export const namedUrls = listOf("members such as a=http://10.0.0.1:2380,b=http://10.0.0.2:2380", (text) => {
-  const [, name, address = ""] = /^([^=]+)=(.*)$/.exec(text) ?? [];
+  const [, name, address = ""] = /^([^=]*)=(.*)$/.exec(text) ?? [];
   const url = readUrl(address);
   return name === undefined || url === undefined ? undefined : { name, url };
 });

@@ -4,7 +4,7 @@
  */
 import { dirname } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument, visit, type Document, type Node } from "yaml";
-import { readTextFile } from "./text-file.ts";
+import { oneDocument, readTextFile } from "./text-file.ts";
 
 /** The text, list or map that was written; undefined for a name without a value. */
 export type Setting = string | undefined | readonly Setting[] | SettingMap;
@@ -121,7 +121,10 @@ export class SettingsFile {
     );
     if (spaces.length > 0) return [...new Set(spaces)];
     if (errors.length === 0) return [`${this.#lineAt(0)}: expected settings, each as NAME: VALUE on a line of its own`];
-    return errors.map(({ message, pos: [start] }) => `${this.#lineAt(start)}: ${message}`);
+    return errors.map(
+      ({ code, message, pos: [start] }) =>
+        `${this.#lineAt(start)}: ${code === "MULTIPLE_DOCS" ? oneDocument : message}`,
+    );
   }
 
   originOf(path: Path): Origin {

@@ -3,7 +3,7 @@
  * of any system.
  */
 import { readFileSync } from "node:fs";
-import { parse } from "yaml";
+import { parseAllDocuments } from "yaml";
 
 /**
  * The text of a file, with line feeds as line ends. @throws RangeError when the file is not text, and the error of the
@@ -13,9 +13,16 @@ export function readTextFile(path: string): string {
   return decodeText(readFileSync(path));
 }
 
+export const oneDocument = "expected one document; remove the line --- after the settings";
+
 /** The content of a file in YAML or JSON. As in etcd, `<<` merges a map, and the last of equal keys counts. @throws Error */
 export function readYaml(path: string): unknown {
-  return parse(readTextFile(path), { logLevel: "error", merge: true, uniqueKeys: false });
+  const documents = parseAllDocuments(readTextFile(path), { logLevel: "error", merge: true, uniqueKeys: false });
+  const [failure] = documents.flatMap(({ errors }) => errors);
+  if (failure !== undefined) throw failure;
+  const contents = documents.map((document): unknown => document.toJS()).filter((content) => content !== null);
+  if (contents.length > 1) throw new Error(oneDocument);
+  return contents[0];
 }
 
 export function decodeText(bytes: Uint8Array): string {

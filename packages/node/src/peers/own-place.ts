@@ -31,7 +31,12 @@ export function ownPlaceOf(
   );
   const found = answered.find(({ isOwn }) => isOwn);
   const isShared = answered.some(({ entry, isOwn }) => entry === found?.entry && !isOwn);
-  const address = config.advertise ?? found?.place ?? stillValid(readPlace(record.address));
+  const ownPlaces = answered.filter(({ isOwn }) => isOwn).map(({ entry }) => entry);
+  const address =
+    announcedPlace(config, record, ownPlaces) ??
+    config.advertise ??
+    found?.place ??
+    stillValid(readPlace(record.address));
   const name = config.name ?? record.name ?? (found && nameOf(found, isShared, config));
   if (address === undefined || name === undefined) return undefined;
   // The log knows a node by the name of its peer.
@@ -42,6 +47,24 @@ export function ownPlaceOf(
   const others = answered.filter(({ entry, isOwn }) => !isOwn && entry !== found.entry);
   const taken = new Map(others.map((other) => [other.name, nameOf(other, false, config)]));
   return { name: taken.has(name) ? freeName(nameOf(found, isShared, config), taken) : name, address };
+}
+
+/**
+ * As in etcd, the address that was announced for a member replaces an outdated setting. The setting still counts if it leads to the
+ * member and other hosts can use it, because the member may have been down when its new address was announced.
+ *
+ * @param ownPlaces the addresses at which the peer has answered itself
+ */
+function announcedPlace(
+  { advertise }: PeerConfig,
+  { memberAddresses = [] }: KeptRecord,
+  ownPlaces: readonly Place[],
+): Place | undefined {
+  const isAnnounced = (place: Place): boolean => memberAddresses.includes(showPlace(place));
+  if (advertise === undefined || isAnnounced(advertise)) return undefined;
+  const isUsable =
+    !/^(localhost$|127\.|::1$)/.test(advertise.host) && ownPlaces.map(showPlace).includes(showPlace(advertise));
+  return isUsable ? undefined : ownPlaces.find(isAnnounced);
 }
 
 /**

@@ -50,7 +50,10 @@ export class PeerRole {
     if (own.node !== undefined && !isLost) return this.#withNode(round, own.node);
     const twice = repeatedName(this.listed);
     if (twice !== undefined) return wait(`two peers have the name ${twice}; give each a name of its own`);
-    if (placeOf(own, this.listed) === 0) return wait("its own address is not among the peers");
+    if (placeOf(own, this.listed) === 0)
+      return wait(
+        `its own address is not among the peers${round.silent.map((each) => `; there is no answer from ${each}`).join("")}`,
+      );
     const hasBelonged = [own, ...answers].some(({ founders, hasOldData }) => founders !== undefined || hasOldData);
     return hasBelonged ? this.#join(round) : this.#form(round);
   }
