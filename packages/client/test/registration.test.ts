@@ -1,6 +1,15 @@
 import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { Cancelled, Closed, KeyValue, KeyValueClient, LimitError, Timeout } from "../src/index.ts";
+import {
+  Cancelled,
+  Closed,
+  KeyValue,
+  KeyValueClient,
+  LimitError,
+  Overloaded,
+  SessionExpired,
+  Timeout,
+} from "../src/index.ts";
 import { nothingToDo } from "../src/key-value/write-options.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
@@ -87,4 +96,29 @@ test("Effect programs have an entry until their scope closes", async () => {
   const registered = Effect.andThen(effects.register("services/billing", "a:1", { ttlMs }), effects.count("services/"));
   const counts = Effect.all([Effect.scoped(registered), effects.count("services/"), effects.barrier("b", { size: 1 })]);
   expect(await answerTo(Effect.runPromise(counts))).toEqual([1, 0, 0]);
+});
+
+const overloaded = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
+
+test("an entry comes again although its client is overloaded for a while", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "a", { ttlMs }));
+  vi.spyOn(store, "grantLease").mockRejectedValueOnce(overloaded).mockRejectedValueOnce(overloaded);
+  await answerTo(store.deletePrefix("billing/"));
+  await after(2 * ttlMs);
+  expect([entry.signal.aborted, (await answerTo(store.entries("billing/"))).entries.length]).toEqual([false, 1]);
+});
+
+test("keepLease continues after errors that pass, renews a long lease rarely, and ends soon after its client", async () => {
+  const store = newStore();
+  const { id } = await answerTo(store.grantLease({ ttlSeconds: 90 * 86_400 }));
+  const renewals = vi.spyOn(store, "renewLease");
+  renewals.mockRejectedValueOnce(overloaded).mockRejectedValueOnce(new SessionExpired());
+  const ended = vi.fn();
+  void store.keepLease(id).then(ended);
+  await after(5000);
+  expect([renewals.mock.calls.length, ended.mock.calls.length]).toEqual([3, 0]);
+  store.close();
+  await after(500);
+  expect(ended).toHaveBeenCalled();
 });

@@ -56,7 +56,12 @@ export function storeEffects(client: StoreClient): StoreEffects {
         ({ id }) => Effect.ignore(storeCall(() => client.revokeLease(id))),
         { interruptible: true },
       );
-      yield* Effect.forkScoped(Effect.ignore(storeCall((signal) => client.keepLease(lease.id, { signal }))));
+      const keeping = storeCall((signal) => client.keepLease(lease.id, { signal }));
+      yield* Effect.forkScoped(
+        Effect.catch(keeping, ({ message }) =>
+          Effect.logWarning(`the lease ${lease.id} is not renewed any more: ${message}`),
+        ),
+      );
       return lease;
     }),
   };

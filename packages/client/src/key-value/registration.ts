@@ -6,6 +6,8 @@ import type { CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
+import { passed, rareTickMs } from "../base/time.ts";
+import { Overloaded } from "../errors.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { nothingToDo, storeOptions } from "./write-options.ts";
@@ -110,7 +112,19 @@ export class Registration implements AsyncDisposable {
 
   #enterAgain(): void {
     if (this.#over.signal.aborted) return;
-    this.#entry = this.#enter();
+    this.#entry = this.#enterWhenThereIsRoom();
     this.#entry.catch((failure: unknown) => this.#over.abort(failure));
+  }
+
+  /** After an outage, many other calls may wait. */
+  async #enterWhenThereIsRoom(): Promise<LeasedKey> {
+    for (;;) {
+      try {
+        return await this.#enter();
+      } catch (failure) {
+        if (!(failure instanceof Overloaded) || this.signal.aborted) throw failure;
+      }
+      await passed(rareTickMs, this.#store.time, this.signal);
+    }
   }
 }

@@ -45,8 +45,8 @@ import { readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Asking } from "../session/queries.ts";
-import { Cancelled, Closed, CommandRefused, LockLost } from "../errors.ts";
-import { passed } from "../base/time.ts";
+import { CommandRefused, LockLost } from "../errors.ts";
+import { keepLease } from "./keep-lease.ts";
 import {
   keyRangeOf,
   rangeOf,
@@ -66,9 +66,6 @@ export interface RangeQuery extends RangeRequest {
    */
   readonly beginRevisions?: boolean | undefined;
 }
-
-/** The number of renewals of a lease within its `ttlSeconds`. */
-const renewalsOfTtl = 3;
 
 export interface LeaseTerms {
   readonly id?: bigint;
@@ -287,16 +284,7 @@ export class StoreClient {
    */
   async keepLease(id: bigint, options: Pick<CallOptions, "signal"> = {}): Promise<void> {
     requireKnown("keepLease", options, signalOption);
-    const { signal } = options;
-    const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
-    try {
-      for (;;) {
-        const { ttlSeconds } = await this.renewLease(id, untilThere);
-        await passed((1000 * ttlSeconds) / renewalsOfTtl, this.#connection.time, signal);
-      }
-    } catch (failure) {
-      if (!(failure instanceof Cancelled || failure instanceof Closed)) throw failure;
-    }
+    return keepLease((each) => this.renewLease(id, each), this.#connection, options.signal);
   }
 
   /** Describes a lease, with its keys if requested. Rejects with a StoreError if the lease does not exist. */
