@@ -47,7 +47,7 @@ export async function whileCopying<Done>(
     last = `${slot} ${fetchedBytes}`;
     onProgress?.({ slot, knownSlot, fetchedBytes, sizeBytes });
   };
-  const timer = time.setInterval(() => void look().catch(ignoreSilence), 1000);
+  const timer = time.setInterval(() => void look().catch(warnUnlessSilent), 1000);
   try {
     for (;;) {
       const since = time.performance.now();
@@ -65,6 +65,8 @@ export async function whileCopying<Done>(
   }
 }
 
-function ignoreSilence(failure: unknown): void {
-  if (!(failure instanceof NotAnswered)) throw failure;
+/** The change goes on, also if `onProgress` throws. */
+function warnUnlessSilent(failure: unknown): void {
+  if (!(failure instanceof NotAnswered))
+    process.emitWarning(`the progress cannot be reported: ${String(failure)}`, "SynodWarning");
 }

@@ -32,6 +32,7 @@ import { Overloaded } from "../errors.ts";
 import { Unreachable } from "./errors.ts";
 import { loadLayout } from "./layouts.ts";
 import { hostBeside, type LocalNode } from "./local-node.ts";
+import { LastingRefusal } from "./lasting-refusal.ts";
 import { Questions } from "./questions.ts";
 import { checkNode, readKnown, type Known } from "./welcome.ts";
 
@@ -81,6 +82,7 @@ export class ClientNetwork {
   /** Each read needs it, so it is kept until a node or a connection comes or goes. */
   #order: Order | undefined;
   readonly #failures = new Map<string, string>();
+  readonly #refusal = new LastingRefusal();
   readonly #firstNumber = drawClientNumbers(Math.random);
   /** From the first node that answered. */
   #known: Known | undefined;
@@ -110,6 +112,7 @@ export class ClientNetwork {
         opened: (endpoint) => {
           this.#order = undefined;
           this.#failures.delete(this.#nodes.get(nodeOf(endpoint)) ?? "");
+          this.#refusal.connected();
           this.questions.arrived(nodeOf(endpoint));
           this.#pathChanged(endpoint, true);
           this.#dialMissing();
@@ -129,6 +132,10 @@ export class ClientNetwork {
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {
           this.#failures.set(place, why.message);
+          const isShutOut = this.#known !== undefined && why instanceof Refused && this.#transport.connected.size === 0;
+          // The clients of a node or a peer have a log of their own.
+          if (isShutOut && settings.local === undefined && settings.generation === undefined)
+            this.#refusal.refused(place, why.message);
           if (why instanceof EndpointTaken) this.#taken = true;
           this.#changed();
         },
