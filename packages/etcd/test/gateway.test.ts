@@ -60,3 +60,9 @@ test("watches with very long keys get their events, and do not stop the others",
   const changed = () => texts.map((each) => each.includes(base64("changed")));
   await expect.poll(changed, { timeout: 10_000 }).toEqual([true, true, false]);
 });
+
+test("a page whose code fails is answered with the reason", async () => {
+  await using failing = await startSynod({ metrics: () => Promise.reject(new Error("no metrics today")) });
+  const answer = await fetch(`http://${failing.endpoint}/metrics`);
+  expect([answer.status, await answer.text()]).toEqual([500, "Error: no metrics today\n"]);
+});

@@ -14,9 +14,10 @@ export interface SynodServer extends AsyncDisposable {
 interface Limits {
   readonly history?: EtcdHistory;
   readonly quotaBytes?: number;
+  readonly metrics?: () => Promise<string>;
 }
 
-export async function startSynod({ history, ...quota }: Limits = {}): Promise<SynodServer> {
+export async function startSynod({ history, metrics, ...quota }: Limits = {}): Promise<SynodServer> {
   const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined, ...quota });
   const client = cluster.client();
   let url = "";
@@ -31,6 +32,7 @@ export async function startSynod({ history, ...quota }: Limits = {}): Promise<Sy
     host: "127.0.0.1",
     port: 0,
     history,
+    ...(metrics && { metrics }),
   });
   const { port } = server;
   const endpoint = `127.0.0.1:${port}`;

@@ -77,7 +77,7 @@ export class Gateway {
     const name = route.replace(/^\/v3(alpha|beta)\//, "/v3/");
     const page = this.#pages.get(name);
     if (page !== undefined && verb === "GET") {
-      const { status, body: shown } = await page(new URLSearchParams(query));
+      const { status, body: shown } = await show(page, new URLSearchParams(query));
       if (typeof shown === "string") return plain(status, shown);
       answer.begin(status, json);
       void answer.write(JSON.stringify(shown));
@@ -208,4 +208,13 @@ async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, 
   }
   const rest = decoder.decode(received.bytes);
   if (rest.trim() !== "") yield parsed(rest);
+}
+
+/** A page may run the code of a user, such as the one for metrics. */
+async function show(page: Page, query: URLSearchParams): Promise<Awaited<ReturnType<Page>>> {
+  try {
+    return await page(query);
+  } catch (failure) {
+    return { status: 500, body: `${String(failure)}\n` };
+  }
 }
