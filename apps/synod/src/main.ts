@@ -14,10 +14,13 @@ import { separateCommand } from "./lock/command-words.ts";
 import { platform } from "./platform.ts";
 import { requireTextWords } from "./text-words.ts";
 import { version } from "./version.ts";
+import { requireWholeOutput } from "./whole-output.ts";
 
 // Without a listener, an error of stderr would end the process. Notices are simply lost if nobody reads them. Errors of
 // stdout are reported to the callers that print.
 process.stderr.on("error", () => undefined);
+
+requireWholeOutput();
 
 let terminated = false;
 process.once("SIGTERM", () => {

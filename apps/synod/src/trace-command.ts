@@ -1,5 +1,4 @@
 /** The flags of `synod trace`, and their checks. */
-import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
@@ -7,6 +6,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json } from "@synod/cli/command-line";
 import { failWith } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
 import { listScenarios, trace } from "./trace.ts";
 
 export const traceCommand = Command.make(
@@ -28,7 +28,7 @@ export const traceCommand = Command.make(
     const scenario = Option.getOrUndefined(names.scenario);
     const columns = process.stdout.isTTY ? process.stdout.columns : undefined;
     const settings = { protocol, scenario, json: asJson, columns };
-    return (list ? listScenarios(settings) : trace(settings)).pipe(Effect.flatMap(Console.log), failWith);
+    return (list ? listScenarios(settings) : trace(settings)).pipe(Effect.flatMap(print), failWith);
   },
 ).pipe(
   Command.withDescription("Run a scenario with the real roles and draw the messages"),

@@ -1,10 +1,10 @@
 /** `synod certificate list`: the certificates of the running nodes, and the revoked keys. */
 import { keyIdOf } from "@synod/transports/network/internal";
-import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import type { X509Certificate } from "node:crypto";
 import { failWith } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
 import { folderOfCluster } from "../node/cluster-folder.ts";
 import { place } from "../remote/reach.ts";
 import { askNodes, type NodeReport } from "./reports.ts";
@@ -15,9 +15,9 @@ export const listCommand = Command.make(
   Effect.fnUntraced(
     function* ({ dir, ...flags }) {
       const { reports, silent, revoked } = yield* askNodes(dir, flags);
-      for (const line of [...reports.map(showNode), ...silent.values()]) yield* Console.log(line);
+      for (const line of [...reports.map(showNode), ...silent.values()]) yield* print(line);
       for (const { key, name, atMs } of revoked)
-        yield* Console.log(`revoked: key ${key.slice(0, 16)} of ${name}, at ${new Date(atMs).toISOString()}`);
+        yield* print(`revoked: key ${key.slice(0, 16)} of ${name}, at ${new Date(atMs).toISOString()}`);
     },
     Effect.scoped,
     failWith,

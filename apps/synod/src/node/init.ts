@@ -2,7 +2,6 @@
 import type { NewCluster } from "@synod/node/init";
 import { maxAcceptors } from "@synod/protocol";
 import { showPlace } from "@synod/transports/network";
-import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
@@ -10,6 +9,7 @@ import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
 import { json, quorums, wholeNumber } from "@synod/cli/command-line";
 import { failWith, ProgramError } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
 import { namedFlag } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "./cluster-folder.ts";
 
@@ -75,7 +75,7 @@ export const initCommand = Command.make(
           .split(/\s*,\s*/),
         machine: Option.getOrUndefined(Option.all({ module, factory })),
       });
-      yield* Console.log(asJson ? JSON.stringify(made) : showCluster(made, Option.getOrUndefined(asked.from)));
+      yield* print(asJson ? JSON.stringify(made) : showCluster(made, Option.getOrUndefined(asked.from)));
     },
     Effect.scoped,
     failWith,

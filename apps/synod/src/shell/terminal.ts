@@ -2,10 +2,12 @@
  * Reads commands from a person at a terminal, with a prompt, or from a program at a pipe, which gets only replies.
  * Notices go to stderr in both cases.
  */
+import { fstatSync } from "node:fs";
 import { createInterface, type Interface } from "node:readline";
+import { Readable } from "node:stream";
 import { outputError } from "@synod/cli/output";
 import { visibleData, visibleLines, type Completion } from "@synod/client/prompt";
-import { readLines, type LineError } from "./lines.ts";
+import { readLines, LineError } from "./lines.ts";
 
 /** The reactions to keys at a terminal. */
 export interface Keys {
@@ -115,7 +117,11 @@ function cancelLine(input: Interface, output: NodeJS.WritableStream): void {
 function openPipe(): Terminal {
   return {
     interactive: false,
-    lines: () => readLines(process.stdin),
+    // Node reads a folder as an empty input.
+    lines: () =>
+      fstatSync(0).isDirectory()
+        ? Readable.from([new LineError("standard input is a folder: name a file in it")])
+        : readLines(process.stdin),
     prompt: () => undefined,
     reply: (reply) => write(reply, process.stdout),
     notice: (text) => void process.stderr.write(`${visibleLines(text)}\n`),
