@@ -176,7 +176,7 @@ test("a folder that was unmounted for a while gets the writes of that time", { t
 });
 
 test("a cluster that starts again from empty folders does not continue its old backup", { timeout }, async () => {
-  const world = await backedUpNode({ backup: join(newFolder(), "backup") });
+  const world = await backedUpNode({ backup: join(newFolder(), "backup"), "backup-buffer-bytes": String(2 ** 20) });
   await world.client.put("state", "old");
   await world.backedUp();
   await world.node.close();
@@ -187,6 +187,11 @@ test("a cluster that starts again from empty folders does not continue its old b
   for (let count = 0; count < 100; count++) await cluster.client().put("state", "new");
   const failure = expect.stringContaining("has the log of another cluster with the same name");
   await vi.waitFor(async () => expect((await node.status()).backup).toMatchObject({ failure }), patiently);
+  // These push the compared slots out of the node's buffer.
+  for (let count = 0; count < 8; count++) await cluster.client().put("large", String(count).repeat(400_000));
+  await node.close();
+  const restarted = await world.start();
+  await vi.waitFor(async () => expect((await restarted.status()).backup).toMatchObject({ failure }), patiently);
   expect(await world.spans()).toEqual(before);
   expect(await world.restored({}, "state")).toEqual(["old"]);
 });

@@ -189,6 +189,10 @@ export class Archive {
     await this.#target.removeFolder(this.#path(folder));
   }
 
+  remove(name: string): Promise<void> {
+    return this.#target.remove(this.#path(name));
+  }
+
   removeLogs(folder: number): Promise<void> {
     return this.#target.removeFolder(this.#path(logFolder(folder)));
   }

@@ -5,7 +5,7 @@
  */
 import { readGeneration, type NoticeEvent, type TailReport } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
-import { recordsOf, type LogRecords } from "@synod/machines/internal";
+import type { LogRecords } from "@synod/machines/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -17,6 +17,7 @@ import { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { logFolder, logName, snapshotFolder, type LogEntry } from "./names.ts";
 import { keysOf, openTarget } from "./open.ts";
+import { otherClusterRemedy, requireOwnLog } from "./own-log.ts";
 import { removeOldFiles } from "./retention.ts";
 import { uploadSnapshot } from "./snapshots.ts";
 
@@ -46,6 +47,8 @@ const [fileMs, fileBytes] = [1000, 4 * 1024 * 1024];
 const pollMs = 200;
 /** Without a leader for this long, every node writes the log that it has: the others may be lost. */
 const leaderlessMs = 1500;
+/** A leader that has not reached the end of the backup after this time reports that. */
+const catchingUpMs = 10_000;
 /** An S3 server lists this many files in one answer. */
 const filesPerFolder = 1000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
@@ -154,15 +157,14 @@ export class BackupWriter {
       return true;
     }
     const { records } = report;
-    if (isDue || records !== undefined) await this.#requireNewest(position);
+    if (isDue) await this.#requireNewest(position);
+    if (!position.isOwnLog && report.slot >= after) await this.#requireOwnLog(position);
     if (records !== undefined) {
       // A node whose log begins later would need a snapshot, and only the leader writes those.
       if (records.first > after + 1 && !this.#leads) return false;
-      if (!position.isOwnLog) await this.#requireOwnLog(position);
       await this.#writeLog(position, records);
     } else if (!isDue) return false;
-    // A new leader may still be catching up. Or the target has the log of a copy of this cluster.
-    else if (report.slot < after) return false;
+    else if (report.slot < after) return this.#waitForSlot(position, after, nowMs);
     // The node has restored a snapshot, and applied nothing since.
     else if (report.snapshotSlot > after) position.unloggedSlot = report.snapshotSlot;
     const hasMore = records !== undefined && records.last.slot < report.slot;
@@ -204,18 +206,18 @@ export class BackupWriter {
     throw new BackupError(`${archive.show(newest.name)} has disappeared: is the target still mounted?`);
   }
 
-  /** Compares the newest file with this node's values, as far as it still has them and can read the file. */
   async #requireOwnLog(position: Position): Promise<void> {
     const { archive, newest } = position;
-    const own = newest && (await this.#source.tail(newest.first - 1, 0))?.records;
-    if (newest !== undefined && own !== undefined && own.first <= newest.last.slot) {
-      const [file] = await Promise.allSettled([archive.read(newest.name)]);
-      if (file.status === "fulfilled" && differ(own, { first: newest.first, bytes: file.value.body })) {
-        const remedy = "restore that backup, or give this cluster another target";
-        throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${remedy}`);
-      }
-    }
+    const { tail, data } = this.#source;
+    if (newest !== undefined) await requireOwnLog(archive, newest, (await tail(newest.first - 1, 0))?.records, data);
     position.isOwnLog = true;
+  }
+
+  /** A new leader may still be catching up, but not for long. */
+  #waitForSlot({ archive }: Position, slot: number, nowMs: number): false {
+    if (!this.#leads || nowMs - (this.#writesSinceMs ?? nowMs) < catchingUpMs) return false;
+    const advice = `unless it is catching up, that is the log of another cluster with the same name: ${otherClusterRemedy}`;
+    throw new BackupError(`${archive.show()} ends at slot ${slot}, which this node has not reached; ${advice}`);
   }
 
   async #writeLog(position: Position, { first, last, bytes }: LogRecords): Promise<void> {
@@ -227,6 +229,11 @@ export class BackupWriter {
     const entry = { first, last, since: previous?.since ?? first };
     const name = logName(folder, entry);
     await position.archive.write(name, bytes, previous?.name);
+    await this.#requireNewest(position).catch(async (failure: unknown) => {
+      // Its name says that there is no gap before it.
+      await position.archive.remove(name);
+      throw failure;
+    });
     position.filesInFolder = folder === position.folder ? position.filesInFolder + 1 : 1;
     position.folder = folder;
     position.newest = { ...entry, name };
@@ -299,16 +306,6 @@ export class BackupWriter {
   #tell(what: string, event: NoticeEvent): void {
     this.#source.onNotice(`node ${this.#source.node} ${what}`, event);
   }
-}
-
-type Records = Pick<LogRecords, "first" | "bytes">;
-
-/** Whether two parts of a log have different values in a slot. */
-function differ(one: Records, other: Records): boolean {
-  const values = new Map(Array.from(recordsOf(one.first, one.bytes), ({ slot, value }) => [slot, value]));
-  return [...recordsOf(other.first, other.bytes)].some(
-    ({ slot, value }) => Buffer.compare(values.get(slot) ?? value, value) !== 0,
-  );
 }
 
 /** Whether the log continues the newest snapshot without a gap. */
