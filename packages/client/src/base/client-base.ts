@@ -8,6 +8,7 @@ import type { Endpoint } from "@synod/transports";
 import { MessagePortTransport, type PathEnd } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
+import { signalClose } from "./close-signal.ts";
 import { idleTickMs, rareTickMs, realTime, type Time } from "./time.ts";
 
 /** The members of a host that a client uses. */
@@ -145,6 +146,7 @@ export abstract class ClientBase<Message extends { readonly kind: string }> impl
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    signalClose(this);
     if (this.#role === undefined) this.leave();
     // The client leaves after its last messages.
     else this.#role.close(() => void setImmediate(() => this.leave()));
@@ -153,6 +155,7 @@ export abstract class ClientBase<Message extends { readonly kind: string }> impl
   leave(): void {
     if (this.#left) return;
     this.#left = true;
+    signalClose(this);
     this.#endTicks();
     this.#host.detach(this.endpoint);
     this.#transport?.close();

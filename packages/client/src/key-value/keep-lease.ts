@@ -1,12 +1,14 @@
 /** Renews a lease until its caller or its client ends that. */
 import type { CallOptions } from "../base/admission.ts";
+import { closeSignalOf } from "../base/close-signal.ts";
 import { passed } from "../base/time.ts";
 import { Cancelled, Closed, Overloaded, SessionExpired } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 
 const renewalsOfTtl = 3;
-/** The pause after a failure, and the longest time until a close is noticed. */
-const stepMs = 250;
+const retryMs = 250;
+/** The longest delay of a timer. Node treats a longer one as 0. */
+const maxPauseMs = 2 ** 31 - 1;
 
 /** Rejects if the lease has ended. */
 export async function keepLease(
@@ -14,10 +16,9 @@ export async function keepLease(
   connection: Pick<Connection, "time" | "isClosed">,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { time } = connection;
-  const isWanted = (): boolean => !connection.isClosed && signal?.aborted !== true;
-  while (isWanted()) {
-    let pauseMs = stepMs;
+  const over = AbortSignal.any([closeSignalOf(connection), ...(signal ? [signal] : [])]);
+  while (!over.aborted) {
+    let pauseMs = retryMs;
     try {
       const { ttlSeconds } = await renew({ deadlineMs: Infinity, ...(signal && { signal }) });
       pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
@@ -25,7 +26,6 @@ export async function keepLease(
       if (failure instanceof Cancelled || failure instanceof Closed) return;
       if (!(failure instanceof Overloaded || failure instanceof SessionExpired)) throw failure;
     }
-    for (const dueAt = time.now() + pauseMs; isWanted() && time.now() < dueAt;)
-      await passed(Math.min(stepMs, Math.ceil(dueAt - time.now())), time, signal);
+    await passed(Math.min(pauseMs, maxPauseMs), connection.time, over);
   }
 }
