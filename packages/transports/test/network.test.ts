@@ -162,4 +162,7 @@ test("close frees every port, and ends the attempts to listen", async () => {
   await expect(begun).rejects.toThrow("the transport is closed");
   await expect(server.listen(places[0] ?? loopback)).rejects.toThrow("the transport is closed");
   for (const place of places) expect(await next.listen(place)).toEqual(place);
+  // The port is in use now. Without a lookup of the host, that error comes before the close.
+  await expect(server.listen({ host: "::", port: places[0]?.port ?? 0 })).rejects.toThrow("the transport is closed");
+  await setImmediate();
 });

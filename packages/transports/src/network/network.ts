@@ -160,13 +160,16 @@ export class NetworkTransport implements Transport {
       failed: (caller, failure) => this.#refused(caller, failure),
     });
     this.#listeners.add(listener);
+    let isListening = false;
+    // An error may also come after a close has ended the wait below.
+    listener.on("error", (failure) => isListening && this.#refused("somebody", failure));
     try {
       await once(listener.listen(listeningOptions({ host, port })), "listening", { signal: this.#closing.signal });
     } catch (failure) {
       this.#listeners.delete(listener.close());
       throw this.#closed ? new Error("the transport is closed, and cannot listen") : failure;
     }
-    listener.on("error", (failure) => this.#refused("somebody", failure));
+    isListening = true;
     const bound = listener.address();
     return { host, port: typeof bound === "object" && bound !== null ? bound.port : port };
   }
