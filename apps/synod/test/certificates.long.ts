@@ -21,6 +21,7 @@ async function chain(): Promise<(name: string) => string> {
   await openssl(`req -x509 ${key} -subj /CN=root -keyout root.key -out root.crt`);
   await openssl(`req ${key} -subj /CN=team -keyout team.key -out request`);
   await openssl(`${signer("root")} -extfile uses -out team.crt`);
+  await openssl(`${signer("root")} -extfile uses -days 0 -out expired-team.crt`);
   await openssl(`req ${key} -subj /CN=holder -keyout holder.key -out request`);
   await openssl(`${signer("team")} -out valid.crt`);
   await openssl(`${signer("team")} -days 0 -out expired.crt`);
@@ -33,6 +34,10 @@ test("a certificate may be followed by its intermediate authority", async () => 
   const faultsOf = (name: string) =>
     checkCertificateFiles({ certificate: path(name), key: path("holder.key"), authority: path("root.crt") }).faults;
   expect(faultsOf("both.crt")).toEqual([]);
+  writeFileSync(path("both.crt"), `${readFileSync(path("valid.crt"))}${readFileSync(path("expired-team.crt"))}`);
+  await expect
+    .poll(() => faultsOf("both.crt"))
+    .toEqual([["certificate", expect.stringContaining("an authority in it is valid only")]]);
   expect(faultsOf("valid.crt")).toEqual([["certificate", expect.stringContaining("it was not signed by")]]);
 });
 

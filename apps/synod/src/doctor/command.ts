@@ -14,7 +14,7 @@ import { print } from "@synod/cli/output";
 import { storeOf } from "../history/past.ts";
 import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
 import { diagnose, type Diagnosis } from "./diagnose.ts";
-import { named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
+import { isAboutCertificate, named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
 
 async function examine(cluster: RemoteCluster, { tls }: ConnectOptions): Promise<Findings> {
   const [nodes, store] = await Promise.all([
@@ -71,7 +71,7 @@ const checkCluster = Effect.fnUntraced(function* ({ ignore, json: asJson, ...fla
   const settings = yield* settingsOf(flags);
   const cluster = yield* Effect.mapError(connectWith(settings), ({ message }) => {
     // The nodes run, and have said what is wrong with the certificate.
-    if (message.includes("certificate")) return new ProgramError({ message });
+    if (isAboutCertificate(message)) return new ProgramError({ message });
     const remedy = "check these addresses, and start the nodes; if all are lost, follow docs/drills.md";
     return new ProgramError({ message: `${message}; ${remedy}` });
   });

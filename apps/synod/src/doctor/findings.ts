@@ -63,3 +63,8 @@ export function nodesIn(node: AnsweringNode, field: string): readonly number[] {
 export function named(nodes: readonly number[]): string {
   return `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")}`;
 }
+
+/** Whether a connection has failed because one end does not accept the certificate of the other. */
+export function isAboutCertificate(why: string): boolean {
+  return /shows a certificate|certificate of .* was revoked/.test(why);
+}

@@ -2,7 +2,7 @@
 import { witnessesOf } from "@synod/client/internal";
 import { limits } from "@synod/protocol";
 import { expectedMembers, reportsViews } from "../remote/expected-members.ts";
-import { highestOf, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
+import { highestOf, isAboutCertificate, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
 import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
 
 export interface Members {
@@ -92,7 +92,7 @@ function knowsLeader(node: AnsweringNode): boolean {
 export function* downProblems({ answering, silent, hasViews }: Members): Generator<Problem> {
   const canReplace = answering.some((each) => valuesOf(each, "membership").length > 0);
   for (const { node, address, why } of silent) {
-    if (why?.includes("certificate") === true) {
+    if (why !== undefined && isAboutCertificate(why)) {
       const remedy =
         "Give it a valid certificate with synod certificate renew, and a new key if its key was revoked. Its log says more.";
       yield { kind: "down", severity: "critical", nodes: [node], problem: `${why} (at ${address})`, remedy };

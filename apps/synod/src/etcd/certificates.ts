@@ -72,8 +72,9 @@ export function keysOf(files: Files): TlsKeys {
 
 /** A certificate that clients would refuse must not replace one that works. @throws Error */
 function requireUnexpired(keys: TlsKeys, files: Files): TlsKeys {
-  const { validTo } = new X509Certificate(keys.certificate ?? "");
-  if (Date.parse(validTo) < Date.now()) throw new Error(`${files.certificate} expired on ${validTo}`);
+  // Clients may not need the authorities after its issuer.
+  for (const { validTo } of certificatesIn(keys.certificate ?? "").slice(0, 2))
+    if (Date.parse(validTo) < Date.now()) throw new Error(`${files.certificate} expired on ${validTo}`);
   return keys;
 }
 

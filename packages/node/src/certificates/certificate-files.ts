@@ -54,6 +54,13 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
   if (authorities !== undefined && !isSignedBy(texts.certificate ?? "", authorities)) {
     faults.push(["certificate", `${files.certificate}: it was not signed by ${files.authority}`]);
   }
+  for (const { validFrom, validTo } of intermediatesOf(texts.certificate ?? "", authorities ?? [])) {
+    if (now < new Date(validFrom) || now > new Date(validTo))
+      faults.push([
+        "certificate",
+        `${files.certificate}: an authority in it is valid only from ${validFrom} to ${validTo}`,
+      ]);
+  }
   if (now > new Date(certificate.validTo)) {
     faults.push([
       "certificate",
@@ -100,6 +107,12 @@ function readCertificates(text: string): readonly X509Certificate[] {
   const [first = "", ...others] = text.split(/(?=-----BEGIN )/);
   const blocks = first.startsWith("-----BEGIN ") || others.length === 0 ? [first, ...others] : others;
   return blocks.map((block) => new X509Certificate(block));
+}
+
+/** The certificates after the first one that are needed to reach an authority. */
+function intermediatesOf(text: string, authorities: readonly X509Certificate[]): readonly X509Certificate[] {
+  const chain = certificatesIn(text);
+  return chain.slice(1, 1 + chain.findIndex((each) => leadsTo(authorities, [each])));
 }
 
 /** The file of a certificate may continue with intermediate authorities. */
