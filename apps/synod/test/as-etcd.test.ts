@@ -46,6 +46,7 @@ test.each([
 test.each([
   ["--listen-peer-urls http://0.0.0.0:2380", "http://localhost:2380"],
   ["--listen-peer-urls http://127.0.0.1:41234", "http://localhost:41234"],
+  ["--listen-peer-urls http://10.0.0.1:2380,http://127.0.0.1:2380", "http://localhost:2380"],
   ["--listen-peer-urls http://10.0.0.1:2380", "http://10.0.0.1:2380"],
 ])("a single member with only %s advertises an address that leads to it", (flags, url) => {
   expect(configOf(flags)).toMatchObject({ options: { announced: { peerUrls: [url] } }, faults: [] });
@@ -115,7 +116,11 @@ test.each([
   ["--peer-client-cert-auth=true", "need https"],
   ["--client-cert-auth false", "expected a flag"],
   ["--listen-client-urls https://127.0.0.1:2379", "needs --cert-file"],
-  ["--listen-peer-urls https://127.0.0.1:2380", "https in all peer URLs"],
+  ["--listen-peer-urls http://127.0.0.1:0", "expected a port other than 0"],
+  [
+    "--listen-peer-urls https://127.0.0.1:2380 --initial-advertise-peer-urls http://localhost:2380",
+    "https in all peer URLs",
+  ],
   ["--listen-client-urls unix://etcd:0", "with http or https"],
   ["--initial-cluster other=http://localhost:2380", "expected default=http://localhost:2380"],
   ["--cipher-suites TLS_RSA_WITH_RC4_128_SHA", "expected cipher suites"],

@@ -86,7 +86,7 @@ export function memberConfigOf(given: Given): MemberConfig {
   const name = read.get("name", anyText) ?? "default";
   const data = read.file("data-dir") ?? resolve(`${name}.etcd`);
   const listen = read.get("listen-peer-urls", urls) ?? localUrls(2380);
-  const advertise = read.get("initial-advertise-peer-urls", urls) ?? defaultPeerUrls(read, listen[0]);
+  const advertise = read.get("initial-advertise-peer-urls", urls) ?? defaultPeerUrls(read, listen);
   const listed = listedIn(read, name, advertise, isThere(join(data, "peer.json")));
   const others = [...listed].flatMap(([each, [url]]) => (each === name || url === undefined ? [] : [url]));
   const peers = [advertise[0], ...others].map(({ host, port }) => ({ host, port }));
@@ -143,16 +143,17 @@ function judgeUnsupported({ values, notices, faults }: Given): void {
   }
 }
 
-function localUrls(port: number): Urls {
-  return [{ host: "localhost", port, text: `http://localhost:${port}`, isPlain: true }];
+function localUrls(port: number, isPlain = true): Urls {
+  return [{ host: "localhost", port, text: `${isPlain ? "http" : "https"}://localhost:${port}`, isPlain }];
 }
 
 /** A member must reach itself. So one that lists no others and listens elsewhere cannot use etcd's default. */
-function defaultPeerUrls(read: Reader, listen: Url): Urls {
-  const { host, port } = placeOf(listen);
-  const isLocal = host === "::" || host === "127.0.0.1";
-  if ((isLocal && port === 2380) || read.get("initial-cluster", anyText) !== undefined) return localUrls(2380);
-  return isLocal && listen.isPlain ? localUrls(port) : [listen];
+function defaultPeerUrls(read: Reader, all: Urls): Urls {
+  const local = all.find((url) => ["::", "127.0.0.1"].includes(placeOf(url).host));
+  const { port, isPlain } = local ?? all[0];
+  if (port === 0) read.fault("listen-peer-urls", "expected a port other than 0, because a member must reach itself");
+  if (read.get("initial-cluster", anyText) !== undefined) return localUrls(2380);
+  return local === undefined ? [all[0]] : localUrls(port, isPlain);
 }
 
 /** Clients such as Patroni call the URLs of the member list, so these must lead to the member. */

@@ -62,9 +62,9 @@ function announcedPlace(
 ): Place | undefined {
   const isAnnounced = (place: Place): boolean => memberAddresses.includes(showPlace(place));
   if (advertise === undefined || isAnnounced(advertise)) return undefined;
-  const isUsable =
-    !/^(localhost$|127\.|::1$)/.test(advertise.host) && ownPlaces.map(showPlace).includes(showPlace(advertise));
-  return isUsable ? undefined : ownPlaces.find(isAnnounced);
+  const leadsHere = ownPlaces.map(showPlace).includes(showPlace(advertise));
+  if (leadsHere && !/^(localhost$|127\.|::1$)/.test(advertise.host)) return undefined;
+  return ownPlaces.find(isAnnounced);
 }
 
 /**
