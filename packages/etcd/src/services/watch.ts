@@ -27,6 +27,9 @@ const noWatch = -1;
  */
 const defaultProgressMs = 5000;
 
+/** Node treats a longer delay as 0. */
+const maxTimerMs = 2 ** 31 - 1;
+
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
 const maxCreating = 256;
 
@@ -46,7 +49,7 @@ export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultP
       const usage = usages.get(call.peer) ?? { sizeBytes: 0 };
       usages.set(call.peer, usage);
       const watches = new WatchStream(backing, feed, send, call, usage);
-      const ticking = setInterval(() => void watches.tellProgress(), progressMs);
+      const ticking = setInterval(() => void watches.tellProgress(), Math.min(progressMs, maxTimerMs));
       try {
         // The client may have sent all its requests, but still wants to receive changes.
         const gone = goneOf(call.signal);

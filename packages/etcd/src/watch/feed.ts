@@ -11,6 +11,7 @@ import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
 import { isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Followers, type Follower } from "./followers.ts";
+import { PastReads } from "./past-reads.ts";
 
 /** How long to wait after an error before the store is asked again, in milliseconds. */
 const retryMs = 200;
@@ -26,6 +27,7 @@ interface Subscription {
 }
 
 export class Feed {
+  readonly pastReads = new PastReads();
   readonly #backing: Backing;
   readonly #closing = new AbortController();
   readonly #followers = new Followers();

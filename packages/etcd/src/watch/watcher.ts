@@ -114,8 +114,10 @@ export class Watcher implements Follower {
   async #catchUp(hasFollowed: boolean): Promise<void> {
     const { signal } = this.#closing;
     const { key, end } = this;
+    let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
+      endRead = await this.#feed.pastReads.begin();
       const wanted = {
         key,
         ...(end === undefined ? {} : { end }),
@@ -133,6 +135,8 @@ export class Watcher implements Follower {
         [events, sizeBytes] = [[], 0];
       };
       for await (const changes of all) {
+        // From here on, it may wait for a slow client.
+        endRead();
         const added = this.#pass(changes, eventOf);
         const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
         if (sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
@@ -148,6 +152,8 @@ export class Watcher implements Follower {
       if (!signal.aborted) throw etcdError("stopped");
     } catch (failure) {
       if (!signal.aborted) this.#ends.failed(failure);
+    } finally {
+      endRead?.();
     }
   }
 
