@@ -9,6 +9,7 @@ export type { Time } from "./base/time.ts";
 export { watch, type Told, type WatchOptions } from "./key-value/watching.ts";
 export { tellChanges } from "./key-value/changes.ts";
 export { readRange, type ReadPage } from "./key-value/whole-range.ts";
-export { command, pause, until, type Link } from "./jobs/link.ts";
+export { pause } from "./base/pause.ts";
+export { command, until, type Link } from "./jobs/link.ts";
 export { ScheduleLoop } from "./jobs/schedule-loop.ts";
 export { WorkerLoop } from "./jobs/worker-loop.ts";

@@ -1,7 +1,7 @@
-import { InvalidInput, JobLost, QueueFull, type Job, type Queue } from "@synod/client";
+import { InvalidInput, JobLost, QueueFull, Session, SessionExpired, type Job, type Queue } from "@synod/client";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
-import { afterAll, describe, expect, expectTypeOf, test } from "vitest";
+import { afterAll, describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import { queueOf, scheduleOf } from "../src/effect.ts";
 import { Cluster } from "../src/index.ts";
@@ -232,4 +232,20 @@ test("queues and schedules work with Effect", async () => {
   });
   const letter = { id: "once", data: 7, attempts: 1, error: "Error: job 7" };
   expect(await Effect.runPromise(Effect.scoped(program))).toEqual([[letter], "QueueFull"]);
+});
+
+test("a job goes on if the session of its worker has expired when it extends its lease", async () => {
+  await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
+  const queue = own.queue<number>("long", { attempts: 1 });
+  await queue.add(1);
+  const [started, reported] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<unknown>()];
+  const handle = ({ signal }: Job<number>) => (started.resolve(signal), reported.promise);
+  await using _ = queue.work(handle, { concurrency: 2, visibilityTimeoutMs: 6000, onError: reported.resolve });
+  const signal = await started.promise;
+  const commands = vi.spyOn(Session.prototype, "submitCommand");
+  onTestFinished(() => commands.mockRestore());
+  commands.mockImplementationOnce((_encode, _decode, _resolve, reject) => reject(new SessionExpired()));
+  expect(await reported.promise).toBeInstanceOf(SessionExpired);
+  await hasCounts(queue, {});
+  expect(signal.reason).not.toBeInstanceOf(JobLost);
 });

@@ -23,6 +23,16 @@ export interface QueryOptions extends CallOptions {
 
 export const defaultDeadlineMs = 5000;
 
+const lastingKey = Symbol("synod.call.lasting");
+
+/**
+ * The options of a call that a watch, a lock or the like makes by itself. It has no deadline. Such calls have room beyond the limit of
+ * waiting calls, because a burst of other calls would otherwise end the watch.
+ */
+export function lasting(signal: AbortSignal | undefined): CallOptions {
+  return { deadlineMs: Infinity, [lastingKey]: true, ...(signal && { signal }) } as CallOptions;
+}
+
 /**
  * Admits a call if not too many are waiting, and returns how long to try it, in milliseconds.
  *
@@ -34,7 +44,7 @@ export function admit(options: CallOptions | undefined, waiting = 0): number {
   const deadlineMs = options?.deadlineMs ?? defaultDeadlineMs;
   // With NaN, the call would never end.
   if (!(deadlineMs >= 0)) throw new RangeError(`deadlineMs: expected a number from 0, got ${deadlineMs}`);
-  if (waiting >= limits.clientCommands) {
+  if (waiting >= limits.clientCommands && waiting >= (lastingKey in Object(options) ? 2 : 1) * limits.clientCommands) {
     const message = `overloaded: ${waiting} calls of this client are waiting already`;
     throw new Overloaded({ message, mayTakeEffect: false });
   }

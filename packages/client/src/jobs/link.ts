@@ -1,6 +1,7 @@
 /** What workers and schedules need of a cluster. It consists of routines, so that the simulator runs the same code as programs. */
 import { encodeMachineCommand, encodeMachineQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
 import type { MachineDefinition, Outcome, SeenAnswer } from "@synod/machines/internal";
+import { lasting } from "../base/admission.ts";
 import { answerTo, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import type { AnswerOf, InputOf } from "../machines/types.ts";
@@ -36,7 +37,7 @@ export function* command<Machine extends MachineDefinition, Name extends keyof M
       readOutcome,
       resolve,
       reject,
-      { signal, deadlineMs: Infinity },
+      lasting(signal),
     ),
   );
   return answerOf(outcome);
@@ -60,27 +61,13 @@ export function* until<Machine extends MachineDefinition, Name extends keyof Mac
         readQueryReply,
         resolve,
         reject,
-        { signal, deadlineMs: Infinity, isPatient: seen !== undefined },
+        { ...lasting(signal), isPatient: seen !== undefined },
       ),
     );
     const selected = reply.outcome && select(answerOf(reply.outcome));
     if (selected !== undefined) return selected;
     seen = reply;
   }
-}
-
-/** Ends after this time, or when the signal fires. */
-export function pause({ time }: Link, milliseconds: number, signal: AbortSignal): Routine<void> {
-  return answerTo((resolve) => {
-    const end = (): void => {
-      stop();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const stop = time.every(milliseconds, end);
-    signal.addEventListener("abort", end);
-    if (signal.aborted) end();
-  });
 }
 
 /** For the loops of workers and schedules, which handle every failure of a call. */

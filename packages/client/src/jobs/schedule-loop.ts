@@ -1,8 +1,9 @@
 /** The logic of one instance of a schedule. All instances wait for the next run, and the machine lets one of them start it. */
 import { schedules, type ScheduleStatus } from "@synod/machines/internal";
+import { pause } from "../base/pause.ts";
 import { answerTo, run, Wait, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
-import { command, pause, pauseMs, rethrow, until, type Link } from "./link.ts";
+import { command, pauseMs, rethrow, until, type Link } from "./link.ts";
 
 export interface ScheduleSettings {
   readonly name: string;

@@ -3,10 +3,11 @@
  * its jobs. A worker without jobs writes nothing, and waits with a long poll.
  */
 import { jobLimits, queues, type TakenJob, type WorkerReport } from "@synod/machines/internal";
+import { pause } from "../base/pause.ts";
 import { defaultDeadlineMs } from "../base/admission.ts";
 import { answerTo, run, Wait, type Routine } from "../base/routine.ts";
 import { Closed, CommandRefused, JobLost, Overloaded } from "../errors.ts";
-import { command, pause, pauseMs, rethrow, until, type Link } from "./link.ts";
+import { command, pauseMs, rethrow, until, type Link } from "./link.ts";
 
 export interface WorkerSettings {
   readonly queue: string;
@@ -110,6 +111,7 @@ export class WorkerLoop {
     const ended = this.#ended.slice(0, maxOutcomes);
     const wereHeldBack = this.#taken.length > 0;
     const released = this.#closing.signal.aborted ? this.#taken : [];
+    const onlyExtends = ended.length === 0 && !wereHeldBack && !(this.#hasWaiting && this.#room > 0);
     const report: WorkerReport = {
       queue,
       lease: this.#lease,
@@ -117,7 +119,7 @@ export class WorkerLoop {
       completed: ended.filter(({ error }) => error === undefined).map(({ job }) => job.id),
       failed: ended.flatMap(({ job, error }) => (error === undefined ? [] : [[job.id, error] as const])),
       released: released.map(({ id }) => id),
-      wanted: wereHeldBack ? 0 : Math.min(this.#room, jobLimits.pageJobs),
+      wanted: wereHeldBack || onlyExtends ? 0 : Math.min(this.#room, jobLimits.pageJobs),
     };
     const sentAt = this.#link.time.now();
     try {
@@ -136,7 +138,7 @@ export class WorkerLoop {
       this.#setLease(lease);
     } catch (failure) {
       // If the command may have run, the lease may cover jobs that the worker does not know. So the worker lets it expire.
-      if (!hasNotRun(failure)) this.#loseAll("its worker has lost its session");
+      if (!hasNotRun(failure) && !onlyExtends) this.#loseAll("its worker has lost its session");
       return yield* this.#recover(failure, this.#halted.signal);
     }
     if (!this.#closing.signal.aborted) this.#startTaken(wereHeldBack);

@@ -4,7 +4,7 @@
  * clients pass. Clients that come later form the next group.
  */
 import type { KeyRecord } from "@synod/machines";
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import { encodeValue } from "../base/texts.ts";
 import { BarrierMissed, SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
@@ -29,7 +29,7 @@ interface Waiting {
 export async function passBarrier(place: LeasedStore, name: string, options: BarrierOptions): Promise<number> {
   requireSize(options);
   const { size, holder, signal } = options;
-  const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
+  const untilThere = lasting(signal);
   const prefix = prefixOf("barrier", name);
   for (;;) {
     const key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);

@@ -15,6 +15,7 @@ import {
   type KeyRange,
   type RevisionChanges,
 } from "@synod/machines";
+import { lasting } from "../base/admission.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
@@ -203,7 +204,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
             readHistory,
             (page) => resolve([page, !mayWait]),
             fail,
-            { deadlineMs: Infinity, isPatient: mayWait, signal: over.signal },
+            { ...lasting(over.signal), isPatient: mayWait },
           );
         ask(!isUrgent);
         if (isUrgent) return;

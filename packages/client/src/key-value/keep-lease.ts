@@ -1,5 +1,5 @@
 /** Renews a lease until its caller or its client ends that. */
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import { closeSignalOf } from "../base/close-signal.ts";
 import { passed } from "../base/time.ts";
 import { Cancelled, Closed, Overloaded, SessionExpired } from "../errors.ts";
@@ -20,7 +20,7 @@ export async function keepLease(
   while (!over.aborted) {
     let pauseMs = retryMs;
     try {
-      const { ttlSeconds } = await renew({ deadlineMs: Infinity, ...(signal && { signal }) });
+      const { ttlSeconds } = await renew(lasting(signal));
       pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
     } catch (failure) {
       if (failure instanceof Cancelled || failure instanceof Closed) return;

@@ -3,7 +3,7 @@
  * reached the cluster for `ttlMs`.
  */
 import { StoreError } from "@synod/machines";
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import { answerTo, promiseOf } from "../base/routine.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
 import type { Time } from "../base/time.ts";
@@ -56,7 +56,7 @@ export class LeasedKey implements Held {
   ): Promise<LeasedKey> {
     requireTtl(ttlMs);
     const { store, time } = place;
-    const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
+    const untilThere = lasting(signal);
     const queue = new LeaseQueue(store, encodeKey(prefix));
     for (;;) {
       const since = time.now();
@@ -94,7 +94,11 @@ export class LeasedKey implements Held {
   async release(): Promise<void> {
     if (this.#tenure.isLost) return;
     await promiseOf(this.#tenure.end());
-    await this.#store.revokeLease(this.#lease).catch(falseIfExpired);
+    const revoke = () => this.#store.revokeLease(this.#lease).catch(falseIfExpired);
+    // The next command opens a new session.
+    await revoke().catch((failure: unknown) =>
+      failure instanceof SessionExpired ? revoke() : Promise.reject(failure),
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

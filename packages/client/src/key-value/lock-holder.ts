@@ -2,7 +2,7 @@
  * Finds the holder of a lock. The key still names a holder that has died, so a holder counts only once it has written
  * to the key again.
  */
-import type { CallOptions } from "../base/admission.ts";
+import { lasting } from "../base/admission.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { readRecord, Sightings } from "./lock-record.ts";
 import { textAt, type LockStore } from "./lock-store.ts";
@@ -32,7 +32,7 @@ const longestMs = 24 * 60 * 60 * 1000;
 
 /** Reports the holder of a lock, and then each change of it. */
 export function* tellHolders(store: LockStore, time: Time, key: string, signal?: AbortSignal): Telling<Holding> {
-  const asking: CallOptions = { deadlineMs: Infinity, ...(signal && { signal }) };
+  const asking = lasting(signal);
   const sightings = new Sightings();
   let last: { readonly text: string | undefined } | undefined;
   /** The token of the last reported holder; 0 when the lock was free. */

@@ -3,6 +3,7 @@
  * key does not change for the time that the holder announced, a waiting client takes the lock. Each client uses its own
  * clock; the clocks may show different times, but must run at about the same speed.
  */
+import { SessionExpired } from "../errors.ts";
 import type { CallOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
 import { promiseOf, type Routine } from "../base/routine.ts";
@@ -73,6 +74,16 @@ export class Lock implements Held {
   *free(): Routine<void> {
     if (this.#tenure.isLost) return;
     yield* this.#tenure.end();
+    try {
+      yield* this.#writeFree();
+    } catch (failure) {
+      // The holder may have written nothing for long. The next command opens a new session, and repeating this one is harmless.
+      if (!(failure instanceof SessionExpired)) throw failure;
+      yield* this.#writeFree();
+    }
+  }
+
+  *#writeFree(): Routine<void> {
     const free = JSON.stringify({ token: this.token });
     while (!(yield* this.#store.cas(this.key, JSON.stringify(this.#held), free))) {
       // An unanswered confirmation may have taken effect.

@@ -6,11 +6,14 @@ import type { CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
-import { passed, rareTickMs } from "../base/time.ts";
+import { passed } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
+import { isNoSpace } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { nothingToDo, storeOptions } from "./write-options.ts";
+
+const retryMs = 500;
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;
 
@@ -116,15 +119,15 @@ export class Registration implements AsyncDisposable {
     this.#entry.catch((failure: unknown) => this.#over.abort(failure));
   }
 
-  /** After an outage, many other calls may wait. */
+  /** After an outage, many other calls may wait, or the store may be full. */
   async #enterWhenThereIsRoom(): Promise<LeasedKey> {
     for (;;) {
       try {
         return await this.#enter();
       } catch (failure) {
-        if (!(failure instanceof Overloaded) || this.signal.aborted) throw failure;
+        if (!(failure instanceof Overloaded || isNoSpace(failure)) || this.signal.aborted) throw failure;
       }
-      await passed(rareTickMs, this.#store.time, this.signal);
+      await passed(retryMs, this.#store.time, this.signal);
     }
   }
 }

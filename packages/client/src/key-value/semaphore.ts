@@ -5,6 +5,7 @@
  * A key that was written once belongs to a waiting client; with the second write, the client is admitted. Each client
  * waits for the one before it, so that most writes wake only one client.
  */
+import { lasting } from "../base/admission.ts";
 import { SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
@@ -31,7 +32,7 @@ interface Place {
 export async function takePlace(store: LeasedStore, name: string, options: SemaphoreOptions): Promise<Held> {
   requireSize(options);
   const { size, holder, signal } = options;
-  const untilThere = { deadlineMs: Infinity, ...(signal && { signal }) };
+  const untilThere = lasting(signal);
   const prefix = prefixOf("semaphore", name);
   const waiting: Place = { token: 0, holder, ttlMs: null };
   for (;;) {

@@ -31,7 +31,7 @@ import {
 import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
 import { viewRangePage } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { Attempt } from "./attempt.ts";
@@ -338,7 +338,7 @@ export class StoreClient {
   }
 
   async #revision(signal: AbortSignal): Promise<number> {
-    const options = { deadlineMs: Infinity, signal };
+    const options = lasting(signal);
     return (await this.#query((query) => encodeRange(query, onlyRevision), readRangePage, options)).revision;
   }
 

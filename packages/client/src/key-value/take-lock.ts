@@ -9,7 +9,7 @@
  * key, so clients of earlier releases, which do not know the queue, still work correctly.
  */
 import type { Random } from "@synod/protocol";
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import { Cancelled, SessionExpired } from "../errors.ts";
 import { Lock, type LockOptions } from "./lock.ts";
 import {
@@ -23,6 +23,8 @@ import {
   type LockRecord,
 } from "./lock-record.ts";
 import { textAt, type LockStore } from "./lock-store.ts";
+import { isNoSpace } from "./no-space.ts";
+import { pause } from "../base/pause.ts";
 import { both, run, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
 import type { Time } from "../base/time.ts";
@@ -73,7 +75,7 @@ class Contender {
     this.#store = store;
     this.#time = time;
     this.#key = key;
-    this.#asking = { deadlineMs: Infinity, ...(signal && { signal }) };
+    this.#asking = lasting(signal);
     this.#ttlMs = ttlMs;
     this.#id = Math.floor(random() * Number.MAX_SAFE_INTEGER).toString(36);
     this.#holder = holder === undefined ? {} : { holder };
@@ -87,8 +89,11 @@ class Contender {
     try {
       return yield* this.#try();
     } catch (failure) {
+      // A client that waits must still be there when the store has room again.
+      if (this.#place !== undefined && isNoSpace(failure))
+        yield* pause({ time: this.#time }, this.#ttlMs / beatsOfTtl, this.#asking.signal);
       // The write may still take effect. The next attempt will find it.
-      if (!(failure instanceof SessionExpired)) throw failure;
+      else if (!(failure instanceof SessionExpired)) throw failure;
       return undefined;
     }
   }

@@ -13,6 +13,7 @@ import {
 import { limits } from "@synod/protocol";
 import { behindAll } from "@synod/store/internal";
 import { byteString } from "@synod/wire";
+import { lasting } from "../base/admission.ts";
 import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
 import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
@@ -135,7 +136,7 @@ class Watching {
   }
 
   #page(request: PageRequest): Routine<RangePage> {
-    const options = { deadlineMs: Infinity, signal: this.#signal };
+    const options = lasting(this.#signal);
     return answerTo((resolve, reject) =>
       this.#session.submitQuery((query) => encodeRange(query, request), readRangePage, resolve, reject, options),
     );

@@ -15,6 +15,7 @@ import {
 } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import { lasting } from "../base/admission.ts";
 import { ChangesMissed } from "../errors.ts";
 import type { Asking } from "../session/queries.ts";
 import { answerTo, type Routine, type Telling } from "../base/routine.ts";
@@ -57,7 +58,7 @@ class Watching {
   ) {
     this.#session = session;
     this.#prefix = encodeKey(prefix);
-    this.#options = { deadlineMs: Infinity, ...(signal && { signal }) };
+    this.#options = lasting(signal);
     this.place = { slot: from ?? 0, index: 0 };
     if (from === undefined) this.#known = new Set();
   }

@@ -3,7 +3,7 @@ import { encodeMachineCommand, encodeMachineQuery, encodeVersionQuery } from "@s
 import { readOutcome, readPlainData, readQueryReply, readVersionReply, writePlainData } from "@synod/machines/internal";
 import type { MachineDefinition, Outcome, RunningVersion, SeenAnswer } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { admit, type CallOptions, type QueryOptions } from "../base/admission.ts";
+import { admit, lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { Cancelled, Closed, CommandRefused, Timeout } from "../errors.ts";
@@ -75,12 +75,7 @@ export class MachineCalls {
   async *#answers(name: string, input: unknown, signal: AbortSignal): AsyncGenerator<unknown, void> {
     try {
       for (let seen: SeenAnswer | undefined; ;) {
-        const reply = await this.#ask(
-          name,
-          input,
-          { signal, deadlineMs: Infinity, isPatient: seen !== undefined },
-          seen,
-        );
+        const reply = await this.#ask(name, input, { ...lasting(signal), isPatient: seen !== undefined }, seen);
         seen = reply;
         if (reply.outcome !== undefined) yield answerOf(reply.outcome);
       }

@@ -1,0 +1,59 @@
+/** Things that live long meet a full client, a lost session and a full store. */
+import { StoreError } from "@synod/machines";
+import { limits } from "@synod/protocol";
+import { expect, test, vi } from "vitest";
+import { admit, lasting } from "../src/base/admission.ts";
+import { answerTo as asRoutine, promiseOf } from "../src/base/routine.ts";
+import { KeyValueClient, Overloaded, SessionExpired } from "../src/index.ts";
+import { lockStoreOf } from "../src/key-value/lock-store.ts";
+import { takeLock } from "../src/key-value/take-lock.ts";
+import { after, answerTo, heldTime } from "./client-time.ts";
+import { connectToOneNode } from "./one-node.ts";
+
+const ttlMs = 1000;
+const noSpace = new StoreError("noSpace");
+const failing = (failure: Error) => () => asRoutine<never>((_, reject) => reject(failure));
+
+function newStores() {
+  const { connection } = connectToOneNode(heldTime);
+  return { client: new KeyValueClient(connection), locks: lockStoreOf(connection.session, () => connection.isClosed) };
+}
+
+test("a watch and a lock begin although their client refuses other calls, but their room has a limit too", async () => {
+  using client = newStores().client;
+  await answerTo(client.put("key", "value"));
+  const burst = Promise.all(Array.from({ length: limits.clientCommands }, () => client.get("key")));
+  const refused = client.get("key").catch((failure: unknown) => failure);
+  const begun = Promise.all([client.watch("key").next(), client.lock("jobs", { ttlMs: 60_000 })]);
+  expect(await refused).toBeInstanceOf(Overloaded);
+  expect(await answerTo(begun)).toMatchObject([{ value: { key: "key" } }, { isHeld: true }]);
+  await answerTo(burst);
+  expect(() => admit(lasting(undefined), 2 * limits.clientCommands)).toThrow(Overloaded);
+});
+
+test("a lock and a place of a semaphore are released although the session has expired", async () => {
+  const { client, locks } = newStores();
+  const lock = await answerTo(promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs: 60_000 })));
+  const place = await answerTo(client.semaphore("uploads", { size: 1, ttlMs: 60_000 }));
+  vi.spyOn(locks, "cas").mockImplementationOnce(failing(new SessionExpired()));
+  vi.spyOn(client, "revokeLease").mockRejectedValueOnce(new SessionExpired());
+  await answerTo(Promise.all([lock.release(), place.release()]));
+  expect(await answerTo(Promise.all([client.holder("jobs"), client.leases()]))).toEqual([undefined, []]);
+  client.close();
+});
+
+test("a client that waits for a lock, and a registration, continue when a full store has room again", async () => {
+  const { client, locks } = newStores();
+  const first = await answerTo(client.lock("jobs", { ttlMs }));
+  const waiting = promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs }));
+  await answerTo(client.register("billing", "a", { ttlMs }));
+  const refusals = [
+    vi.spyOn(locks, "cas").mockImplementationOnce(failing(noSpace)),
+    vi.spyOn(client, "grantLease").mockRejectedValueOnce(noSpace),
+  ];
+  await answerTo(Promise.all([first.release(), client.deletePrefix("billing/")]));
+  await after(3 * ttlMs);
+  expect(refusals.map(({ mock }) => mock.calls.length > 1)).toEqual([true, true]);
+  expect([(await waiting).isHeld, await answerTo(client.count("billing/"))]).toEqual([true, 1]);
+  client.close();
+});
