@@ -10,7 +10,7 @@ import type { FileLayer } from "./files.ts";
 import type { AcceptsLoss, Log, Recovery } from "./log.ts";
 import { LogReading, type OlderSegment } from "./log-reading.ts";
 import { nodeFiles } from "./node-files.ts";
-import { requireBytes, requireTrimPosition } from "./log-arguments.ts";
+import { notBytes, requireTrimPosition } from "./log-arguments.ts";
 import { headerBytes, maxRecordBytes, sealPosition } from "./segment.ts";
 import { SegmentFolder, type CurrentSegment } from "./segment-folder.ts";
 import { SegmentWriter, Staging } from "./segment-writer.ts";
@@ -89,7 +89,7 @@ export class FileLog implements Log {
   appendParts(parts: readonly Uint8Array[], position: number): void {
     let sizeBytes = 0;
     for (const part of parts) {
-      requireBytes(part);
+      if (!ArrayBuffer.isView(part)) throw notBytes(part);
       sizeBytes += part.length;
     }
     if (!Number.isSafeInteger(position) || position < 0 || position === sealPosition) {
@@ -115,7 +115,7 @@ export class FileLog implements Log {
     // although data was lost.
     if (this.#syncing) throw new RangeError("rotate: a sync is running; wait until it is done");
     for (const record of checkpoint) {
-      requireBytes(record);
+      if (!ArrayBuffer.isView(record)) throw notBytes(record);
       requireFit(record.length);
     }
     try {

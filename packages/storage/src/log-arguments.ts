@@ -1,8 +1,8 @@
 /** Checks of arguments whose wrong type would lose data without an error. */
 
-/** A text would be stored as zeros. @throws TypeError */
-export function requireBytes(record: Uint8Array): void {
-  if (!ArrayBuffer.isView(record)) throw new TypeError(`record: expected a Uint8Array, got ${typeof record}`);
+/** A text would be stored as zeros. */
+export function notBytes(record: unknown): TypeError {
+  return new TypeError(`record: expected a Uint8Array, got ${typeof record}`);
 }
 
 /** No position is above `undefined` or `NaN`, so all older segments would be removed. @throws RangeError */

@@ -10,7 +10,7 @@
 import { copyBytes, joinedParts } from "@synod/wire";
 import { StorageError } from "./error.ts";
 import { LogBuffers, type BufferChange, type KeptBuffers, type ReferringRecord } from "./kept-buffers.ts";
-import { requireBytes, requireTrimPosition } from "./log-arguments.ts";
+import { notBytes, requireTrimPosition } from "./log-arguments.ts";
 import type { Log, Recovery } from "./log.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 
@@ -121,7 +121,7 @@ export class MemoryLog implements Log {
     if (!Number.isSafeInteger(position) || position < 0) {
       throw new RangeError(`position: expected an integer from 0, got ${position}`);
     }
-    for (const part of parts) requireBytes(part);
+    for (const part of parts) if (!ArrayBuffer.isView(part)) throw notBytes(part);
     // A record in one part has no long fields.
     const referring = this.#mayRefer && parts.length > 1 ? this.#buffers.refer(parts) : undefined;
     if (referring === undefined) this.#put(parts, isRecord, position);
@@ -137,7 +137,7 @@ export class MemoryLog implements Log {
   }
 
   rotate(checkpoint: readonly Uint8Array[]): void {
-    for (const record of checkpoint) requireBytes(record);
+    for (const record of checkpoint) if (!ArrayBuffer.isView(record)) throw notBytes(record);
     const start = this.#end;
     this.#put([], beginsSegment, 0);
     if (start > 0) this.#segments.push(newSegment(start));
