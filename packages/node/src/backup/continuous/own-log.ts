@@ -3,16 +3,14 @@
  * again from empty folders. A restore would mix the two.
  */
 import { recordsOf, type LogRecords } from "@synod/machines/internal";
-import { readIfThere, writeWholeFile } from "@synod/storage";
-import { join } from "node:path";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import type { LogEntry } from "./names.ts";
 
 type Records = Pick<LogRecords, "first" | "bytes">;
 
-/** Names the file that differed, because the node keeps its values only for a while. */
-const noteName = "other-backup.txt";
+/** This file of the target names the log file that differed. It is for later leaders, which may no longer have these slots. */
+const noteName = "other-cluster";
 
 export const otherClusterRemedy = "restore that backup, or give this cluster another target";
 
@@ -20,23 +18,21 @@ export const otherClusterRemedy = "restore that backup, or give this cluster ano
  * Compares the newest file of a backup with the node's own values. Rejects with a BackupError if they differ.
  *
  * @param own the node's records from the first slot of that file on, as far as it still has them
- * @param data the node's data folder
  */
-export async function requireOwnLog(
-  archive: Archive,
-  newest: LogEntry,
-  own: Records | undefined,
-  data: string,
-): Promise<void> {
-  const [note, file] = [join(data, noteName), archive.show(newest.name)];
-  if (readIfThere(note) !== file) {
-    if (own === undefined || own.first > newest.last.slot) return;
-    // A file that is damaged, has another key or may not be read must not stop the backup.
-    const [read] = await Promise.allSettled([archive.read(newest.name)]);
-    if (read.status === "rejected" || !differ(own, { first: newest.first, bytes: read.value.body })) return;
-    writeWholeFile(note, file);
-  }
+export async function requireOwnLog(archive: Archive, newest: LogEntry, own: Records | undefined): Promise<void> {
+  const canCompare = own !== undefined && own.first <= newest.last.slot;
+  const bytes = canCompare ? await readIfPossible(archive, newest.name) : undefined;
+  if (own !== undefined && bytes !== undefined && !differ(own, { first: newest.first, bytes })) return;
+  const isNoted = new TextDecoder().decode(await readIfPossible(archive, noteName)) === newest.name;
+  if (!isNoted && bytes === undefined) return;
+  if (!isNoted) await archive.write(noteName, Buffer.from(newest.name));
   throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${otherClusterRemedy}`);
+}
+
+/** A file that is missing, is damaged, has another key or may not be read must not stop the backup. */
+async function readIfPossible(archive: Archive, name: string): Promise<Uint8Array | undefined> {
+  const [read] = await Promise.allSettled([archive.read(name)]);
+  return read.status === "fulfilled" ? read.value.body : undefined;
 }
 
 function differ(one: Records, other: Records): boolean {

@@ -208,8 +208,8 @@ export class BackupWriter {
 
   async #requireOwnLog(position: Position): Promise<void> {
     const { archive, newest } = position;
-    const { tail, data } = this.#source;
-    if (newest !== undefined) await requireOwnLog(archive, newest, (await tail(newest.first - 1, 0))?.records, data);
+    const { tail } = this.#source;
+    if (newest !== undefined) await requireOwnLog(archive, newest, (await tail(newest.first - 1, 0))?.records);
     position.isOwnLog = true;
   }
 
