@@ -1,10 +1,11 @@
 /** Things that live long meet a full client, a lost session and a full store. */
 import { StoreError } from "@synod/machines";
 import { limits } from "@synod/protocol";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { admit, lasting } from "../src/base/admission.ts";
 import { answerTo as asRoutine, promiseOf } from "../src/base/routine.ts";
 import { KeyValueClient, Overloaded, SessionExpired } from "../src/index.ts";
+import { LeasedKey } from "../src/key-value/leased-key.ts";
 import { lockStoreOf } from "../src/key-value/lock-store.ts";
 import { takeLock } from "../src/key-value/take-lock.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
@@ -40,6 +41,15 @@ test("a lock and a place of a semaphore are released although the session has ex
   await answerTo(Promise.all([lock.release(), place.release()]));
   expect(await answerTo(Promise.all([client.holder("jobs"), client.leases()]))).toEqual([undefined, []]);
   client.close();
+});
+
+test("a client whose turn at a semaphore comes while the store is full keeps its place", async () => {
+  using client = newStores().client;
+  const write = vi.spyOn(LeasedKey.prototype, "write").mockRejectedValueOnce(noSpace);
+  onTestFinished(() => write.mockRestore());
+  const taking = client.semaphore("uploads", { size: 1, ttlMs });
+  await after(2 * ttlMs);
+  expect([(await taking).isHeld, write.mock.calls.length]).toEqual([true, 2]);
 });
 
 test("a client that waits for a lock, and a registration, continue when a full store has room again", async () => {

@@ -8,12 +8,10 @@ import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
 import { passed } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
-import { isNoSpace } from "./no-space.ts";
+import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { nothingToDo, storeOptions } from "./write-options.ts";
-
-const retryMs = 500;
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;
 
@@ -127,7 +125,7 @@ export class Registration implements AsyncDisposable {
       } catch (failure) {
         if (!(failure instanceof Overloaded || isNoSpace(failure)) || this.signal.aborted) throw failure;
       }
-      await passed(retryMs, this.#store.time, this.signal);
+      await passed(noSpacePauseMs, this.#store.time, this.signal);
     }
   }
 }

@@ -5,10 +5,12 @@
  * A key that was written once belongs to a waiting client; with the second write, the client is admitted. Each client
  * waits for the one before it, so that most writes wake only one client.
  */
-import { lasting } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
+import { passed, type Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
+import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import type { Held } from "./tenure.ts";
 
 export interface SemaphoreOptions extends LockOptions {
@@ -41,12 +43,30 @@ export async function takePlace(store: LeasedStore, name: string, options: Semap
       const isWaiting = ({ version }: { readonly version: number }): boolean => version === 1;
       await place.queue.waitForTurn(place.entry, { size, isWaiting, lost: place.signal }, untilThere);
       const record: Place = { token: place.token, id: place.key.slice(prefix.length), holder, ttlMs: null };
-      if ((await place.write(JSON.stringify(record), untilThere)) && place.isHeld) return place;
+      if ((await writeWhenThereIsRoom(place, JSON.stringify(record), store.time, untilThere)) && place.isHeld)
+        return place;
       place.release().catch(leaveToExpire);
     } catch (failure) {
       place.release().catch(leaveToExpire);
       if (!(failure instanceof SessionExpired)) throw failure;
     }
+  }
+}
+
+/** A client that has waited for its turn keeps it while the store is full. */
+async function writeWhenThereIsRoom(
+  place: LeasedKey,
+  value: string,
+  time: Time,
+  options: CallOptions,
+): Promise<boolean> {
+  for (;;) {
+    try {
+      return await place.write(value, options);
+    } catch (failure) {
+      if (!isNoSpace(failure)) throw failure;
+    }
+    await passed(noSpacePauseMs, time, options.signal);
   }
 }
 

@@ -23,7 +23,7 @@ import {
   type LockRecord,
 } from "./lock-record.ts";
 import { textAt, type LockStore } from "./lock-store.ts";
-import { isNoSpace } from "./no-space.ts";
+import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { pause } from "../base/pause.ts";
 import { both, run, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
@@ -91,7 +91,7 @@ class Contender {
     } catch (failure) {
       // A client that waits must still be there when the store has room again.
       if (this.#place !== undefined && isNoSpace(failure))
-        yield* pause({ time: this.#time }, this.#ttlMs / beatsOfTtl, this.#asking.signal);
+        yield* pause({ time: this.#time }, Math.min(noSpacePauseMs, this.#ttlMs / beatsOfTtl), this.#asking.signal);
       // The write may still take effect. The next attempt will find it.
       else if (!(failure instanceof SessionExpired)) throw failure;
       return undefined;

@@ -2,7 +2,7 @@
  * The time in which a client holds a lock, or a place of a semaphore. The client confirms regularly that it is alive.
  * When it cannot do this in time, another client may have taken the lock, so the tenure ends.
  */
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import { run, Wait, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import { Closed, LockLost, NoQuorum, Overloaded, SessionExpired, Timeout } from "../errors.ts";
@@ -102,7 +102,7 @@ export class Tenure {
   *#beat(now: number): Routine<void> {
     const { confirm, ttlMs } = this.#options;
     try {
-      const lasts = yield* confirm({ deadlineMs: this.#until - now, signal: this.signal });
+      const lasts = yield* confirm({ ...lasting(this.signal), deadlineMs: this.#until - now });
       if (lasts === undefined) return;
       if (!lasts) return this.lose();
       this.#until = now + ttlMs;
