@@ -3,7 +3,7 @@ import { newKeyValueMachine, StoreError } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import fc from "fast-check";
 import assert from "node:assert/strict";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { KeyValue, KeyValueClient, LimitError, LockLost } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -140,6 +140,20 @@ describe("an unknown option", () => {
     await expect(client.election("a").leader(odd)).rejects.toThrow("no option odd");
     await expect(Effect.runPromise(KeyValue.over(client).delete("a", odd))).rejects.toThrow("no option odd");
     expect([await client.count(), await client.leases()]).toEqual([0, []]);
+  });
+
+  test("only causes a warning if programs share it between calls", async () => {
+    using client = newClient();
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    const shared = { deadlineMs: 5000, signal: new AbortController().signal };
+    for (const key of ["a", "b"]) await (await client.lock(key, shared)).release();
+    expect(await client.count("", { ...shared, limit: 1 } as typeof shared)).toBe(2);
+    await expect(client.deletePrefix("", { limit: 1 } as never)).rejects.toThrow("no option limit");
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([
+      "lock: the option deadlineMs has no effect on this call",
+      "count: the option limit has no effect on this call",
+    ]);
   });
 
   test("is refused with the nearest known one, also within a request", async () => {

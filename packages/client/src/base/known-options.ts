@@ -33,12 +33,29 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
   }
   for (const name in options) {
     if (known[name] === true || Reflect.get(options, name) === undefined) continue;
+    if (isShared(call, name)) {
+      warnOnce(`${call}: the option ${name} has no effect on this call`);
+      continue;
+    }
     const names = Object.keys(known);
     const meant = nearest(name, names) ?? names.find((each) => isSameButForUnit(each, name));
     const advice = meant === undefined ? `expected one of ${names.join(", ")}` : `did you mean ${meant}?`;
     return new TypeError(`${call}: there is no option ${name}; ${advice}`);
   }
   return undefined;
+}
+
+/** Programs pass one object to many calls, and earlier releases ignored what a call had no use for. */
+function isShared(call: string, name: string): boolean {
+  return name === "deadlineMs" || name === "staleMs" || (call === "count" && (name === "limit" || name === "after"));
+}
+
+const warned = new Set<string>();
+
+function warnOnce(warning: string): void {
+  // A web page has no process.
+  if (!warned.has(warning)) globalThis.process?.emitWarning(warning, "SynodWarning");
+  warned.add(warning);
 }
 
 function isSameButForUnit(one: string, other: string): boolean {
