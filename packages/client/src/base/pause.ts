@@ -1,4 +1,5 @@
-import { answerTo, type Routine } from "./routine.ts";
+/** Waits that a signal can end. */
+import { answerTo, promiseOf, type Routine } from "./routine.ts";
 import type { Time } from "./time.ts";
 
 /** Waits for this many milliseconds, or until the signal fires. */
@@ -17,4 +18,9 @@ export function pause(
     signal?.addEventListener("abort", end);
     if (signal?.aborted === true) end();
   });
+}
+
+/** `pause` as a promise. */
+export function passed(milliseconds: number, time: Time, signal?: AbortSignal): Promise<void> {
+  return promiseOf(pause({ time }, milliseconds, signal));
 }

@@ -56,17 +56,3 @@ export const realTime: Time = {
     };
   },
 };
-
-/** Resolves after this many milliseconds, or when the signal fires. */
-export function passed(milliseconds: number, time: Time, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      stop();
-      signal?.removeEventListener("abort", end);
-      resolve();
-    };
-    const stop = time.every(milliseconds, end);
-    signal?.addEventListener("abort", end, { once: true });
-    if (signal?.aborted === true) end();
-  });
-}

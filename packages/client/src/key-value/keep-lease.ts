@@ -1,7 +1,7 @@
 /** Renews a lease until its caller or its client ends that. */
 import { lasting, type CallOptions } from "../base/admission.ts";
 import { closeSignalOf } from "../base/close-signal.ts";
-import { passed } from "../base/time.ts";
+import { passed } from "../base/pause.ts";
 import { Cancelled, Closed, Overloaded, SessionExpired } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 

@@ -6,7 +6,7 @@ import type { CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
-import { passed } from "../base/time.ts";
+import { passed } from "../base/pause.ts";
 import { Overloaded } from "../errors.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";

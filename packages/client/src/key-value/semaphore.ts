@@ -6,7 +6,8 @@
  * waits for the one before it, so that most writes wake only one client.
  */
 import { lasting, type CallOptions } from "../base/admission.ts";
-import { passed, type Time } from "../base/time.ts";
+import { passed } from "../base/pause.ts";
+import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";

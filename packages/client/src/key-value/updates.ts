@@ -9,7 +9,8 @@
 import { byteString } from "@synod/wire";
 import { admit } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
-import { passed, rareTickMs } from "../base/time.ts";
+import { passed } from "../base/pause.ts";
+import { rareTickMs } from "../base/time.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 import type { WriteOptions } from "./write-options.ts";

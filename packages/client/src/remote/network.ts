@@ -32,7 +32,7 @@ import { Overloaded } from "../errors.ts";
 import { Unreachable } from "./errors.ts";
 import { loadLayout } from "./layouts.ts";
 import { hostBeside, type LocalNode } from "./local-node.ts";
-import { LastingRefusal } from "./lasting-refusal.ts";
+import { RefusalWarning } from "./refusal-warning.ts";
 import { Questions } from "./questions.ts";
 import { checkNode, readKnown, type Known } from "./welcome.ts";
 
@@ -82,7 +82,7 @@ export class ClientNetwork {
   /** Each read needs it, so it is kept until a node or a connection comes or goes. */
   #order: Order | undefined;
   readonly #failures = new Map<string, string>();
-  readonly #refusal = new LastingRefusal();
+  readonly #refusal = new RefusalWarning();
   readonly #firstNumber = drawClientNumbers(Math.random);
   /** From the first node that answered. */
   #known: Known | undefined;

@@ -51,8 +51,8 @@ export function etcdTarget(etcd: EtcdConnection): CopyTarget {
 }
 
 /**
- * Adds roles, permissions and users that the etcd lacks, and gives users their roles. It accepts no hashed passwords, so each new user gets a random password
- * that nobody knows.
+ * Adds roles, permissions and users that the etcd lacks, and gives users their roles. It accepts no hashed passwords,
+ * so each new user gets a random password that nobody knows.
  *
  * @returns the users that need a new password
  */

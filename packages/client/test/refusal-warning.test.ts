@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { LastingRefusal } from "../src/remote/lasting-refusal.ts";
+import { RefusalWarning } from "../src/remote/refusal-warning.ts";
 
 test("a client warns once for each time in which all nodes refuse it for ten seconds", () => {
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  const refusal = new LastingRefusal();
+  const refusal = new RefusalWarning();
   for (const seconds of [
     [0, 9],
     [20, 30, 50],
