@@ -256,6 +256,7 @@ describe("an invalid workload ends the run with an error, not with a violation:"
 
 test("a misspelled model is refused, because no answer would be checked", () => {
   expect(() => jsonWorkload({ next, modle: counter } as never)).toThrow("there is no option modle");
+  expect(jsonWorkload({ next, title: "counter" } as never)).toHaveProperty("next");
 });
 
 test("a model distinguishes states whose properties have different orders, because a machine can see the order", () => {

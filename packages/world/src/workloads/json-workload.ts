@@ -35,7 +35,7 @@ export function jsonWorkload<State, Command = unknown, Reply = unknown, Query = 
   options: JsonWorkloadOptions<State, Command, Reply, Query, Answer>,
 ): Workload {
   // With a misspelled `model`, no answer would be checked.
-  const unknown = Object.keys(options).find((name) => name !== "next" && name !== "model");
+  const unknown = Object.keys(options).find((name) => name !== "model" && isModel(Reflect.get(options, name)));
   if (unknown !== undefined && options.model === undefined) {
     throw new WorkloadError(`jsonWorkload: there is no option ${unknown}, only next and model`);
   }
@@ -95,6 +95,10 @@ export function jsonModel<State, Command, Reply, Query, Answer>({
     },
     effectOf: ({ f }) => (f === "query" ? "none" : "depends"),
   };
+}
+
+function isModel(option: unknown): boolean {
+  return typeof Object(option).initial === "function";
 }
 
 /** An operation that throws is refused, as in a machine. */
