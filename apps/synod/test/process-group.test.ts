@@ -8,7 +8,8 @@ test("a group whose processes have ended does not run, even if their parent neve
   // The parent blocks its event loop by reading stdin, so it cannot wait for its child.
   const script = `
     const fs = require("node:fs");
-    const { pid } = require("node:child_process").spawn("sleep", ["1000"], { detached: true, stdio: "ignore" });
+    const words = ["-e", "require('node:net').createServer().listen(0, '127.0.0.1')"];
+    const { pid } = require("node:child_process").spawn(process.execPath, words, { detached: true, stdio: "ignore" });
     fs.writeSync(1, pid + "\\n");
     fs.readFileSync(0);`;
   const parent = spawn(process.execPath, ["-e", script], { stdio: ["pipe", "pipe", "inherit"] });

@@ -32,6 +32,15 @@ test("a watch and a lock begin although their client refuses other calls, but th
   expect(() => admit(lasting(undefined), 2 * limits.clientCommands)).toThrow(Overloaded);
 });
 
+test("the confirmations of a lock have room in a client that refuses other calls", async () => {
+  const { client, locks } = newStores();
+  await answerTo(promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs })));
+  const confirmations = vi.spyOn(locks, "cas");
+  await after(ttlMs);
+  expect(admit(confirmations.mock.lastCall?.[3], limits.clientCommands)).toBeLessThanOrEqual(ttlMs);
+  client.close();
+});
+
 test("a lock and a place of a semaphore are released although the session has expired", async () => {
   const { client, locks } = newStores();
   const lock = await answerTo(promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs: 60_000 })));

@@ -1,0 +1,63 @@
+/** Tests the writer of the continuous backup with a log that the test controls. */
+import { LogTail } from "@synod/machines/internal";
+import { cpSync, rmSync } from "node:fs";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Archive } from "../src/backup/continuous/archive.ts";
+import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
+import { logFolder, logName } from "../src/backup/continuous/names.ts";
+import { BackupWriter, type BackupSource } from "../src/backup/continuous/writer.ts";
+import { newFolder } from "./folders.ts";
+
+/** A leader without snapshots. */
+function leaderOf(folder: string) {
+  const [target, log, stop] = [new FolderTarget(folder), new LogTail(2 ** 20), new AbortController()];
+  const archive = new Archive(target, "cluster", []);
+  let slot = 0;
+  const source = {
+    ...{ node: 1, onNotice: () => undefined, snapshots: { folder: newFolder(), makeSnapshot: async () => undefined } },
+    tail: async (after: number) => ({
+      leader: 1,
+      slot,
+      snapshotSlot: 0,
+      snapshotBytes: 0,
+      records: log.read(after, 0),
+    }),
+  } as unknown as BackupSource;
+  const writer = new BackupWriter(() => archive, { target: folder }, source);
+  const running = writer.run(stop.signal);
+  onTestFinished(() => (stop.abort(), running));
+  return { target, archive, writer, apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()) };
+}
+
+test("a folder that is replaced by an earlier state just before a write gets the missing slots", async () => {
+  const [folder, earlier] = [newFolder(), newFolder()];
+  const { target, archive, apply } = leaderOf(folder);
+  const backUp = async (slot: number): Promise<void> => {
+    apply();
+    await expect.poll(async () => (await archive.newestLog())?.last.slot).toBe(slot);
+  };
+  await backUp(1);
+  cpSync(folder, earlier, { recursive: true });
+  await backUp(2);
+  const write = target.write.bind(target);
+  vi.spyOn(target, "write").mockImplementationOnce((...given) => {
+    rmSync(folder, { recursive: true });
+    cpSync(earlier, folder, { recursive: true });
+    return write(...given);
+  });
+  apply();
+  const slots = async () => (await archive.catalog()).logs.map(({ first, last }) => `${first}-${last.slot}`);
+  await expect.poll(slots).toEqual(["1-1", "2-3"]);
+});
+
+test("a leader that stays behind the end of the backup says so", async () => {
+  const folder = newFolder();
+  const name = logName(logFolder(90), { first: 90, last: { slot: 99, revision: 99, atMs: 1 }, since: 1 });
+  await new Archive(new FolderTarget(folder), "cluster", []).write(name, Uint8Array.of());
+  const { writer, apply } = leaderOf(folder);
+  apply();
+  await expect.poll(() => writer.status.isWriting).toBe(true);
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
+  onTestFinished(() => clock.mockRestore());
+  await expect.poll(() => writer.status.failure).toContain("ends at slot 99, which this node has not reached");
+});
