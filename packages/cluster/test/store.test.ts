@@ -148,3 +148,32 @@ test("the quota that is set reaches the store through the log, and deletes conti
   await client.delete("a", patient);
   await client.put("b", new Uint8Array(600_000), patient);
 });
+
+test("a history without a limit keeps its changes, and a limit that is no number is refused", async () => {
+  const client = cluster.client();
+  await client.put("kept", "1", patient);
+  const { revision } = await client.range({ key: "kept" }, patient);
+  await client.retain({ changes: Infinity, sizeBytes: Infinity, seconds: Infinity }, patient);
+  await expect(client.retain({ changes: NaN, sizeBytes: 1e6 })).rejects.toThrow("changes: expected a number from 0");
+  await expect(client.retain({ changes: 1000 } as never)).rejects.toThrow("sizeBytes: expected a number from 0");
+  await expect(client.compact(-1)).rejects.toThrow("revision: expected a number from 0");
+  for (const value of ["2", "3"]) await client.put("kept", value, patient);
+  const { records } = await client.range({ key: "kept", revision }, patient);
+  expect(records.map(({ value }) => text(value))).toEqual(["1"]);
+});
+
+test("a lease lasts at least as long as asked, and an impossible time grants none", async () => {
+  const client = cluster.client();
+  const lasting = await client.grantLease({ ttlSeconds: 100.1 }, patient);
+  const longest = await client.grantLease({ ttlSeconds: 9e12 }, patient);
+  expect([lasting.ttlSeconds, longest.ttlSeconds]).toEqual([101, 9e12]);
+  for (const ttlSeconds of [-1, 0, NaN, Infinity, Number.MAX_SAFE_INTEGER]) {
+    await expect(client.grantLease({ id: 4711n, ttlSeconds })).rejects.toThrow("ttlSeconds: expected a number above 0");
+  }
+  expect(await client.leases(patient)).not.toContain(4711n);
+});
+
+test.each(["", "x", 1.5, undefined])("a comparison of a version with %j is refused", async (operand) => {
+  const compare = [{ key: "missing", target: "version", is: "equal", operand: operand as string }] as const;
+  await expect(cluster.client().transact({ compare })).rejects.toThrow("operand: expected a whole number");
+});

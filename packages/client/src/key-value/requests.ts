@@ -98,10 +98,17 @@ function comparisonOf(request: ComparisonRequest): Comparison {
   requireKnown("compare", request, comparisonOptions);
   const { target, is, operand } = request;
   const { key, end } = keyRangeOf(request);
-  if (typeof operand !== "string") return { key, end, target, is, operand };
-  // JSON has the id of a lease as a string.
-  const converted = target === "value" ? largeValueData(sound("operand", operand), "operand") : BigInt(operand);
-  return { key, end, target, is, operand: converted };
+  if (target !== "value") return { key, end, target, is, operand: numberOf(operand) };
+  const bytes = typeof operand === "string" ? largeValueData(sound("operand", operand), "operand") : operand;
+  return { key, end, target, is, operand: bytes };
+}
+
+/** JSON has the id of a lease as a string. `BigInt` alone would read an empty one as 0. */
+function numberOf(operand: ComparisonRequest["operand"]): Comparison["operand"] {
+  if (typeof operand === "string") {
+    if (/^\s*(\d+|0x[\da-f]+)\s*$/i.test(operand)) return BigInt(operand);
+  } else if (typeof operand === "object" || typeof operand === "bigint" || Number.isInteger(operand)) return operand;
+  throw new TypeError(`operand: expected a whole number, got ${JSON.stringify(operand)}`);
 }
 
 function operationOf(request: OperationRequest): Operation {

@@ -34,6 +34,7 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
+import { leaseSecondsOf, requireAmount, retentionOf } from "./amounts.ts";
 import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
@@ -74,7 +75,6 @@ export interface LeaseTerms {
 
 const rangeQueryOptions: Known<WithKeys<RangeQuery>> = { ...rangeOptions, staleMs: true, beginRevisions: true };
 const leaseTerms: Known<LeaseTerms> = { id: true, ttlSeconds: true };
-const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, seconds: true };
 
 export class StoreClient {
   readonly #connection: Connection;
@@ -228,27 +228,29 @@ export class StoreClient {
    */
   async compact(revision: number, options?: WriteOptions): Promise<number> {
     requireKnown("compact", options, storeOptions);
+    requireAmount("revision", revision, Number.MAX_SAFE_INTEGER);
     return this.#command((command) => encodeCompact(command, revision), readStoreRevision, options);
   }
 
   /**
-   * Limits the history that the store keeps. With `seconds` it also removes older changes. The default is 100,000 changes
-   * and 32 MiB, or the history that the server for clients of etcd has set.
+   * Limits the history that the store keeps; `Infinity` sets no limit. With `seconds` it also removes older changes. The
+   * default is 100,000 changes and 32 MiB, or the history that the server for clients of etcd has set.
    */
   async retain(retention: Retention, options?: CallOptions): Promise<void> {
-    requireKnown("retain", retention, retentionOptions);
     requireKnown("retain", options, storeOptions);
-    await this.#command((command) => encodeRetain(command, retention), readStoreRevision, options);
+    const limits = retentionOf(retention);
+    await this.#command((command) => encodeRetain(command, limits), readStoreRevision, options);
   }
 
   /**
-   * Grants a lease. Its keys are deleted when it has not been renewed for `ttlSeconds`, or is revoked. `id` is the
-   * number of the lease; by default, the store chooses a free one. Rejects with a StoreError if the number is in use.
+   * Grants a lease. Its keys are deleted when it has not been renewed for `ttlSeconds`, rounded up, or is revoked. `id`
+   * is the number of the lease; by default, the store chooses a free one. Rejects with a StoreError if the number is in use.
    */
   async grantLease(terms: LeaseTerms, options?: WriteOptions): Promise<LeaseRecord> {
     requireKnown("grantLease", options, storeOptions);
     requireKnown("grantLease", terms, leaseTerms);
-    const { id = 0n, ttlSeconds } = terms;
+    const { id = 0n } = terms;
+    const ttlSeconds = leaseSecondsOf(terms.ttlSeconds);
     this.#connection.requireLeases();
     return withJson(await this.#command((command) => encodeGrant(command, id, ttlSeconds), readLease, options));
   }

@@ -83,6 +83,12 @@ function parseLease(word: string): bigint {
   throw new ShellError(`expected the number of a lease, which grant prints, got '${word}'`);
 }
 
+/** JSON keeps only the first digits of a large number. */
+function leaseIn(value: unknown): bigint {
+  if (typeof value === "string" || Number.isSafeInteger(value)) return parseLease(String(value));
+  throw new ShellError(`lease: expected the number that grant prints, in quotes, got ${JSON.stringify(value)}`);
+}
+
 function reportOf(record: KeyRecord): Report {
   const { createRevision, modRevision, version, lease } = record;
   const facts = `revision ${modRevision}, created in ${createRevision}, version ${version}`;
@@ -110,9 +116,7 @@ function isRecord(value: unknown): value is object {
 
 function parsed(json: string): object {
   try {
-    const given: unknown = JSON.parse(json, (name, value: unknown) =>
-      name === "lease" && typeof value === "string" ? parseLease(value) : value,
-    );
+    const given: unknown = JSON.parse(json, (name, value: unknown) => (name === "lease" ? leaseIn(value) : value));
     if (isRecord(given)) return given;
     throw new SyntaxError("it is not an object");
   } catch (cause) {
