@@ -19,6 +19,18 @@ describe("bench", () => {
     const report = JSON.parse(stdout) as BenchReport;
     expect(report).toMatchObject({ protocol, durable: true });
     expect(report.messagesPerCommand).toBeGreaterThan(0);
+    expect(report.syncsPerSecond).toBeGreaterThan(0);
+  });
+
+  test("flags without an effect are named, and do not appear in the report", async () => {
+    const ignored = ["--payload", "100000", "--keys", "9", "--kills", "1"];
+    const { stdout, stderr } = await run(["bench", "--operation", "command", "--seconds", "1", "--json", ...ignored]);
+    expect(stderr.trimEnd().split("\n")).toEqual([
+      "--payload has no effect with --operation command",
+      "--keys has no effect with --operation command",
+      "--kills has no effect without --networked",
+    ]);
+    expect(JSON.parse(stdout)).toMatchObject({ payloadBytes: 16 });
   });
 
   test.each(["get", "command"])("--operation %s", async (operation) => {

@@ -160,6 +160,7 @@ export function showBench(report: BenchReport): string {
     ["message delays", String(report.messageDelays), ""],
   ];
   const table = rows.map(([name, own, bare]) => `${name.padEnd(26)}${own.padStart(12)}${bare.padStart(12)}`.trimEnd());
+  const isRead = ["get", "stale-get", "mixed"].includes(report.operation);
   const kept = report.durable ? "durable" : "volatile";
   const signed = { pool: ", signatures on a pool", inline: ", signatures inline" };
   return [
@@ -168,5 +169,6 @@ export function showBench(report: BenchReport): string {
       `${report.operation}, ${report.clients} clients, ${report.payloadBytes}-byte values, ${report.seconds} s`,
     ...table,
     `ratio to floor: ${report.ratioToFloor} in commands per core-second, ${report.p50RatioToFloor} in median latency`,
+    ...(isRead ? ["the floor and the message delays are those of puts, which do more work than reads"] : []),
   ].join("\n");
 }

@@ -1,4 +1,5 @@
 /** The flags of `synod bench`, and their checks. */
+import { usualPlacement } from "@synod/actors";
 import { limits } from "@synod/protocol";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
@@ -20,6 +21,7 @@ import { json, quorums, reads, recovery, wholeNumber } from "@synod/cli/command-
 import { failWith, ProgramError } from "@synod/cli/failure";
 import { operations } from "./asking.ts";
 import { bench, showBench } from "./bench.ts";
+import { ignoredFlags } from "./ignored-flags.ts";
 import { defaultClients, usualClients } from "./load.ts";
 import { progress, showSoak, soak } from "./soak.ts";
 import type { StreamSettings } from "./stream/stream.ts";
@@ -129,7 +131,27 @@ export const benchCommand = Command.make(
         const flag = isEtcd ? "--etcd" : "--networked";
         return yield* refuse(`${flag} always measures three nodes of multi: leave out --protocol and --nodes`);
       }
-      const payloadBytes = Option.getOrElse(flags.payloadBytes, () => (isApart ? 100 : 16));
+      const isCounter = operation === "command" && !isApart;
+      const warnings = ignoredFlags({
+        etcd: isEtcd,
+        networked: isNetworked,
+        commands: Option.isSome(commands),
+        "operation command": isCounter,
+        operation: operation !== "put",
+        quorums: Option.isSome(flags.quorums),
+        recovery: Option.isSome(flags.recovery),
+        reads: Option.isSome(flags.reads),
+        placement: flags.placement !== usualPlacement(),
+        paths: flags.paths !== "memory",
+        signatures: flags.signatures !== "pool",
+        volatile: flags.volatile,
+        clients: Option.isSome(flags.clients),
+        payload: Option.isSome(flags.payloadBytes),
+        keys: Option.isSome(flags.keys),
+        kills: flags.kills > 0,
+      });
+      for (const warning of warnings) yield* Console.error(warning);
+      const payloadBytes = Option.getOrElse(isCounter ? Option.none() : flags.payloadBytes, () => (isApart ? 100 : 16));
       const cluster = {
         ...flags,
         nodes: Option.getOrElse(flags.nodes, () => usualNodes),
@@ -138,7 +160,7 @@ export const benchCommand = Command.make(
         quorums: Option.getOrUndefined(flags.quorums),
         recovery: Option.getOrUndefined(flags.recovery),
         reads: Option.getOrUndefined(flags.reads),
-        keys: Option.getOrUndefined(flags.keys),
+        keys: isCounter ? undefined : Option.getOrUndefined(flags.keys),
         data: Option.getOrUndefined(data),
       };
       const isStream = operation === "send" && Option.isNone(flags.clients) && Option.isNone(commands);

@@ -15,13 +15,13 @@ export interface Costs {
    * no such scenario.
    */
   readonly messageDelays: number;
-  /** Syncs of all acceptors together. */
+  /** Syncs of the logs of all roles together. */
   readonly syncsPerSecond: number;
 }
 
 interface Totals {
   slots: number;
-  /** The total of all acceptors. */
+  /** The total of all roles. */
   syncs: number;
   messages: number;
 }
@@ -67,11 +67,11 @@ function totalsOf({ roles, sentMessages: messages }: ClusterStatus): Totals {
   let committed = 0;
   let delivered = 0;
   let syncs = 0;
-  for (const { role, report } of roles) {
+  for (const { report } of roles) {
     const status: RoleStatus = report?.status ?? {};
     committed = Math.max(committed, status.commitPoint ?? 0);
     delivered = Math.max(delivered, status.delivered ?? 0);
-    if (role === "acceptor") syncs += status.syncs ?? 0;
+    syncs += status.syncs ?? 0;
   }
   // Leaders of Byzantine protocols report no commit point, because the other nodes do not trust them.
   return { slots: committed > 0 ? committed : delivered, syncs, messages };

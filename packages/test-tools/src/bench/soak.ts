@@ -67,13 +67,14 @@ export const soak = Effect.fnUntraced(function* (
     }),
   );
   const restartedAt = performance.now();
-  yield* Effect.scoped(
+  const restartMs = yield* Effect.scoped(
     Effect.gen(function* () {
       const cluster = yield* Cluster.scoped(options);
-      yield* attempt(() => newClusterLoad(settings, cluster).ready());
+      // With more keys, the load would fill the store again.
+      yield* attempt(() => newClusterLoad({ ...settings, keys: 1 }, cluster).ready());
+      return Math.round(performance.now() - restartedAt);
     }),
   );
-  const restartMs = Math.round(performance.now() - restartedAt);
   const [first, last] = [samples.at(0), samples.at(-1)];
   return {
     protocol,
