@@ -78,3 +78,18 @@ test.each([
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   expect(stderr).toContain(`(error) ${message}`);
 });
+
+test.each([
+  [["1=a", "2=b", "2=c"], "--host: node 2 is given twice"],
+  [["1=10.0.0.256"], 'expected a name or an address, with or without a port; got "10.0.0.256"'],
+])("the hosts %j are refused", async (hosts, message) => {
+  const made = await runHere(["init", "--dir", newFolder(), ...hosts.flatMap((host) => ["--host", host])]);
+  expect(made).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+});
+
+test("the next commands can be pasted into a shell, whatever the folder is called", async () => {
+  const parent = newFolder();
+  const { stdout } = await runHere(["init", "--dir", join(parent, "Ada's nodes"), "--host", "1=[::1]"]);
+  expect(stdout).toContain("node 1, at [::1]:4400");
+  expect(linesOf(stdout)).toContain(`  npx synod node --config '${parent}/Ada'\\''s nodes/node1/node.yaml'`);
+});

@@ -47,8 +47,13 @@ function showRefusal(error: CliError.NonShowHelpErrors): string {
   switch (error._tag) {
     case "InvalidValue":
       return `${error.kind === "flag" ? "--" : ""}${error.option}: expected ${error.expected}, got ${error.value === "" ? "nothing" : JSON.stringify(error.value)}`;
-    case "UnrecognizedOption":
-      return `unknown flag ${error.option}${showSuggestions(error.suggestions)}`;
+    case "UnrecognizedOption": {
+      const looksLikeFlag = /^--[a-z]/.test(error.option);
+      const hint = looksLikeFlag
+        ? showSuggestions(error.suggestions)
+        : " (put -- before a value that begins with a dash)";
+      return `unknown flag ${error.option}${hint}`;
+    }
     case "UnknownSubcommand":
       return `unknown command ${JSON.stringify(error.subcommand)}${showSuggestions(error.suggestions)}`;
     case "UnexpectedArgument":

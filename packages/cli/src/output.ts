@@ -29,3 +29,8 @@ export function outputError(failure: Error): ProgramError | ReaderGone {
   if ("code" in failure && failure.code === "EPIPE") return new ReaderGone();
   return new ProgramError({ message: `stdout cannot be written to: ${failure.message}` });
 }
+
+/** A path as one word of a command that the user may paste into a shell. */
+export function shellWord(path: string): string {
+  return /^[\p{L}\p{N}_./:@%+=,-]+$/u.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}

@@ -16,3 +16,4 @@ export { JobClients } from "./jobs/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
+export { visible } from "./prompt/visible.ts";

@@ -95,3 +95,8 @@ test("without any configuration, the message says what is needed", async () => {
   process.chdir(newFolder());
   expect(await faultOf({ environment: {} })).toMatch(/^there is no configuration: .* --config .* SYNOD_CONFIG/);
 });
+
+test("a list of endpoints in one text may end with a comma", async () => {
+  const file = join(folderWith("endpoints: a:1, b:2,\ntls: plain\n"), "synod.yaml");
+  expect(await loadClientConfigPromise({ file, environment: {} })).toMatchObject({ endpoints: ["a:1", "b:2"] });
+});

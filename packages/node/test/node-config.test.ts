@@ -1,5 +1,7 @@
 import { ConfigurationError } from "@synod/cluster";
 import { loadNodeConfigPromise, nodeVariables, type NodeConfig } from "@synod/node";
+import { mkdirSync } from "node:fs";
+import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -310,4 +312,18 @@ describe("the environment and flags", () => {
     const names = nodeVariables.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
   });
+});
+
+test("~/ is the home folder, unless a folder has the name ~", async () => {
+  const file = fileWith({ data: "data: ~/synod" });
+  expect(await load(file)).toMatchObject({ data: join(homedir(), "synod") });
+  mkdirSync(join(dirname(file), "~"));
+  expect(await load(file)).toMatchObject({ data: join(dirname(file), "~", "synod") });
+});
+
+test.each([
+  [{ SYNOD_NODES: "1=a:1,2=b:1,2=c:1" }, 'got "b:1 and c:1"'],
+  [{ SYNOD_BACKUP: '"s3://bucket/prefix"' }, "expected a folder or s3://BUCKET/PREFIX"],
+])("%j is refused", async (variables, message) => {
+  await expect(loadNodeConfigPromise({ file: fileWith({}), environment: variables })).rejects.toThrow(message);
 });

@@ -21,7 +21,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { ProgramError, readInput } from "@synod/cli/failure";
-import { print } from "@synod/cli/output";
+import { print, shellWord } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { showing } from "../recover/command.ts";
 import { showKept, showNext, showPlan } from "../recover/report.ts";
@@ -85,7 +85,8 @@ export const restoreCommand = Command.make(
       target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, latestGeneration);
     if (given.isDryRun) yield* tell(["nothing was written, because of --dry-run"]);
     else if (target !== undefined && made !== undefined) yield* tell([...showKept(made), showNext(target)]);
-    else yield* tell([`wrote ${output}`, `next: npx synod init --snapshot ${output}`]);
+    else if (output !== undefined)
+      yield* tell([`wrote ${output}`, `next: npx synod init --snapshot ${shellWord(output)}`]);
     return yield* given.json ? print(JSON.stringify({ ...found, ...made })) : Effect.void;
   }),
 ).pipe(

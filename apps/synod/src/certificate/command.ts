@@ -9,6 +9,7 @@ import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
 import { wholeWord } from "@synod/cli/command-line";
 import { failWith, ProgramError } from "@synod/cli/failure";
+import { shellWord } from "@synod/cli/output";
 import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
 import { listCommand } from "./list.ts";
@@ -51,9 +52,9 @@ const node = Command.make(
     const { folder, place } = yield* addNode(dir, number, host);
     yield* Console.log(`wrote ${shown(folder)}: node ${number}, at ${showPlace(place)}, which can now join
 next: copy the folder to its machine, and start it there
-  npx synod node --config ${shown(join(folder, "node.yaml"))}
+  npx synod node --config ${shellWord(shown(join(folder, "node.yaml")))}
 and have the members take it in
-  npx synod members add ${number} --config ${shown(join(dir, "client", "synod.yaml"))}
+  npx synod members add ${number} --config ${shellWord(shown(join(dir, "client", "synod.yaml")))}
 add ${showPlace(place)} to the endpoints of your clients, because they need at least one node that still exists`);
   }, failWith),
 ).pipe(Command.withDescription("Make the configuration and the certificate of a node that will join the cluster"));
@@ -91,7 +92,7 @@ const renew = Command.make(
     const formers = renewed.flatMap(({ former }) => (former === undefined ? [] : [shown(former)]));
     if (formers.length > 0)
       yield* Console.log(
-        `an old key works until you revoke it\n  npx synod certificate revoke ${formers.join(" ")} --dir ${dir}`,
+        `an old key works until you revoke it\n  npx synod certificate revoke ${formers.map(shellWord).join(" ")} --dir ${shellWord(dir)}`,
       );
   }, failWith),
 ).pipe(Command.withDescription("Renew certificates for two more years, by default with the same keys"));

@@ -7,6 +7,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { X509Certificate } from "node:crypto";
 import { failWith, ProgramError } from "@synod/cli/failure";
+import { shellWord } from "@synod/cli/output";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
 import { place, type Place } from "../remote/reach.ts";
 import { askNodes, reportsOf, type Reports } from "./reports.ts";
@@ -49,7 +50,7 @@ export const rotateCommand = Command.make(
     yield* Console.log(
       step === "finish"
         ? "from then on the old authority is refused, and its connections close; make a new copy of the authority's folder"
-        : `when all nodes and clients have it\n  npx synod certificate rotate ${step === "trust" ? "sign" : "finish"} --dir ${dir}`,
+        : `when all nodes and clients have it\n  npx synod certificate rotate ${step === "trust" ? "sign" : "finish"} --dir ${shellWord(dir)}`,
     );
   }, failWith),
 ).pipe(Command.withDescription("Change the authority in three steps, while the cluster serves"));

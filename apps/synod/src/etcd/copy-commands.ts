@@ -61,7 +61,7 @@ type Asked = Place & Shown & { readonly where: string; readonly json: boolean };
 
 const importEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, follow, ...flags }: Asked & { readonly follow: boolean }) {
-    const endpoints = endpointsOf(where);
+    const endpoints = yield* endpointsOf(where);
     if (follow && endpoints === undefined) {
       return yield* new ProgramError({
         message: `--follow needs the endpoints of a running etcd, not the file ${where}`,
@@ -176,13 +176,13 @@ const loginsAreOff =
 
 const exportEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, ...flags }: Asked) {
+    const endpoints = yield* endpointsOf(where);
     const cluster = yield* reach(flags);
     const client = yield* Effect.acquireRelease(
       Effect.sync(() => cluster.client()),
       (opened) => Effect.sync(() => opened.close()),
     );
     const show = yield* openLine("connecting");
-    const endpoints = endpointsOf(where);
     if (endpoints === undefined) {
       const written = yield* attempt(async () => {
         const { keys, revision, parts } = await takeSnapshot(client, await storedAccounts(client));

@@ -17,6 +17,15 @@ type Asked = Place & {
   readonly force: boolean;
 };
 
+/** Spaces are part of a password, but empty lines are not. */
+function passwordIn(file: string): string {
+  const [password = "", ...others] = readTextFile(file)
+    .split(/\r?\n/)
+    .filter((line) => line !== "");
+  if (others.length > 0) throw new Error(`${file}: expected one line with the password, got ${others.length + 1}`);
+  return password;
+}
+
 const reset = Effect.fnUntraced(
   function* ({ passwordFile, loginsOff, force, ...flags }: Asked) {
     if (Option.isSome(passwordFile) === loginsOff) {
@@ -24,9 +33,7 @@ const reset = Effect.fnUntraced(
     }
     const cluster = yield* reach(flags);
     yield* attempt(async () => {
-      const rootPassword = Option.isSome(passwordFile)
-        ? readTextFile(passwordFile.value).replace(/\r?\n$/, "")
-        : undefined;
+      const rootPassword = Option.isSome(passwordFile) ? passwordIn(passwordFile.value) : undefined;
       using client = cluster.client();
       await resetAccounts(client, { rootPassword, force });
     });

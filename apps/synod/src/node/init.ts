@@ -9,7 +9,7 @@ import * as Flag from "effect/cli/Flag";
 import { join } from "node:path";
 import { json, quorums, wholeNumber } from "@synod/cli/command-line";
 import { failWith, ProgramError } from "@synod/cli/failure";
-import { print } from "@synod/cli/output";
+import { print, shellWord } from "@synod/cli/output";
 import { namedFlag } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "./cluster-folder.ts";
 
@@ -60,6 +60,12 @@ export const initCommand = Command.make(
     function* ({ hosts: places, module, factory, json: asJson, dir: folder, ...asked }) {
       if (Option.isSome(module) !== Option.isSome(factory)) {
         return yield* new ProgramError({ message: "expected --machine-module and --machine-factory, or neither" });
+      }
+      const [repeated] = places.find(([node], at) => places.findIndex(([other]) => other === node) < at) ?? [];
+      if (repeated !== undefined) {
+        return yield* new ProgramError({
+          message: `--host: node ${repeated} is given twice; give each node its own number`,
+        });
       }
       const { initCluster } = yield* load;
       const made = yield* initCluster({
@@ -116,8 +122,8 @@ function showCluster({ nodes, client, authority }: NewCluster, from: string | un
       ? []
       : [`the cluster of ${from} continues in these folders; synod up can no longer start it from ${from}`]),
     isSpread ? "next: copy the folder of each node to its machine, and start it there" : "next: start each node",
-    ...nodes.map(({ folder }) => `  npx synod node --config ${shown(join(folder, "node.yaml"))}`),
+    ...nodes.map(({ folder }) => `  npx synod node --config ${shellWord(shown(join(folder, "node.yaml")))}`),
     "and use the cluster",
-    `  npx synod put greeting hello --config ${shown(join(client, "synod.yaml"))}`,
+    `  npx synod put greeting hello --config ${shellWord(shown(join(client, "synod.yaml")))}`,
   ].join("\n");
 }

@@ -1,6 +1,5 @@
 /** The settings of a continuous backup, for nodes and for the commands that read it. */
 import * as Schema from "effect/Schema";
-import { resolve } from "node:path";
 import { readSecrets } from "../backup/continuous/encryption.ts";
 import { bucketOf, credentialVariables } from "../backup/continuous/s3-target.ts";
 import type { Conflict } from "./faults.ts";
@@ -15,7 +14,7 @@ const expectedEndpoint = "expected the URL of the S3 server, such as https://s3.
 
 export const backupSettings = Schema.Struct({
   target: written("expected a folder or s3://BUCKET/PREFIX", (said) =>
-    bucketOf(said) !== undefined || !/^$|^[a-z\d]{2,}:\//i.test(said) ? said : undefined,
+    bucketOf(said) !== undefined || !/^$|^["']?[a-z\d]{2,}:\//i.test(said) ? said : undefined,
   ),
   endpoint: Schema.optional(
     written(expectedEndpoint, (said) => (/^https?:\/\/[^/@?#]+\/?$/i.test(said) ? URL.parse(said)?.origin : undefined)),
@@ -29,7 +28,7 @@ export const backupSettings = Schema.Struct({
 
 /** Makes the paths absolute. */
 export function backupConfigOf({ target, keyFile, ...rest }: BackupConfig, settings: Settings): BackupConfig {
-  const absolute = (name: string, path: string): string => resolve(settings.originOf(["backup", name]).folder, path);
+  const absolute = (name: string, path: string): string => settings.fileOf(["backup", name], path);
   return {
     ...rest,
     target: bucketOf(target) === undefined ? absolute("target", target) : target,

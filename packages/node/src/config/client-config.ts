@@ -6,12 +6,11 @@ import { ConfigurationError } from "@synod/cluster/errors";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
-import { resolve } from "node:path";
 import { checkCertificateFiles, keysIn, type CheckedFiles } from "../certificates/certificate-files.ts";
 import { FileKeys } from "../certificates/renewable-keys.ts";
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
 import type { CertificateFiles } from "./node-config.ts";
-import type { Settings } from "./settings.ts";
+import { splitList, type Settings } from "./settings.ts";
 import { nothingGiven, readSources, showCause, type Sources } from "./sources.ts";
 import { readTextFile } from "./text-file.ts";
 import { clientVariables, type ClientFlag } from "./variables.ts";
@@ -101,7 +100,7 @@ const withSecret = Effect.fnUntraced(function* (
   const { sound, faults } = check({ endpoints: clientFields.endpoints, secretFile: clientFields.secretFile }, settings);
   yield* failWithAll([...misspelt, ...faults]);
   const { keysFromSecret } = yield* Effect.promise(() => import("../certificates/secret.ts"));
-  const file = sound.secretFile && resolve(settings.originOf(["secretFile"]).folder, sound.secretFile);
+  const file = sound.secretFile && settings.fileOf(["secretFile"], sound.secretFile);
   let made: { readonly secrets: string; readonly keys: TlsKeys } | undefined;
   const read = (): TlsKeys => {
     const secrets = file ? readTextFile(file) : (secret ?? "");
@@ -124,8 +123,8 @@ export function loadClientConfigPromise(sources: Sources<ClientFlag> = {}): Prom
 }
 
 function readPlaces(said: string): readonly Place[] | undefined {
-  const places = said.split(",").map(readPlace);
-  return places.every((each) => each !== undefined) ? places : undefined;
+  const places = splitList(said).map(readPlace);
+  return places.length > 0 && places.every((each) => each !== undefined) ? places : undefined;
 }
 
 /** The certificate files of a client, which may have only the authority's. */
@@ -133,8 +132,7 @@ type ClientFiles = Pick<CertificateFiles, "authority"> & Partial<CertificateFile
 
 function filesOf({ tls }: Partial<ClientSettings>, settings: Settings): ClientFiles | undefined {
   if (typeof tls !== "object") return undefined;
-  const absolute = (name: keyof CertificateFiles, file: string): string =>
-    resolve(settings.originOf(["tls", name]).folder, file);
+  const absolute = (name: keyof CertificateFiles, file: string): string => settings.fileOf(["tls", name], file);
   const { authority, certificate, key, crl } = tls;
   return {
     authority: absolute("authority", authority),

@@ -4,7 +4,6 @@
  */
 import type { ConfigurationError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
-import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { backupConfigOf } from "./backup-settings.ts";
 import { check, failWithAll, showConflicts } from "./faults.ts";
@@ -49,7 +48,7 @@ export function draftOf(sound: Partial<NodeSettings>, settings: Settings): Draft
   const { node, nodes, listen, clients } = sound;
   const { data, tls, etcdTls, machines, machine, advertise = nodes?.[node ?? 0] } = sound;
   const { observe = listen && { host: "127.0.0.1", port: listen.port === 0 ? 0 : listen.port + 1 } } = sound;
-  const absolute = (path: Path, file: string): string => resolve(settings.originOf(path).folder, file);
+  const absolute = (path: Path, file: string): string => settings.fileOf(path, file);
   const urlOf = (path: Path, file: string): string => pathToFileURL(absolute(path, file)).href;
   return {
     ...sound,

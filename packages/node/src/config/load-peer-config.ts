@@ -5,7 +5,6 @@ import { readPlace, showPlace, type Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { isIP } from "node:net";
-import { resolve } from "node:path";
 import { checkCertificateFiles } from "../certificates/certificate-files.ts";
 import { readSecrets } from "../certificates/secret.ts";
 import { defaultPort } from "../peers/own-place.ts";
@@ -83,7 +82,7 @@ export const loadPeerConfig = Effect.fnUntraced(function* (
   const { sound, faults } = check(peerFields, settings);
   const { peers, name, size, aliases, secretFile, tls: files, protocol: _, ...shared } = sound;
   const draft = draftOf({ ...shared, ...(files && { tls: files }) }, settings);
-  const file = secretFile && resolve(settings.originOf(["secretFile"]).folder, secretFile);
+  const file = secretFile && settings.fileOf(["secretFile"], secretFile);
   const tls = file ? { secretFile: file } : (draft.tls ?? (secret === undefined ? undefined : { secret }));
   const conflicts = [
     ...(yield* conflictsOf({ ...draft, tls: undefined })),

@@ -2,7 +2,9 @@
  * Settings as text, each with the place where it was written: a file, an environment variable or a flag. A flag
  * replaces a variable, and a variable replaces the file.
  */
-import { dirname } from "node:path";
+import { statSync } from "node:fs";
+import { homedir } from "node:os";
+import { dirname, resolve } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument, visit, type Document, type Node } from "yaml";
 import { oneDocument, readTextFile } from "./text-file.ts";
 
@@ -66,6 +68,16 @@ export class Settings {
     const written = this.#written.findLast((each) => each.path.every((name, index) => name === path[index]));
     return written?.origin ?? this.#file?.originOf(path) ?? { where: "", saidNames: 0, folder: process.cwd() };
   }
+
+  /**
+   * The absolute path of a file that a setting names. `~/` is the home folder, as in a shell, unless a folder has the name
+   * `~`: it may hold the data of a node.
+   */
+  fileOf(path: Path, file: string): string {
+    const { folder } = this.originOf(path);
+    const isInHome = file.startsWith("~/") && statSync(resolve(folder, "~"), { throwIfNoEntry: false }) === undefined;
+    return isInHome ? resolve(homedir(), `.${file.slice(1)}`) : resolve(folder, file);
+  }
 }
 
 function withSetting(map: SettingMap, [name, ...inner]: readonly string[], setting: Setting): SettingMap {
@@ -75,17 +87,26 @@ function withSetting(map: SettingMap, [name, ...inner]: readonly string[], setti
   return { ...map, [name]: inner.length === 0 ? setting : withSetting(outer, inner, setting) };
 }
 
-function splitList(text: string): readonly string[] {
+export function splitList(text: string): readonly string[] {
   return text
     .split(",")
     .map((part) => part.trim())
     .filter((part) => part !== "");
 }
 
-/** A part without a name is kept as text, and is reported later as an unknown name. */
+/**
+ * A part without a name is kept as text, and is reported later as an unknown name. A repeated name gets all its values,
+ * so that it is refused, too.
+ */
 function splitMap(text: string): SettingMap {
   const parts = splitList(text).map((part) => /^([^=]*)=(.*)$/.exec(part) ?? [part, part, ""]);
-  return Object.fromEntries(parts.map(([, name = "", value = ""]) => [name.trim(), value.trim()]));
+  const named = Map.groupBy(parts, ([, name = ""]) => name.trim());
+  return Object.fromEntries(
+    Array.from(named, ([name, same]) => [
+      name,
+      [...new Set(same.map(([, , value = ""]) => value.trim()))].join(" and "),
+    ]),
+  );
 }
 
 export function variableName({ name }: Pick<Variable, "name">): string {

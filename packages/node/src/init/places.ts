@@ -47,8 +47,9 @@ function refuse(message: string): ConfigurationError {
 }
 
 function readHost(said: string, taken: readonly Place[]): Place | undefined {
-  const place = isIP(said) === 0 ? readPlace(said) : undefined;
-  const { host, port } = place ?? { host: said, port: freePort(said, taken) };
+  const alone = said.replace(/^\[(.*)]$/, "$1");
+  const place = isIP(alone) === 0 ? readPlace(said) : undefined;
+  const { host, port } = place ?? { host: alone, port: freePort(alone, taken) };
   return isHost(host) && port > 0 ? { host, port } : undefined;
 }
 
@@ -61,6 +62,8 @@ function freePort(host: string, taken: readonly Place[]): number {
 }
 
 function isHost(host: string): boolean {
+  // Digits and dots are a mistyped address, and no name.
+  if (/^[\d.]+$/.test(host)) return isIP(host) > 0;
   return isIP(host) > 0 || (host.length <= 253 && /^\w([\w-]{0,61}\w)?(\.\w([\w-]{0,61}\w)?)*\.?$/.test(host));
 }
 

@@ -14,3 +14,7 @@ test("a notice is formatted as a line of text for people", () => {
   const line = '2031-05-06T07:08:09.012Z warn  node 3 is disconnected: "reset" by peer';
   expect(formatNotice(notice, "text", time)).toBe(line);
 });
+
+test("a line of text has no control characters", () => {
+  expect(formatNotice({ ...notice, message: "a\x1b[31mb" }, "text", time)).toMatch(/ a\\x1b\[31mb$/);
+});
