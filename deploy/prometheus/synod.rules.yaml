@@ -24,8 +24,8 @@ groups:
         annotations:
           summary: A node does not answer.
           action: >-
-            Read its log and start it again. If its disk is lost, do not start it with an empty one: replace it by a new node with
-            synod members replace, or with derecho start it with --joining true. docs/operations.md describes both.
+            Read its log and start it again. A peer may start with an empty disk. Any other node may not: replace it with synod
+            members replace, or with derecho start it with --joining true. docs/operations.md describes both.
 
       - alert: SynodRoleDown
         expr: synod_roles_down > 0
@@ -55,10 +55,11 @@ groups:
             agree with a majority continue. Replace each of the others with synod members replace.
 
       - alert: SynodDiskStalls
-        expr: max by (job, instance) (synod_sync_running_seconds) > 5 or synod_report_age_seconds > 5
+        # A node that installs a large snapshot does not respond for some seconds.
+        expr: max by (job, instance) (synod_sync_running_seconds) > 5 or synod_report_age_seconds > 60
         labels: { severity: critical }
         annotations:
-          summary: The disk of a node, or the node itself, has not responded for more than 5 seconds.
+          summary: The disk of a node has not responded for 5 seconds, or the node itself for a minute.
           action: >-
             Check the disk for errors and other load (dmesg, iostat). If the problem continues, stop the node; the other nodes
             continue without it.
@@ -85,8 +86,8 @@ groups:
         annotations:
           summary: The certificate of a node is valid for less than 30 days. After that no node or client will accept the node.
           action: >-
-            Renew it with synod certificate renew and copy it to the node, which uses it without a restart. In Kubernetes, replace
-            the node's secret and restart the pods with kubectl rollout restart.
+            Renew it with synod certificate renew and copy it to the node, which uses it without a restart. A peer makes a new
+            one by itself, unless you have given it one.
 
       - alert: SynodNodeNotReady
         expr: synod_ready == 0
@@ -193,8 +194,11 @@ groups:
           action: Move reads to other nodes, use a faster processor, or distribute the load over several clusters.
 
       - alert: SynodTurnedAway
+        # A peer that restarts refuses the others for a moment, so a mismatch counts only if it lasts.
         expr: >-
-          sum by (job, instance) (increase(synod_refused_connections_total{reason=~"identity|mismatch|version|busy"}[10m])) > 0
+          sum by (job, instance) (increase(synod_refused_connections_total{reason=~"identity|version|busy"}[10m])) > 0 or
+          sum by (job, instance) (increase(synod_refused_connections_total{reason="mismatch"}[2m]) > 0 and
+          increase(synod_refused_connections_total{reason="mismatch"}[2m] offset 3m) > 0)
         labels: { severity: warning }
         annotations:
           summary: A node refuses connections from a client or another node.

@@ -5,7 +5,7 @@ import type { Meter } from "@opentelemetry/api";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { serve, type Pages } from "./http.ts";
+import { serve, type Page, type Pages } from "./http.ts";
 import type { Observer } from "./observer.ts";
 import { observeByMeter } from "./open-telemetry.ts";
 import { prometheusContentType, prometheusText } from "./prometheus.ts";
@@ -27,12 +27,24 @@ export const observe = Effect.fnUntraced(function* (
   return yield* serve(place, pagesOf(observer), onFailure);
 });
 
+const alive = (): Page => ({ status: 200, text: "ok" });
+const notReady = (why: string): Page => ({ status: 503, text: `not ready: ${why}` });
+
+/** The pages of a peer that has no node yet. Without metrics, Prometheus would report it as down. */
+export function waitingPages(why: () => string): Pages {
+  return {
+    "/healthz": alive,
+    "/readyz": () => notReady(why()),
+    "/metrics": () => ({ status: 200, type: prometheusContentType, text: "# TYPE synod_ready gauge\nsynod_ready 0\n" }),
+  };
+}
+
 function pagesOf(observer: Observer): Pages {
   return {
-    "/healthz": () => ({ status: 200, text: "ok" }),
+    "/healthz": alive,
     async "/readyz"() {
       const why = whyNotReady(await observer.look());
-      return why === undefined ? { status: 200, text: "ready" } : { status: 503, text: `not ready: ${why}` };
+      return why === undefined ? { status: 200, text: "ready" } : notReady(why);
     },
     async "/metrics"() {
       return { status: 200, type: prometheusContentType, text: await prometheusText(await observer.look()) };

@@ -1,6 +1,6 @@
 /**
  * Observes a running node for requests from outside. The thread of its roles may be delayed, usually by a disk. So it
- * is asked with a deadline, one question at a time, and its last answer is reported with its age.
+ * is asked with a deadline, one question at a time, and its last answer is reported until there is a new one.
  */
 import type { ActorState, Supervisor, ThreadReport } from "@synod/actors";
 import type { TlsKeys } from "@synod/transports/network";
@@ -22,7 +22,7 @@ export interface Observation {
   /** The last report of each role. */
   readonly threads: readonly ThreadReport[];
   readonly backup?: BackupStatus | undefined;
-  /** The age of these reports, in seconds. */
+  /** How long the thread has left a question for newer reports unanswered, in seconds. */
   readonly ageSeconds: number;
 }
 
@@ -38,7 +38,8 @@ export class Observer {
   validity: { readonly certificateEndsMs?: number; readonly authorityEndsMs?: number | undefined } = {};
   #observed: Observed | undefined;
   #threads: readonly ThreadReport[] = [];
-  #heardAt = performance.now();
+  /** The time of the first question since the last answer. The time between questions says nothing about the thread. */
+  #askedAt: number | undefined;
   #asking: Promise<void> | undefined;
   /** The continuous backup, if the node has one. */
   backup: { readonly status: BackupStatus } | undefined;
@@ -62,7 +63,6 @@ export class Observer {
   /** Called when the node has started. */
   watch(observed: Observed): void {
     this.#observed = observed;
-    this.#heardAt = performance.now();
   }
 
   async look(): Promise<Observation> {
@@ -76,17 +76,18 @@ export class Observer {
       actors: this.#observed?.actors,
       threads: this.#threads,
       backup: this.backup?.status,
-      ageSeconds: (performance.now() - this.#heardAt) / 1000,
+      ageSeconds: this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
     };
   }
 
   async #ask(observed: Observed): Promise<void> {
+    this.#askedAt ??= performance.now();
     const threads = await Effect.runPromise(observed.threadReports);
     this.#asking = undefined;
     // If a running thread does not answer, it is blocked. Its last report is kept, and its age grows.
     if (threads.length === 0 && observed.actors.some(({ running }) => running)) return;
     this.#threads = threads;
-    this.#heardAt = performance.now();
+    this.#askedAt = undefined;
   }
 }
 

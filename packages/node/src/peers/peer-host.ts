@@ -9,6 +9,7 @@ import * as Scope from "effect/Scope";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
+import { waitingPages } from "../observe/observe.ts";
 import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
@@ -99,13 +100,9 @@ export class PeerHost {
     const { config, keys, answer, whyNotReady, onNotice } = this.#parts;
     const scope = await this.#takePort();
     const listener = await listenForPeers(config.listen, keys.keys, answer);
-    const pages = {
-      "/healthz": () => ({ status: 200, text: "ok" }) as const,
-      "/readyz": () => ({ status: 503, text: `not ready: ${whyNotReady()}` }) as const,
-    };
     const closing = Effect.sync(() => listener.close());
     await runPromise(Scope.addFinalizer(scope, closing));
-    const serving = serve(config.observe, pages, (why) => onNotice(why, "observe"));
+    const serving = serve(config.observe, waitingPages(whyNotReady), (why) => onNotice(why, "observe"));
     await runPromise(Scope.provide(serving, scope));
   }
 

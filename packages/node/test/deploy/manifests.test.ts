@@ -56,7 +56,7 @@ test("a pod knows the size of its cluster, listens at its ports, and has memory 
     "/healthz",
     "/readyz",
   ]);
-  expect(parseInt(container.resources.limits.memory) * mebibyte).toBeGreaterThan(4 * quotaBytes);
+  expect(parseInt(container.resources.limits.memory) * mebibyte).toBeGreaterThan(5 * quotaBytes);
 });
 
 test("the certificate of a pod has each name of the Service for clients", async () => {
@@ -74,6 +74,6 @@ test("the services of the compose file list each other, and have memory for thei
     const environment = { ...peers[name].environment, SYNOD_SECRET_FILE: "", SYNOD_SECRET: secret };
     const config = await runPromise(loadPeerConfig({ environment }));
     expect(config.peers.map(({ host }) => host)).toEqual(Object.keys(peers));
-    expect(parseInt(peers[name].mem_limit) * mebibyte).toBeGreaterThan(4 * (config.quotaBytes ?? Infinity));
+    expect(parseInt(peers[name].mem_limit) * mebibyte).toBeGreaterThan(5 * (config.quotaBytes ?? Infinity));
   }
 });

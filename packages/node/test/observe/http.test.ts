@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ThreadReport } from "@synod/actors";
-import { observe } from "../../src/observe/observe.ts";
+import { observe, waitingPages } from "../../src/observe/observe.ts";
 import { Observer, type Observed } from "../../src/observe/observer.ts";
 import { whyNotReady } from "../../src/observe/readiness.ts";
 import { soon } from "../patience.ts";
@@ -62,7 +62,9 @@ test("a node that reads its log is alive but not ready", () =>
   watching(undefined, async (port) => {
     expect((await ask(port, "/healthz")).status).toBe(200);
     expect(await ask(port, "/readyz")).toEqual({ status: 503, text: "not ready: it is starting, and reads its log\n" });
-    expect((await ask(port, "/metrics")).text).toContain("synod_ready 0\n");
+    const { text } = await ask(port, "/metrics");
+    expect(text).toContain("synod_ready 0\n");
+    expect(text).toContain("synod_report_age_seconds 0\n");
   }));
 
 test("a blocked thread is asked only once, and its last report is returned with its age", async () => {
@@ -88,7 +90,10 @@ test("a blocked thread is not ready, however often it is asked", async () => {
   const clock = vi.spyOn(performance, "now").mockReturnValue(1000);
   onTestFinished(() => clock.mockRestore());
   expect(whyNotReady(await observer.look())).toBeUndefined();
-  clock.mockReturnValue(8000);
+  // One late answer after a long time without questions is no reason for an alarm.
+  clock.mockReturnValue(16_000);
+  expect(await observer.look()).toMatchObject({ ageSeconds: 0 });
+  clock.mockReturnValue(23_000);
   for (const _again of [1, 2]) {
     const seen = await observer.look();
     expect(whyNotReady(seen)).toContain("its roles have not reported for 7 seconds");
@@ -142,4 +147,10 @@ test("a port in use is reported, and does not keep the node from running", async
   expect(said).toEqual([
     expect.stringMatching(`^health and metrics are not available at 127.0.0.1:${port}: .*EADDRINUSE`),
   ]);
+});
+
+test("a peer without a node has metrics, so that it counts as not ready, and not as down", async () => {
+  const pages = waitingPages(() => "it waits for the others");
+  expect(await pages["/readyz"]?.()).toEqual({ status: 503, text: "not ready: it waits for the others" });
+  expect(await pages["/metrics"]?.()).toMatchObject({ status: 200, text: expect.stringContaining("synod_ready 0\n") });
 });

@@ -29,7 +29,7 @@ export const processMetrics: readonly Metric[] = [
   {
     name: "synod_report_age_seconds",
     type: "gauge",
-    help: "The age of these metrics. It exceeds one second if the thread of the roles is blocked.",
+    help: "How long the thread of the roles has not answered; 0 unless it is blocked.",
     read: ({ ageSeconds }) => only(ageSeconds),
   },
   {
