@@ -13,8 +13,8 @@ x-peer: &peer
     SYNOD_QUOTA_BYTES: "268435456"
     # For commands in `docker compose exec`.
     SYNOD_ENDPOINTS: 127.0.0.1:4400
-  # A node needs up to four times its quota, and the program 256 MiB.
-  mem_limit: 1280m
+  # A node needs up to five times its quota while it installs a snapshot, and the program 256 MiB.
+  mem_limit: 1536m
   depends_on:
     secret: { condition: service_completed_successfully }
   restart: unless-stopped

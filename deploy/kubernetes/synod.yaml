@@ -96,6 +96,8 @@ spec:
   ordinals: { start: 1 }
   # A new cluster needs all pods, so none can wait until another is ready.
   podManagementPolicy: Parallel
+  # A restarted node may be ready before it has applied its last slots, and a rollout must not stop the next one then.
+  minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: { app.kubernetes.io/name: synod }
@@ -208,10 +210,10 @@ spec:
             httpGet: { path: /readyz, port: observe }
             periodSeconds: 5
             timeoutSeconds: 2
-          # A node needs up to four times its quota, and the program 256 MiB.
+          # A node needs up to five times its quota while it installs a snapshot, and the program 256 MiB.
           resources:
-            requests: { cpu: "1", memory: 2304Mi }
-            limits: { memory: 2304Mi }
+            requests: { cpu: "1", memory: 2816Mi }
+            limits: { memory: 2816Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -226,4 +228,4 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
-# a609710e241a1121e1c76b2a27dbefd1aa036cd080ae18e5474903d2be1478a3
+# c3ec1fb4fdd42f0cf53aaa7a8b037de361d2b87688cd82b1e6a65bc8f29f5fec

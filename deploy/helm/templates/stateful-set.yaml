@@ -1,3 +1,4 @@
+{{- if not (int .Values.quotaMiB) }}{{ fail "quotaMiB: expected a number of MiB, such as 1024" }}{{ end }}
 {{- $name := include "synod.name" . }}
 {{- $labels := include "synod.labels" . -}}
 apiVersion: apps/v1
@@ -11,6 +12,8 @@ spec:
   ordinals: { start: 1 }
   # A new cluster needs all pods, so none can wait until another is ready.
   podManagementPolicy: Parallel
+  # A restarted node may be ready before it has applied its last slots, and a rollout must not stop the next one then.
+  minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: {{ $labels }}
@@ -119,8 +122,8 @@ spec:
             httpGet: { path: /readyz, port: observe }
             periodSeconds: 5
             timeoutSeconds: 2
-          # A node needs up to four times its quota, and the program 256 MiB.
-          {{- $memory := printf "%dMi" (add (mul .Values.quotaMiB 4) 256) }}
+          # A node needs up to five times its quota while it installs a snapshot, and the program 256 MiB.
+          {{- $memory := printf "%dMi" (add (mul .Values.quotaMiB 5) 256) }}
           resources:
             requests: { cpu: {{ .Values.cpu | quote }}, memory: {{ $memory }} }
             limits: { memory: {{ $memory }} }
