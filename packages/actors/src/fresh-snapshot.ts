@@ -10,7 +10,7 @@ const mostMs = 600_000;
  * In protocols where replicas may apply commands in different orders for a moment, how long to wait until they agree,
  * in milliseconds.
  */
-const settlingMs = 2000;
+const settlingMs = 5000;
 
 /** Resolves when the snapshot is durable. Rejects with the reason if there will be none. */
 export async function freshSnapshot(learner: Actor): Promise<void> {
@@ -26,7 +26,7 @@ export async function freshSnapshot(learner: Actor): Promise<void> {
     if (snapshotsWithoutRoom !== before["snapshotsWithoutRoom"]) throw new Error("its disk has no room for a snapshot");
     if (!isSettled && waitedMs > settlingMs) {
       throw new Error(
-        "replicas may have applied the last commands in different orders; try again after some more commands",
+        "replicas may have applied the last commands in different orders; try again when the cluster has a leader",
       );
     }
     if (waitedMs > mostMs) throw new Error(`no snapshot was written within ${mostMs / 1000} s`);

@@ -130,8 +130,8 @@ test("a cluster of any protocol can start with the state of another state machin
     ["multi", 1],
     ["cheap", 3],
     ["fast", 4],
-    ["derecho", 3],
     ["generalized", 4],
+    ["derecho", 3],
   ] as const) {
     const made = await init({ protocol, nodes, snapshot, machine: { module, factory: "newCounter" } });
     const running = await startAll(made);
@@ -139,7 +139,7 @@ test("a cluster of any protocol can start with the state of another state machin
     const client = cluster.machineClient(jsonCodec<number, number>());
     sum += 1;
     expect(await client.command(1, patient)).toBe(sum);
-    if (protocol !== "generalized") snapshot = await save(cluster);
+    snapshot = await save(cluster);
     await cluster.close();
     await Promise.all(running.map((node) => node.close()));
   }

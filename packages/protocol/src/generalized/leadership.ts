@@ -20,6 +20,9 @@ import type { Accept, Accepted, Append, HeartbeatAck, Inquire, Message } from ".
 import type { Preparation } from "./preparation.ts";
 import type { WaitingCommands } from "./waiting-commands.ts";
 
+/** An instance is closed this many election times after its first command, because only then can a snapshot follow. */
+const openElections = 5;
+
 export interface LeadershipOptions {
   readonly configuration: Configuration;
   readonly interference: Interference;
@@ -59,6 +62,8 @@ export class Leadership {
   #unsettledTicks = 0;
   /** Ticks since the chosen history last grew. */
   #quietTicks = 0;
+  /** Ticks since the first command of this instance was chosen. */
+  #openTicks = 0;
   /**
    * A client has repeated a command of this instance because it lacks the answer. Only a later instance can accept the
    * command again.
@@ -178,6 +183,7 @@ export class Leadership {
       this.#unsettledTicks = 0;
       this.#quietTicks = 0;
       if (!this.#instance.isClosed) break;
+      this.#openTicks = 0;
       this.#isAskedAgain = false;
       this.#closing = undefined;
       this.#isOutgrown = false;
@@ -226,11 +232,12 @@ export class Leadership {
   }
 
   /**
-   * Whether a client waits for an answer that this instance cannot repeat, and no other commands will fill the instance
-   * soon.
+   * Whether the instance must be closed although it is not full: it is old, or a client waits for an answer that it
+   * cannot repeat, and no other commands will fill it soon.
    */
   get #isWornOut(): boolean {
-    return this.#isAskedAgain && this.#quietTicks >= this.#configuration.timing.retryTicks;
+    const { electionTicks, retryTicks } = this.#configuration.timing;
+    return this.#openTicks >= openElections * electionTicks || (this.#isAskedAgain && this.#quietTicks >= retryTicks);
   }
 
   /**
@@ -284,6 +291,7 @@ export class Leadership {
     if (this.#acceptTicks % retryTicks === 0) this.#sendToSilent(out);
     if (this.#instance.isUnsettled) this.#unsettledTicks += 1;
     this.#quietTicks += 1;
+    if (this.chosen > 0) this.#openTicks += 1;
     this.#attendance.tick(this.commitPoint);
   }
 
