@@ -51,7 +51,8 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       return own > 0 ? own : Math.max(1, termOf((await status()).roles));
     },
     view: async () => {
-      const [{ leader, roles }, members] = await Promise.all([status(), seen.members(false)]);
+      const [{ leader: elected, roles }, members] = await Promise.all([status(), seen.members(false)]);
+      const leader = elected === 0 ? firstOfView(roles) : elected;
       const idAt = (of: number): bigint =>
         idOf(members.find((each) => each.node === memberOf(of)) ?? { node: memberOf(of) });
       const own = roles.filter((role) => memberOf(role.node) === node);
@@ -70,6 +71,11 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       };
     },
   };
+}
+
+/** `derecho` works without a leader, but clients of etcd take a cluster without one for broken. 0 if no view works. */
+function firstOfView(roles: ClusterStatus["roles"]): number {
+  return roles.find(({ report }) => report?.status["state"] === "member")?.node ?? 0;
 }
 
 /**

@@ -36,3 +36,14 @@ test("the other nodes are asked for the term only until this node has heard of a
     }).term?.();
   expect([await termWith(0), await termWith(5)]).toEqual([7, 5]);
 });
+
+test("a working view of derecho has a leader for clients of etcd, and a frozen one has none", async () => {
+  const leaderWith = async (...states: readonly string[]): Promise<bigint> => {
+    const status = async () =>
+      clusterStatusOf(states.map((state, at) => roleOf(at + 1, "learner", { state, ballot: 0 })));
+    return (await clusterSource({ name: "test", node: 1, members: () => [], status }).view()).leader;
+  };
+  const { memberId } = clusterSource({ name: "test", node: 2, members: () => [], status: () => expect.unreachable() });
+  expect(await leaderWith("joining", "member", "member")).toBe(memberId);
+  expect(await leaderWith("frozen", "frozen")).toBe(0n);
+});
