@@ -78,7 +78,7 @@ export class TransactionClient extends ClientBase<Message> {
 
   /**
    * Writes a key in a transaction. Rejects with CommandRefused when the write has aborted the transaction, because
-   * another transaction has locked the key, or a participant with a part of the transaction was down; with
+   * another transaction has locked the key, or a participant with a part of the transaction was down or is full; with
    * TransactionExpired when the transaction is too old; and with LimitError when key or value is too large. An invalid
    * text, or a write after `commit`, is refused without aborting the transaction.
    */
@@ -111,7 +111,7 @@ export class TransactionClient extends ClientBase<Message> {
     if (this.#open.has(transaction)) await this.abort(transaction);
     if (reply.kind === "Closed") throw new TransactionExpired({ transaction });
     throw refused(
-      `transaction ${transaction} is aborted: another one has locked the key, or this client was silent for too long`,
+      `transaction ${transaction} is aborted: another one has locked the key, this client was silent for too long, or the participant has reached a limit, such as ${limits.transactionWrites} writes of a transaction or ${limits.participantBytes} bytes of data`,
     );
   }
 

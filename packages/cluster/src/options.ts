@@ -42,7 +42,7 @@ export interface ClusterOptions {
    * default. Sizes with which two quorums might have no common member are refused.
    */
   readonly quorums?: QuorumSizes;
-  /** The learners that receive the votes: only the one of the leader's node (the default), or all. */
+  /** With `multi` and `cheap`, the learners that receive the votes: only the one of the leader's node (the default), or all. */
   readonly learning?: "distinguished" | "every";
   /** How a collision of Fast Paxos is recovered: by the leader (the default), or by each acceptor itself. */
   readonly recovery?: "coordinated" | "uncoordinated";
