@@ -7,65 +7,18 @@
  */
 import { limits, roleOf } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
-import { once } from "node:events";
-import type { Server } from "node:net";
-import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
-import { Server as TlsServer } from "node:tls";
+import { clearInterval, setInterval } from "node:timers";
 import type { MessagePort } from "node:worker_threads";
 import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "../transport.ts";
+import { Callers } from "./callers.ts";
 import { chainOf } from "./chain.ts";
 import { Connection, type PathProgress, type PathTraffic } from "./connection.ts";
 import { Dialler, usualPauseMs } from "./dialler.ts";
-import { hear, say } from "./greeting.ts";
-import { readHello, refusalOf, Refused, settleVersion, type Hello, type Welcome } from "./hello.ts";
+import { askGate, type Admission, type Gate, type Peer } from "./gate.ts";
+import { Refused } from "./hello.ts";
 import { PortSocket, type AnySocket } from "./port-socket.ts";
-import {
-  callerOf,
-  contextOptionsOf,
-  listeningOptions,
-  newListener,
-  secureContextOf,
-  showPlace,
-  unbelievedOf,
-  type Place,
-  type TlsKeys,
-} from "./sockets.ts";
+import { callerOf, secureContextOf, showPlace, unbelievedOf, type Place, type TlsKeys } from "./sockets.ts";
 import { Trust } from "./trust.ts";
-
-/** The other end of a connection, as the network sees it. */
-export interface Peer {
-  /** The certificate, if the authority signed it; undefined when there was none, or the network does not use TLS. */
-  readonly certificate: X509Certificate | undefined;
-  /** Describes a certificate that was not accepted, and why, for example "a certificate that has expired". */
-  readonly unbelieved?: string | undefined;
-  /** The address from which it connected. */
-  readonly address: string;
-  /** Whether it is another thread of this process, which needs no certificate. */
-  readonly isLocal?: boolean;
-}
-
-/** Decides which connections are admitted, and what is sent to the other end. */
-export interface Gate {
-  /** How this end introduces itself when it calls. */
-  introduce(): Hello["about"];
-  /**
-   * Decides whether to admit a caller. The result is sent as the answer.
-   *
-   * @param present the connected instance with the same endpoint, if there is one; it is disconnected when the caller
-   *   is admitted
-   * @throws Refused, whose message is sent to the caller
-   */
-  admit(hello: Hello, peer: Peer, present: string | undefined): Admission;
-  /** Checks the end that this one has called. @throws Refused when it is not the expected one */
-  recognise(welcome: Welcome, peer: Peer): void;
-}
-
-export interface Admission {
-  readonly about: Welcome["about"];
-  /** Limits for this connection, if they are stricter than the general ones. */
-  readonly frameBytes?: number;
-  readonly pathBytes?: number;
-}
 
 export interface NetworkOptions {
   /** The endpoint at this end. */
@@ -107,8 +60,6 @@ export interface NetworkEvents {
   refused?(place: string, why: Error, dialled?: Place): void;
 }
 
-/** A caller that has not introduced itself after this many milliseconds is disconnected. */
-const helloMs = 5000;
 const tickMs = 1000;
 const ownProcess = "this process";
 const manyConnections = 4096;
@@ -122,11 +73,9 @@ export class NetworkTransport implements Transport {
   readonly #pathBytes: number;
   readonly #paths = new Map<Endpoint, Connection>();
   readonly #diallers = new Map<string, Dialler>();
-  /** Sockets whose other end has not introduced itself yet. */
-  readonly #strangers = new Set<AnySocket>();
   readonly #trust: Trust;
   #tls: TlsKeys | undefined;
-  readonly #listeners = new Set<Server>();
+  readonly #callers: Callers;
   #take: TakeFrame | undefined;
   /** Frames that arrived before there was a receiver; limited by the paths. */
   readonly #early: [frame: Uint8Array, from: Connection][] = [];
@@ -134,13 +83,25 @@ export class NetworkTransport implements Transport {
   #uncountedBytes = 0;
   #ticking: NodeJS.Timeout | undefined;
   readonly #stopWatching: (() => void) | undefined;
-  readonly #closing = new AbortController();
+  #closed = false;
 
   constructor(options: NetworkOptions) {
     this.#options = options;
     this.#tls = options.tls;
     this.#trust = new Trust(options.tls);
     this.#pathBytes = options.pathBytes ?? limits.pathBytes;
+    const { endpoint, instance, gate, connections = manyConnections } = options;
+    this.#callers = new Callers({
+      endpoint,
+      instance,
+      connections,
+      tls: () => this.#tls,
+      connected: this.#paths,
+      admit: (hello, socket) =>
+        gate.admit(hello, this.#trustedPeerOf(socket, "the caller"), this.#paths.get(hello.endpoint)?.instance),
+      opened: (hello, socket, admission) => this.#open(socket, hello.endpoint, hello.instance, admission),
+      refused: (place, why) => this.#refused(place, why),
+    });
     this.#ticking = setInterval(() => {
       for (const connection of [...this.#paths.values()]) connection.tick();
     }, tickMs).unref();
@@ -151,32 +112,13 @@ export class NetworkTransport implements Transport {
    * Accepts connections from now on. Resolves with the address, which contains the chosen port if `port` was 0. Rejects
    * when the port is in use, or the transport is closed.
    */
-  async listen({ host, port }: Place): Promise<Place> {
-    // Invalid lists must be reported here, and not when somebody calls.
-    if (this.#tls !== undefined) secureContextOf(this.#tls);
-    const listener = newListener(this.#tls, helloMs, {
-      arrived: (socket, caller) => void this.#receive(socket, caller),
-      // A failed handshake is reported, but is not an error of this end.
-      failed: (caller, failure) => this.#refused(caller, failure),
-    });
-    this.#listeners.add(listener);
-    let isListening = false;
-    // An error may also come after a close has ended the wait below.
-    listener.on("error", (failure) => isListening && this.#refused("somebody", failure));
-    try {
-      await once(listener.listen(listeningOptions({ host, port })), "listening", { signal: this.#closing.signal });
-    } catch (failure) {
-      this.#listeners.delete(listener.close());
-      throw this.#closed ? new Error("the transport is closed, and cannot listen") : failure;
-    }
-    isListening = true;
-    const bound = listener.address();
-    return { host, port: typeof bound === "object" && bound !== null ? bound.port : port };
+  listen(place: Place): Promise<Place> {
+    return this.#callers.listen(place);
   }
 
   /** Accepts a connection from another thread of this process. */
   accept(port: MessagePort): void {
-    void this.#receive(new PortSocket(port), ownProcess);
+    void this.#callers.receive(new PortSocket(port), ownProcess);
   }
 
   /**
@@ -236,8 +178,7 @@ export class NetworkTransport implements Transport {
     const issuer = this.#trust.ownIssuer;
     this.#trust.renew(tls);
     this.#tls = tls;
-    for (const listener of this.#listeners)
-      if (listener instanceof TlsServer) listener.setSecureContext(contextOptionsOf(tls));
+    this.#callers.renew(tls);
     this.#closeUntrusted();
     // Before the old authority is removed, the nodes must see that no client needs it any more.
     if (roleOf(this.#options.endpoint) !== "client" || issuer === this.#trust.ownIssuer) return;
@@ -309,21 +250,16 @@ export class NetworkTransport implements Transport {
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#closed = true;
     clearInterval(this.#ticking);
     this.#ticking = undefined;
     this.#stopWatching?.();
-    for (const listener of this.#listeners) listener.close();
+    this.#callers.close();
     for (const dialler of this.#diallers.values()) dialler.close();
     this.#diallers.clear();
-    for (const socket of this.#strangers) socket.destroy();
     for (const connection of [...this.#paths.values()]) connection.close("this end has closed");
     this.#paths.clear();
     this.#early.length = 0;
-  }
-
-  get #closed(): boolean {
-    return this.#closing.signal.aborted;
   }
 
   /**
@@ -374,41 +310,6 @@ export class NetworkTransport implements Transport {
     this.#diallers.delete(name);
   }
 
-  /** Handles a new connection from outside. */
-  async #receive(socket: AnySocket, place: string): Promise<void> {
-    socket.on("error", () => socket.destroy());
-    const { gate, endpoint, instance, connections = manyConnections } = this.#options;
-    const busy = new Refused(`there are ${connections} connections already`, { reason: "busy" });
-    if (this.#strangers.size >= connections) {
-      this.#refused(place, busy);
-      socket.destroy();
-      return;
-    }
-    this.#strangers.add(socket);
-    try {
-      const hello = readHello(await hear(socket, helloMs, "it closed the connection before it introduced itself"));
-      const version = settleVersion(hello.synod);
-      if (hello.instance === instance) {
-        throw new Refused("this address now belongs to the calling node itself", { reason: "elsewhere" });
-      }
-      // The limit does not apply to nodes, because without them nothing is chosen.
-      const isGuest = roleOf(hello.endpoint) === "client" && !this.#paths.has(hello.endpoint);
-      if (isGuest && this.#paths.size >= connections) throw busy;
-      const admission = askGate(() =>
-        gate.admit(hello, this.#trustedPeerOf(socket, "the caller"), this.#paths.get(hello.endpoint)?.instance),
-      );
-      say(socket, { synod: version, endpoint, about: admission.about });
-      this.#open(socket, hello.endpoint, hello.instance, admission);
-    } catch (failure) {
-      if (!(failure instanceof Refused)) throw failure;
-      this.#refused(place, failure);
-      say(socket, refusalOf(failure));
-      turnAway(socket);
-    } finally {
-      this.#strangers.delete(socket);
-    }
-  }
-
   #open(socket: AnySocket, endpoint: Endpoint, instance: string, { frameBytes, pathBytes }: Partial<Admission>): void {
     if (this.#closed) {
       socket.destroy();
@@ -452,23 +353,4 @@ export class NetworkTransport implements Transport {
     this.counters.refusedFrames += 1;
     this.#options.events?.refused?.(place, why, dialled);
   }
-}
-
-/** A gate that fails on a greeting refuses it, because the other end must not be able to end this process. @throws Refused */
-function askGate<Answer>(ask: () => Answer): Answer {
-  try {
-    return ask();
-  } catch (cause) {
-    throw cause instanceof Refused ? cause : new Refused(`the greeting caused an error: ${String(cause)}`, { cause });
-  }
-}
-
-/**
- * Ends a connection after the other end has received the reason, or after a time limit. Further messages from it are
- * ignored.
- */
-function turnAway(socket: AnySocket): void {
-  const patience = setTimeout(() => socket.destroy(), helloMs).unref();
-  socket.once("close", () => clearTimeout(patience));
-  socket.resume().end();
 }
