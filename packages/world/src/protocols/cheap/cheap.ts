@@ -36,6 +36,8 @@ export type CheapProtocol = SimulatedProtocol<multi.Message, multi.Entry, multi.
 export interface CheapParts {
   proposer(configuration: cheap.Configuration, node: number, random: Random): MultiRole;
   acceptor(configuration: cheap.Configuration, node: number): MultiRole;
+  /** Whether clients accept old answers to some reads. */
+  staleReads?(randomness: Randomness): boolean;
 }
 
 const realParts: CheapParts = {
@@ -120,7 +122,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     },
     revisions: realStoreParts,
   });
-  const mayBeOld = drawStaleReads(randomness.stream("stale-reads"));
+  const mayBeOld = (parts.staleReads ?? drawStaleReads)(randomness.stream("stale-reads"));
   const staleReads = new StatusCount("staleReads", "reads-stale");
   return {
     ...store,
