@@ -1,3 +1,4 @@
+import { freePorts } from "@synod/transports/network";
 import type { KeyValueClient } from "@synod/client";
 import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -102,3 +103,11 @@ test(
     expect(await cluster.client().get("kept", { deadlineMs })).toBe("all the time");
   },
 );
+
+test("a peer is ready only once it serves clients of etcd", async () => {
+  const peers = await Peers.of(1);
+  const [port] = await freePorts(1);
+  peers.start(0, [0], ["--etcd", `127.0.0.1:${port}`, "--etcd-tls", "plain"]);
+  await expect.poll(() => peers.readiness(0), { timeout: 60_000, interval: 1 }).toBe("ready\n");
+  expect((await fetch(`http://127.0.0.1:${port}/version`)).status).toBe(200);
+});

@@ -4,7 +4,7 @@ export { readCrlFile } from "./certificates/crl-file.ts";
 export { watchFiles } from "./certificates/renewable-keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";
-export { observationOf, revokedOf, serviceOf } from "./node.ts";
+export { observationOf, revokedOf, serviceOf, setAwaitsEtcd } from "./node.ts";
 export { clusterOf } from "./peers/peer-state.ts";
 export { readBackup, type Backup } from "./backup/backup-file.ts";
 export { writeNewCluster, type NewClusterOptions, type NewGeneration } from "./recovery/new-cluster.ts";

@@ -92,6 +92,12 @@ export function observationOf(node: Node): Promise<Observation> {
   return observers.get(node)?.look() ?? Promise.reject(new TypeError("the node was not started"));
 }
 
+/** A node is not ready while its server for clients of etcd starts, because a load balancer would send these to it. */
+export function setAwaitsEtcd(node: Node, awaitsEtcd: boolean): void {
+  const observer = observers.get(node);
+  if (observer !== undefined) observer.awaitsEtcd = awaitsEtcd;
+}
+
 /** Tells a node the present addresses of other nodes. A thread that has just ended gets them with the next call. */
 export function locate(node: Node, addresses: Readonly<Record<number, string>>): Promise<void> {
   return runPromise(Effect.ignore(supervisors.get(node)?.locate(addresses) ?? Effect.void));

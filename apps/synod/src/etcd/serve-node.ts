@@ -2,7 +2,7 @@
 import type { Remote } from "@synod/actors/internal";
 import { etcdUrlOf, type Node, type Notice } from "@synod/node";
 import { clusterOf, hasJoined, observationOf, prometheusText, revokedOf, serviceOf } from "@synod/node/internal";
-import { statusOf, type PeerOfNode } from "@synod/node/internal";
+import { setAwaitsEtcd, statusOf, type PeerOfNode } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -45,6 +45,7 @@ export const serveNode = Effect.fnUntraced(
       config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate"));
     for (;;) {
       yield* serveInThread({ node, settings, keys: { own, shown }, peer, tell });
+      setAwaitsEtcd(node, true);
       yield* Effect.sleep(pause);
     }
   },
@@ -111,6 +112,7 @@ const serve = Effect.fnUntraced(function* (
   while (!(yield* Effect.promise(() => mayServe(node, server)))) yield* Effect.sleep(pause);
   const port = yield* Effect.promise(async () => server.listen());
   if (typeof port === "string") return yield* new ProgramError({ message: port });
+  setAwaitsEtcd(node, false);
   const [first] = settings.addresses;
   const served = { ...config, etcd: { ...first, port }, ...(first.isPlain && { etcdTls: "plain" as const }) };
   tell(`clients of etcd are served at ${etcdUrlOf(served) ?? ""}`, "started");

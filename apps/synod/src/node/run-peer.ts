@@ -1,7 +1,7 @@
 /** `synod node --peers`: runs a peer until it is stopped. */
 import { ConfigurationError } from "@synod/cluster";
 import { formatNotice, type LogFormat, type Node, type Notice, type PeerConfig } from "@synod/node";
-import { Peer, type PeerOfNode, type PeerOptions } from "@synod/node/internal";
+import { Peer, setAwaitsEtcd, type PeerOfNode, type PeerOptions } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
@@ -23,6 +23,7 @@ export const runPeer = Effect.fnUntraced(function* (
     node = started.config.node;
     freeMemoryAfterStart();
     if (etcd === undefined) return;
+    setAwaitsEtcd(started, true);
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
     const serving = serveNode(started, etcd, tell, peer);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));

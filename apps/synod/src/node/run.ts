@@ -1,7 +1,7 @@
 /** `synod node`: runs one node of a cluster until it is stopped. */
 import { formatNotice, loadNodeConfig, logFormats, Node, nodeVariables } from "@synod/node";
 import type { LogFormat, Notice, NodeFlag } from "@synod/node";
-import { hasPeers, loadPeerConfig } from "@synod/node/internal";
+import { hasPeers, loadPeerConfig, setAwaitsEtcd } from "@synod/node/internal";
 import { showPlace } from "@synod/transports/network";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
@@ -46,6 +46,7 @@ const run = Effect.fnUntraced(function* (
   freeMemoryAfterStart();
   const { etcd } = config;
   if (etcd !== undefined) {
+    setAwaitsEtcd(started, true);
     const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
     const serving = serveNode(started, { addresses: [{ ...etcd, flag: "--etcd" }] }, tell);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));

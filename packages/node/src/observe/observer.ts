@@ -22,6 +22,8 @@ export interface Observation {
   /** The last report of each role. */
   readonly threads: readonly ThreadReport[];
   readonly backup?: BackupStatus | undefined;
+  /** Whether the node is to serve clients of etcd, and does not listen for them yet. */
+  readonly awaitsEtcd?: boolean;
   /** How long the thread has left a question for newer reports unanswered, in seconds. */
   readonly ageSeconds: number;
 }
@@ -43,6 +45,7 @@ export class Observer {
   #asking: Promise<void> | undefined;
   /** The continuous backup, if the node has one. */
   backup: { readonly status: BackupStatus } | undefined;
+  awaitsEtcd = false;
 
   constructor(about: About, deadlineMs = usualDeadlineMs) {
     this.#about = about;
@@ -76,6 +79,7 @@ export class Observer {
       actors: this.#observed?.actors,
       threads: this.#threads,
       backup: this.backup?.status,
+      awaitsEtcd: this.awaitsEtcd,
       ageSeconds: this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
     };
   }

@@ -30,7 +30,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
   if (standing === "catching up") return "it has just become a member, and is catching up";
-  const { halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
+  const { delivered, halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
   if (lostView === true) {
     return "half or more of the members have lost their data, so the cluster cannot continue: start a new one from a backup";
   }
@@ -43,6 +43,8 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (lag > 0 && damagedSnapshot !== undefined) {
     return `its snapshot is damaged, and it has not received one from another node yet: ${damagedSnapshot}`;
   }
+  // A witness has no replica, and never serves clients of etcd.
+  if (seen.awaitsEtcd === true && delivered !== undefined) return "its server for clients of etcd is starting";
   return undefined;
 }
 
