@@ -25,6 +25,8 @@ import { fingerprintOf, has, Versions } from "./versions.ts";
 const mark = 0xfffffffd;
 const formatVersion = 1;
 const keysPerCommand = 500;
+/** If the time in the log is further ahead of the clock, it goes on in steps. */
+const [maxAheadMs, stepMs] = [60_000, 1000];
 
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
@@ -44,6 +46,8 @@ export class StoreWithMachines implements StateMachine {
   /** The machines whose timers have run in a slot. */
   #timed = { slot: 0, machines: new Set<string>() };
   #members: DueHost["members"] = [];
+  /** Whether the time in the log was far ahead of this node's clock at the last look. */
+  #isAhead = false;
   /** For each version that this node has tried to begin after the running one, why that failed. */
   readonly #trials = new Map<MachineDefinition, string | undefined>();
   migrations = 0;
@@ -182,8 +186,30 @@ export class StoreWithMachines implements StateMachine {
       if (timer === undefined || timer.at > now) continue;
       yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, this.#host) };
     }
+    yield* this.#dueStep();
     yield* this.#dueKeys();
     return yield* this.#dueMark();
+  }
+
+  /**
+   * After a leader's clock was far ahead, timers would stand still until the true time has caught up. So the time goes on
+   * in steps. These are slower than a clock, so that the two meet again.
+   */
+  *#dueStep(): Generator<DueCommand, undefined> {
+    const { now } = this.#time;
+    const aheadMs = now - this.#host.wallClock();
+    const wasAhead = this.#isAhead;
+    this.#isAhead = aheadMs > maxAheadMs;
+    if (!this.#isAhead) return undefined;
+    if (!wasAhead) {
+      this.#host.failed(
+        `the time of the machines is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so timers may be slow: check the clocks of all nodes`,
+      );
+    }
+    if (![...this.#states.values()].some(({ timers }) => timers.size > 0)) return undefined;
+    const step = { wallClock: () => now + stepMs, random: this.#host.random };
+    yield { name: `step after ${now}`, afterMs: stepMs, write: (command) => writeTime(command, step) };
+    return undefined;
   }
 
   *#dueKeys(): Generator<DueCommand, undefined> {
