@@ -1,14 +1,16 @@
 import * as Effect from "effect/Effect";
 import { cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { expect, test } from "vitest";
+import { performance } from "node:perf_hooks";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
+import { CautiousClock } from "../src/backup/continuous/cautious-clock.ts";
 import { BackupKey } from "../src/backup/continuous/encryption.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
-import { spansOf } from "../src/backup/continuous/spans.ts";
+import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
 import { newFolder } from "./folders.ts";
 
@@ -75,4 +77,39 @@ test("the settings come from a node's file or the environment, and faults are na
   await expect(load({ SYNOD_BACKUP: "b", SYNOD_BACKUP_KEY_FILE: join(folder, "key") })).rejects.toThrow(
     "expected a secret of at least 16 characters",
   );
+});
+
+test("a snapshot that is dated in the future does not keep the later ones for ever", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const points = [{ ...pointOf(5), atMs: 365 * dayMs }, ...[15, 25, 35, 45].map(pointOf)];
+  for (const point of points) await archive.write(manifestName(snapshotFolder(point)), body);
+  const left = async (today: number) => {
+    await removeOldFiles(archive, today * dayMs, 2 * dayMs);
+    return (await archive.snapshots()).map(({ slot }) => slot);
+  };
+  // With a clock that is behind, all of them are in the future.
+  expect(await left(0)).toEqual([5, 15, 25, 35, 45]);
+  expect(await left(5)).toEqual([25, 35, 45]);
+});
+
+test("old files are removed by a clock that has jumped forward only after six hours", () => {
+  const [wall, monotonic] = [vi.spyOn(Date, "now"), vi.spyOn(performance, "now")];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const set = (hours: number, aheadHours: number): void => {
+    monotonic.mockReturnValue((hours * dayMs) / 24);
+    wall.mockReturnValue(((hours + aheadHours) * dayMs) / 24);
+  };
+  set(0, 0);
+  const clock = new CautiousClock();
+  const hoursAt = (hours: number, aheadHours: number): number => (set(hours, aheadHours), (24 * clock.now()) / dayMs);
+  expect([hoursAt(1, 9000), hoursAt(2, 0), hoursAt(7, 9000), hoursAt(12, 9000)]).toEqual([1, 2, 7, 12]);
+  expect([hoursAt(13, 9000), hoursAt(14, 0)]).toEqual([9013, 14]);
+});
+
+test("a time that the backup passes twice gives a warning with both revisions", () => {
+  const logs = [10, 20, 30].map((slot) => ({ name: "", first: slot - 9, last: pointOf(slot), since: 1 }));
+  const snapshotAt = (atMs: number) => [{ ...pointOf(25), atMs, folder: "", isComplete: true }];
+  expect(ambiguityOf({ logs, snapshots: snapshotAt(2.5 * dayMs) }, 1.5 * dayMs)).toBeUndefined();
+  const warning = ambiguityOf({ logs, snapshots: snapshotAt(0) }, 1.5 * dayMs);
+  expect(warning).toContain("revision 20 is dated after this time, and revision 25 before it");
 });

@@ -76,7 +76,7 @@ export const restoreCommand = Command.make(
       const { point, problems } = replayed;
       return {
         ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
-        warnings: doubtsAbout(archive, all, target),
+        warnings: [...doubtsAbout(archive, all, target), ...replayed.warnings],
         latestGeneration: Math.max(...all.map(({ generation }) => generation)),
       };
     });

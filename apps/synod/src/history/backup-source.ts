@@ -40,7 +40,7 @@ export const fromBackup = Effect.fnUntraced(function* (
     return undefined;
   }
   const { backup, ...code } = yield* configOf({ ...settings, backup: from }, undefined);
-  const { store, point, about, problems } = yield* working(async (work) => {
+  const { store, point, about, problems, warnings } = yield* working(async (work) => {
     const archive = await openArchive(backup, Option.getOrUndefined(name));
     if (Option.isSome(name) || archive.cluster === cluster) return replay(archive, { ...code, ...work, goal });
     // The restore would delete all keys of the prefix that the other cluster lacks.
@@ -52,7 +52,11 @@ export const fromBackup = Effect.fnUntraced(function* (
     return yield* new ProgramError({ message: `${backup.target} has no store with revisions at that point` });
   }
   // A backup that has stopped may end long before the time that was asked for.
-  for (const notice of [...problems, `read the backup of cluster ${about.cluster} up to ${showPoint(point)}`]) {
+  for (const notice of [
+    ...problems,
+    ...warnings,
+    `read the backup of cluster ${about.cluster} up to ${showPoint(point)}`,
+  ]) {
     process.stderr.write(`${notice}\n`);
   }
   const pages = pagesOf(store, range);

@@ -15,7 +15,7 @@ import { BackupError, BadFile } from "./backup-error.ts";
 import { manifestName, type LogEntry, type SnapshotEntry } from "./names.ts";
 import { machineFor, ReplayedStore, type MachineCode } from "./replayed-machine.ts";
 import { partsOf, readManifest } from "./snapshots.ts";
-import { logsAfter } from "./spans.ts";
+import { ambiguityOf, logsAfter } from "./spans.ts";
 
 /** The state as of a time or a revision; with neither, the end of the backup. */
 export interface Goal {
@@ -43,6 +43,8 @@ export interface Replayed {
   readonly store: KeyValueMachine | undefined;
   /** Damaged or missing files, each in a sentence. Other files had their contents. */
   readonly problems: readonly string[];
+  /** Reasons why this may not be the state that was meant. */
+  readonly warnings: readonly string[];
 }
 
 /** Rejects with a BackupError. If a file is damaged or missing, that names the file and the last state before it. */
@@ -57,7 +59,10 @@ export async function replay(archive: Archive, options: ReplayOptions = {}): Pro
       if (!(failure instanceof BadFile)) throw failure;
       problems.push(failure.message);
     });
-    if (begun !== undefined) return new Replay(archive, catalog, options, { ...begun, snapshot, problems }).run();
+    if (begun === undefined) continue;
+    const replayed = await new Replay(archive, catalog, options, { ...begun, snapshot, problems }).run();
+    const ambiguity = ambiguityOf(catalog, atMs);
+    return { ...replayed, warnings: ambiguity === undefined ? [] : [ambiguity] };
   }
   if (problems.length > 0) throw new BackupError(`${problems.join("; ")}; there is no earlier snapshot to begin with`);
   if (complete.length > 0) throw new BackupError("the backup begins later; synod backup list shows what it has");
@@ -144,7 +149,7 @@ class Replay {
     this.#atMs = begun.snapshot.atMs;
   }
 
-  async run(): Promise<Replayed> {
+  async run(): Promise<Omit<Replayed, "warnings">> {
     const { revision } = this.#options.goal ?? {};
     const { replica, about } = this.#begun;
     if (this.#store !== undefined) this.#store.lastRevision = revision ?? Infinity;

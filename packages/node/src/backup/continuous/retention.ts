@@ -10,7 +10,9 @@ const uploadMs = 6 * 3_600_000;
 export async function removeOldFiles(archive: Archive, nowMs: number, keepMs: number): Promise<void> {
   const snapshots = await archive.snapshots();
   const complete = snapshots.filter(({ isComplete }) => isComplete);
-  const firstKept = complete.findIndex(({ atMs }) => atMs > nowMs - keepMs);
+  // A snapshot from a clock that was ahead is at least as old as the next one with a possible time.
+  const timeAt = (index: number): number => complete.slice(index).find(({ atMs }) => atMs <= nowMs)?.atMs ?? nowMs;
+  const firstKept = complete.findIndex((_snapshot, index) => timeAt(index) > nowMs - keepMs);
   const needed = Math.min((firstKept < 0 ? complete.length : firstKept) - 1, complete.length - minSnapshots);
   const oldest = complete[Math.max(0, needed)];
   for (const { folder, isComplete, slot, atMs } of snapshots) {

@@ -33,3 +33,15 @@ export function logsAfter(logs: readonly LogEntry[], slot: number): readonly Log
   }
   return chain;
 }
+
+/** A warning if the times in the backup pass this one more than once, so that it means several states. */
+export function ambiguityOf({ logs, snapshots }: Catalog, atMs: number): string | undefined {
+  const later = logs.find(({ last }) => last.atMs > atMs)?.last;
+  if (later === undefined) return undefined;
+  const earlier = [...logs.map(({ last }) => last), ...snapshots].filter(
+    (each) => each.slot > later.slot && each.atMs <= atMs,
+  );
+  if (earlier.length === 0) return undefined;
+  const revision = earlier.reduce((last, each) => Math.max(last, each.revision), 0);
+  return `a clock was wrong: revision ${later.revision} is dated after this time, and revision ${revision} before it; check the result, or choose with --revision`;
+}

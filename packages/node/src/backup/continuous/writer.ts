@@ -15,6 +15,7 @@ import type { BackupConfig } from "../../config/node-config.ts";
 import type { BackupsOptions } from "../backups.ts";
 import { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
+import { CautiousClock } from "./cautious-clock.ts";
 import { logFolder, logName, snapshotFolder, type LogEntry } from "./names.ts";
 import { keysOf, openTarget } from "./open.ts";
 import { otherClusterRemedy, requireOwnLog } from "./own-log.ts";
@@ -87,6 +88,7 @@ export class BackupWriter {
   readonly #config: BackupConfig;
   readonly #source: BackupSource;
   readonly #failures = new Map<Task, string>();
+  readonly #clock = new CautiousClock();
   #position: Position | undefined;
   /** Undefined while another node writes. */
   #writesSinceMs: number | undefined;
@@ -259,7 +261,8 @@ export class BackupWriter {
   #isSnapshotDue(position: Position): boolean {
     const { snapshot, newest, bytesSinceSnapshot } = position;
     if (snapshot === undefined || !isRestorable(position)) return true;
-    const isOld = Date.now() - snapshot.atMs >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
+    // A snapshot may have the time of a clock that was far ahead.
+    const isOld = Math.abs(Date.now() - snapshot.atMs) >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
     const isLong = bytesSinceSnapshot >= Math.max(minLogBytes, logFactor * this.#snapshotBytes);
     return (isOld || isLong) && (newest?.last.slot ?? 0) > snapshot.slot;
   }
@@ -300,7 +303,7 @@ export class BackupWriter {
   /** Also notices if somebody has emptied the target. */
   async #tidy(position: Position): Promise<void> {
     position.snapshot = await position.archive.newestSnapshot();
-    await removeOldFiles(position.archive, Date.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
+    await removeOldFiles(position.archive, this.#clock.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
   }
 
   #tell(what: string, event: NoticeEvent): void {
