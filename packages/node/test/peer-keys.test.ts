@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { keysFromSecret } from "../src/certificates/secret.ts";
 import { loadPeerConfig } from "../src/config/load-peer-config.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
@@ -52,4 +52,18 @@ test("a list of peers may have spaces, capitals and a comma at its end, but no p
     { host: "b.example", port: 4402 },
   ]);
   await expect(load({ data: "data", peers: "a,b,A:4400" })).rejects.toThrow("a:4400 is listed twice");
+});
+
+test("a peer makes a new certificate when its clock is set back", async () => {
+  const data = mkdtempSync(join(tmpdir(), "synod-keys-"));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const config = await load({ data });
+  vi.setSystemTime(Date.now() + 3 * 86_400_000);
+  onTestFinished(() => void vi.useRealTimers());
+  const peer = new PeerKeys(config);
+  const validFrom = (): number => Date.parse(new X509Certificate(peer.keys?.certificate ?? "").validFrom);
+  vi.useRealTimers();
+  expect(validFrom()).toBeGreaterThan(Date.now());
+  expect(peer.refresh()).toBe(true);
+  expect(validFrom()).toBeLessThan(Date.now());
 });

@@ -13,6 +13,7 @@ import { readTextFile } from "../config/text-file.ts";
 
 /** Certificates are valid for two years. */
 const renewalMs = 30 * 24 * 3_600_000;
+const clockStepMs = 3_600_000;
 
 export class PeerKeys {
   readonly files: CertificateFiles | "plain";
@@ -62,7 +63,9 @@ export class PeerKeys {
     const { tls, data, peers, advertise, aliases = [] } = this.#config;
     if (tls === "plain" || "key" in tls) return;
     const secret = "secret" in tls ? tls.secret : readTextFile(tls.secretFile);
-    if (secret === this.#made?.secret && Date.now() < this.#made.at + renewalMs) return;
+    const ageMs = Date.now() - (this.#made?.at ?? 0);
+    // A certificate from a clock that was ahead is not valid yet.
+    if (secret === this.#made?.secret && ageMs > -clockStepMs && ageMs < renewalMs) return;
     // Clients of etcd check the name or address under which they call.
     const addresses = Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []);
     const hosts = [hostname(), ...[...peers, ...(advertise ? [advertise] : [])].map(({ host }) => host), ...addresses];
