@@ -3,6 +3,11 @@ import { encodeRule, nextTime, type Rule } from "../src/jobs/rules.ts";
 
 const berlin = { cron: "30 2 * * *", timeZone: "Europe/Berlin" };
 
+const [twice, hourly] = [
+  { ...berlin, cron: "0 2,14 * * *" },
+  { ...berlin, cron: "0 * * * *" },
+];
+
 // In 2030, clocks in Berlin change at 01:00 UTC on 31 March and on 27 October.
 test.each<[string, Rule, string, string]>([
   ["UTC is the default", { cron: "0 3 * * *" }, "2030-01-01T02:59:59.999Z", "2030-01-01T03:00:00Z"],
@@ -12,6 +17,9 @@ test.each<[string, Rule, string, string]>([
   ["a repeated time counts the first time", berlin, "2030-10-26T00:30:00Z", "2030-10-27T00:30:00Z"],
   ["a repeated time counts only once", berlin, "2030-10-27T00:30:00.100Z", "2030-10-28T01:30:00Z"],
   ["also if its run started an hour late", berlin, "2030-10-27T01:15:00Z", "2030-10-28T01:30:00Z"],
+  ["a listed time that does not exist moves", twice, "2030-03-30T13:00:00Z", "2030-03-31T01:00:00Z"],
+  ["a listed time that repeats counts once", twice, "2030-10-27T00:00:00Z", "2030-10-27T13:00:00Z"],
+  ["an hourly rule runs in both repeated hours", hourly, "2030-10-27T00:00:00Z", "2030-10-27T01:00:00Z"],
 ])("%s", (_name, rule, after, next) => {
   expect(new Date(nextTime(encodeRule(rule), Date.parse(after)))).toEqual(new Date(next));
 });

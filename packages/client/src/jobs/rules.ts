@@ -38,7 +38,9 @@ export function nextTime(rule: string, after: number): number {
   if (cron.includes(":")) throw new RangeError(expected);
   let next: Date | null;
   try {
-    next = new Cron(cron, { timezone: timeZone, mode: "5-or-6-parts" }).nextRun(new Date(after));
+    next = new Cron(cron, { timezone: timeZone, mode: "5-or-6-parts", fixedTimeRule: "no-wildcard" }).nextRun(
+      new Date(after),
+    );
   } catch (cause) {
     throw new RangeError(`${expected} (${cause instanceof Error ? cause.message : String(cause)})`, { cause });
   }
