@@ -122,6 +122,11 @@ test("a node with an unknown protocol is refused", async () => {
   await expect.poll(() => node.connected.size).toBe(0);
 });
 
+test("the name of a file in place of the authority is refused, and no node is blamed", async () => {
+  const connecting = connect({ endpoints: ["127.0.0.1:1"], tls: { authority: "authority.pem" } });
+  await expect(connecting).rejects.toThrow("the authority contains no certificate");
+});
+
 test("invalid keys are refused, and the message says what was expected", async () => {
   const tls = { authority: "", certificate: "none", key: "none" };
   const failure = await connect({ endpoints: ["127.0.0.1:1"], tls }).catch((error: unknown) => error);

@@ -5,6 +5,7 @@
 import { runPromise, type Joiners, type Supervisor } from "@synod/actors";
 import { admit, ChangeRefused, type AdministratorClient, type CallOptions, type ChangeMade } from "@synod/client";
 import type { Change } from "@synod/protocol";
+import { inspect } from "node:util";
 import type { Roster } from "./roster.ts";
 
 export interface MembersOptions {
@@ -49,7 +50,9 @@ export class Members {
       throw new ChangeRefused({ reason: `the protocol ${protocol} cannot transfer leadership` });
     }
     if (!roster.nodes.includes(node)) {
-      throw new ChangeRefused({ reason: `there is no node ${node}: expected one of ${roster.nodes.join(", ")}` });
+      throw new ChangeRefused({
+        reason: `there is no node ${inspect(node)}: expected one of ${roster.nodes.join(", ")}`,
+      });
     }
     using administrator = newAdministrator();
     await administrator.transfer(node, options);
@@ -84,9 +87,13 @@ export class Members {
       throw new ChangeRefused({ reason: `the protocol ${protocol} cannot change its members` });
     }
     if (remove !== 0 && !roster.nodes.includes(remove) && !roster.hasLeft(remove)) {
-      throw new ChangeRefused({ reason: `there is no node ${remove}: expected one of ${roster.nodes.join(", ")}` });
+      throw new ChangeRefused({
+        reason: `there is no node ${inspect(remove)}: expected one of ${roster.nodes.join(", ")}`,
+      });
     }
-    if (add !== 0 && !roster.nodes.includes(add) && (!Number.isInteger(add) || add < roster.nextNode)) {
+    if (!Number.isInteger(add))
+      throw new ChangeRefused({ reason: `expected the number of a node, got ${inspect(add)}` });
+    if (add !== 0 && !roster.nodes.includes(add) && add < roster.nextNode) {
       const reason = `the number ${add} was used before, and numbers are never reused: expected ${roster.nextNode} or more`;
       throw new ChangeRefused({ reason });
     }

@@ -154,7 +154,9 @@ test("a history without a limit keeps its changes, and a limit that is no number
   await client.put("kept", "1", patient);
   const { revision } = await client.range({ key: "kept" }, patient);
   await client.retain({ changes: Infinity, sizeBytes: Infinity, seconds: Infinity }, patient);
-  await expect(client.retain({ changes: NaN, sizeBytes: 1e6 })).rejects.toThrow("changes: expected a number from 0");
+  for (const changes of [NaN, null, "", new Date()] as number[]) {
+    await expect(client.retain({ changes, sizeBytes: 1e6 })).rejects.toThrow("changes: expected a number from 0");
+  }
   await expect(client.retain({ changes: 1000 } as never)).rejects.toThrow("sizeBytes: expected a number from 0");
   await expect(client.compact(-1)).rejects.toThrow("revision: expected a number from 0");
   for (const value of ["2", "3"]) await client.put("kept", value, patient);
@@ -167,8 +169,8 @@ test("a lease lasts at least as long as asked, and an impossible time grants non
   const lasting = await client.grantLease({ ttlSeconds: 100.1 }, patient);
   const longest = await client.grantLease({ ttlSeconds: 9e12 }, patient);
   expect([lasting.ttlSeconds, longest.ttlSeconds]).toEqual([101, 9e12]);
-  for (const ttlSeconds of [-1, 0, NaN, Infinity, Number.MAX_SAFE_INTEGER]) {
-    await expect(client.grantLease({ id: 4711n, ttlSeconds })).rejects.toThrow("ttlSeconds: expected a number above 0");
+  for (const ttlSeconds of [-1, 0, NaN, Infinity, Number.MAX_SAFE_INTEGER, new Date() as never]) {
+    await expect(client.grantLease({ id: 4711n, ttlSeconds })).rejects.toThrow("ttlSeconds: expected a number");
   }
   expect(await client.leases(patient)).not.toContain(4711n);
 });
@@ -176,4 +178,20 @@ test("a lease lasts at least as long as asked, and an impossible time grants non
 test.each(["", "x", 1.5, undefined])("a comparison of a version with %j is refused", async (operand) => {
   const compare = [{ key: "missing", target: "version", is: "equal", operand: operand as string }] as const;
   await expect(cluster.client().transact({ compare })).rejects.toThrow("operand: expected a whole number");
+});
+
+test("a call with an argument of the wrong type changes nothing", async () => {
+  const client = cluster.client();
+  await client.put("stays", "1", patient);
+  const before = await client.revision(patient);
+  await expect(client.deletePrefix(undefined as never)).rejects.toThrow("prefix: expected a string or bytes");
+  for (const signal of [null, new AbortController()] as never[]) {
+    await expect(client.put("stays", "2", { signal })).rejects.toThrow("signal: expected an AbortSignal");
+  }
+  await expect(client.put("stays", "2", { deadlineMs: new Date() as never })).rejects.toThrow("deadlineMs: expected");
+  await expect(client.get("stays", { staleMs: new Date() as never })).rejects.toThrow("staleMs: expected");
+  await expect(client.lock("stays/lock", { ttlMs: "5000" as never })).rejects.toThrow('got "5000"');
+  await expect(client.revokeLease(5 as never)).rejects.toThrow("lease: expected a bigint");
+  expect(() => client.changes({ prefix: "", only: "PUT" as never })).toThrow("only: expected put or delete");
+  expect(await client.revision(patient)).toBe(before);
 });

@@ -3,6 +3,7 @@
  */
 import { limits } from "@synod/protocol";
 import { Cancelled, Overloaded } from "../errors.ts";
+import { amountOf, showValue } from "./numbers.ts";
 
 export interface CallOptions {
   /** How long to try, in milliseconds; 5000 by default, and 30,000 for a change of members. */
@@ -36,14 +37,16 @@ export function lasting(signal: AbortSignal | undefined): CallOptions {
 /**
  * Admits a call if not too many are waiting, and returns how long to try it, in milliseconds.
  *
- * @throws Cancelled, RangeError, Overloaded
+ * @throws Cancelled, TypeError, RangeError, Overloaded
  */
 export function admit(options: CallOptions | undefined, waiting = 0): number {
   const signal = options?.signal;
   if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason, mayTakeEffect: false });
-  const deadlineMs = options?.deadlineMs ?? defaultDeadlineMs;
-  // With NaN, the call would never end.
-  if (!(deadlineMs >= 0)) throw new RangeError(`deadlineMs: expected a number from 0, got ${deadlineMs}`);
+  // Otherwise the call would fail only after its command was written.
+  if (signal !== undefined && typeof signal?.addEventListener !== "function")
+    throw new TypeError(`signal: expected an AbortSignal, got ${showValue(signal)}`);
+  const given = options?.deadlineMs ?? defaultDeadlineMs;
+  const deadlineMs = typeof given === "number" && given >= 0 ? given : amountOf("deadlineMs", given);
   if (waiting >= limits.clientCommands && waiting >= (lastingKey in Object(options) ? 2 : 1) * limits.clientCommands) {
     const message = `overloaded: ${waiting} calls of this client are waiting already`;
     throw new Overloaded({ message, mayTakeEffect: false });

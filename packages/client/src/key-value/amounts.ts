@@ -1,6 +1,7 @@
 /** Checks the numbers of commands. Without a check, `Infinity` and `NaN` would be written as 0, and -1 as a large number. */
 import type { Retention } from "@synod/machines";
 import { requireKnown, type Known } from "../base/known-options.ts";
+import { amountOf } from "../base/numbers.ts";
 
 const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, seconds: true };
 
@@ -8,29 +9,30 @@ const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, sec
 const maxSeconds = 9_000_000_000_000;
 
 /** @throws RangeError */
-export function requireAmount(name: string, value: number, max: number): void {
-  if (value >= 0 && value <= max) return;
-  throw new RangeError(`${name}: expected a number from 0 to ${max}, got ${value}`);
+export function revisionOf(given: number): number {
+  const revision = amountOf("revision", given);
+  if (revision <= Number.MAX_SAFE_INTEGER) return Math.floor(revision);
+  throw new RangeError(`revision: expected a revision of the store, got ${revision}`);
 }
 
 /** @throws RangeError */
-export function leaseSecondsOf(ttlSeconds: number): number {
-  if (ttlSeconds > 0 && ttlSeconds <= maxSeconds) return Math.ceil(ttlSeconds);
-  throw new RangeError(`ttlSeconds: expected a number above 0 and up to ${maxSeconds}, got ${ttlSeconds}`);
+export function leaseSecondsOf(given: number): number {
+  const seconds = amountOf("ttlSeconds", given);
+  if (seconds > 0 && seconds <= maxSeconds) return Math.ceil(seconds);
+  throw new RangeError(`ttlSeconds: expected a number above 0 and up to ${maxSeconds}, got ${seconds}`);
 }
 
 /** @throws TypeError, RangeError */
 export function retentionOf(retention: Retention): Retention {
   requireKnown("retain", retention, retentionOptions);
-  const { changes, sizeBytes, seconds = 0 } = retention;
+  const seconds = limitOf("seconds", retention.seconds ?? 0);
   return {
-    changes: limitOf("changes", changes),
-    sizeBytes: limitOf("sizeBytes", sizeBytes),
-    seconds: seconds > maxSeconds ? 0 : limitOf("seconds", seconds),
+    changes: limitOf("changes", retention.changes),
+    sizeBytes: limitOf("sizeBytes", retention.sizeBytes),
+    seconds: seconds > maxSeconds ? 0 : seconds,
   };
 }
 
-function limitOf(name: string, value: number): number {
-  requireAmount(name, value, Infinity);
-  return Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER);
+function limitOf(name: string, given: number): number {
+  return Math.min(Math.ceil(amountOf(name, given)), Number.MAX_SAFE_INTEGER);
 }

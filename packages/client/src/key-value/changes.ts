@@ -95,7 +95,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   #nudge: (() => void) | undefined;
 
   constructor(options: ChangesOptions, parts: ChangesParts) {
-    const { from = 0 } = options;
+    const { from = 0, only } = options;
+    if (only && !["put", "delete"].includes(only)) throw new RangeError(`only: expected put or delete, got ${only}`);
     if (!(Number.isSafeInteger(from) && from >= 0)) throw new RangeError(`from: expected a revision, got ${from}`);
     this.#options = options;
     this.#parts = parts;

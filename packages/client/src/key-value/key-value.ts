@@ -131,6 +131,9 @@ export class KeyValueClient extends CoordinationClient {
    */
   async deletePrefix(prefix: string | Uint8Array, options?: WriteOptions): Promise<number> {
     requireKnown("deletePrefix", options, storeOptions);
+    // Listing without a prefix would give all keys.
+    if (prefix === undefined)
+      throw new TypeError('prefix: expected a string or bytes, got undefined; "" means all keys');
     const ownPrefix = copyOf(prefix);
     let count = 0;
     let after: Uint8Array | undefined;

@@ -4,6 +4,7 @@
  */
 import { limits } from "@synod/protocol";
 import { crc32c } from "@synod/wire";
+import { showValue } from "../base/numbers.ts";
 import { UnreadableReply } from "../errors.ts";
 import { encodeKey } from "../base/texts.ts";
 
@@ -32,8 +33,8 @@ const patience = 1.1;
 
 /** @throws RangeError */
 export function requireTtl(ttlMs: number | undefined): void {
-  if (ttlMs === undefined || (ttlMs >= leastTtlMs && ttlMs <= mostTtlMs)) return;
-  throw new RangeError(`ttlMs: expected milliseconds from ${leastTtlMs} to ${mostTtlMs}, got ${ttlMs}`);
+  if (ttlMs === undefined || (typeof ttlMs === "number" && ttlMs >= leastTtlMs && ttlMs <= mostTtlMs)) return;
+  throw new RangeError(`ttlMs: expected milliseconds from ${leastTtlMs} to ${mostTtlMs}, got ${showValue(ttlMs)}`);
 }
 
 /** @throws UnreadableReply when the key contains something other than a lock */

@@ -6,6 +6,7 @@ import { keyData, largeValueData, type Comparison, type DeleteOperation, type Ke
 import type { Operation, PutOperation, RangeRequest, Transaction } from "@synod/machines";
 import { behindAll } from "@synod/store/internal";
 import { requireKnown, type Known } from "../base/known-options.ts";
+import { showValue } from "../base/numbers.ts";
 import { copyOf, sound } from "../base/texts.ts";
 
 type Data = string | Uint8Array;
@@ -107,8 +108,8 @@ function comparisonOf(request: ComparisonRequest): Comparison {
 function numberOf(operand: ComparisonRequest["operand"]): Comparison["operand"] {
   if (typeof operand === "string") {
     if (/^\s*(\d+|0x[\da-f]+)\s*$/i.test(operand)) return BigInt(operand);
-  } else if (typeof operand === "object" || typeof operand === "bigint" || Number.isInteger(operand)) return operand;
-  throw new TypeError(`operand: expected a whole number, got ${JSON.stringify(operand)}`);
+  } else if (operand instanceof Uint8Array || typeof operand === "bigint" || Number.isInteger(operand)) return operand;
+  throw new TypeError(`operand: expected a whole number, got ${showValue(operand)}`);
 }
 
 function operationOf(request: OperationRequest): Operation {

@@ -34,7 +34,7 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
-import { leaseSecondsOf, requireAmount, retentionOf } from "./amounts.ts";
+import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
 import { Attempt } from "./attempt.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
@@ -228,8 +228,8 @@ export class StoreClient {
    */
   async compact(revision: number, options?: WriteOptions): Promise<number> {
     requireKnown("compact", options, storeOptions);
-    requireAmount("revision", revision, Number.MAX_SAFE_INTEGER);
-    return this.#command((command) => encodeCompact(command, revision), readStoreRevision, options);
+    const through = revisionOf(revision);
+    return this.#command((command) => encodeCompact(command, through), readStoreRevision, options);
   }
 
   /**

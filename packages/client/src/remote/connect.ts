@@ -66,10 +66,6 @@ export async function connectWith(
   if (tls === undefined) throw new Unreachable({ message: 'tls: expected keys, or "plain" for a cluster without TLS' });
   if (!Array.isArray(endpoints) || endpoints.length === 0)
     throw new Unreachable({ message: "endpoints: expected at least one HOST:PORT, in an array" });
-  if (tls !== "plain" && typeof tls.authority === "string" && !/CERTIFICATE-----\s/.test(tls.authority))
-    throw new Unreachable({
-      message: "tls.authority: expected the text of a certificate in PEM; read its file as UTF-8",
-    });
   const settings = {
     endpoints,
     tls: tls === "plain" ? undefined : tls,

@@ -274,7 +274,10 @@ export class ClientNetwork {
 
   /** Returns false when other clients already use these numbers. */
   async #reach(deadlineMs: number): Promise<boolean> {
-    withKeys(() => this.#dialFirst());
+    withKeys(() => {
+      requireAuthority(this.#settings.tls);
+      this.#dialFirst();
+    });
     if (!(await this.#until(() => this.#known !== undefined || this.#taken, deadlineMs))) {
       throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures) });
     }
@@ -400,6 +403,12 @@ export class ClientNetwork {
       if (Number(node) !== present && !this.#isConnected(Number(node))) this.#dialNode(Number(node));
     }
   }
+}
+
+/** OpenSSL would accept any text, and the client would then blame the certificates of the nodes. */
+function requireAuthority(tls: TlsKeys | undefined): void {
+  if (typeof tls?.authority === "string" && !/CERTIFICATE-----\s/.test(tls.authority))
+    throw new Error("the authority contains no certificate; pass the contents of its file, read as UTF-8");
 }
 
 /** Invalid keys are noticed when they are first parsed. @throws Unreachable */

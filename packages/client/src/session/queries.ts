@@ -7,6 +7,7 @@ import { anyAgeMs } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { QueryOptions } from "../base/admission.ts";
 import { isForwarded } from "../base/forwarded.ts";
+import { amountOf } from "../base/numbers.ts";
 import { Intake, type Batch, type ErrorOf, type IntakeRules, type Waiting } from "./intake.ts";
 
 /**
@@ -65,8 +66,7 @@ export class Queries {
     options: Asking | undefined,
   ): void {
     this.isEmpty = false;
-    const staleMs = options?.staleMs ?? 0;
-    if (!(staleMs >= 0)) throw new RangeError(`staleMs: expected a number from 0, got ${staleMs}`);
+    const staleMs = options?.staleMs === undefined ? 0 : amountOf("staleMs", options.staleMs ?? 0);
     const isPatient = options?.isPatient === true;
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
     const intake = staleMs < 1 ? this.#linearizable : this.#stale;

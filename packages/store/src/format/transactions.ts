@@ -209,6 +209,8 @@ export function readKeyRange(reader: ByteReader): KeyRange {
 /** A number of 64 bits that is not negative. @throws RangeError */
 export function writeNumber(writer: ByteWriter, value: bigint, field: string): void {
   if (value === 0n) return writer.integer(0);
+  if (typeof value !== "bigint")
+    throw new TypeError(`${field}: expected a bigint, got a value of type ${typeof value}`);
   if (BigInt.asUintN(64, value) !== value)
     throw new RangeError(`${field}: expected an integer of 64 bits from 0, got ${value}`);
   const at = writer.reserve(8);
