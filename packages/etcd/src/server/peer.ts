@@ -1,5 +1,5 @@
 /** The client at the other end of a connection, according to its certificate. */
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
@@ -21,7 +21,9 @@ export function peerOf(socket: Socket): Peer {
 
 function readPeer(socket: Partial<TLSSocket>): Peer {
   if (socket.authorized !== true) return { certificate: undefined, commonName: undefined };
-  const certificate = socket.getPeerX509Certificate?.();
+  // With `getPeerX509Certificate`, Node would never free the certificates of the issuers.
+  const raw = socket.getPeerCertificate?.()?.raw;
+  const certificate = raw && new X509Certificate(raw);
   const [, commonName] = /^CN=(.*)$/m.exec(certificate?.subject ?? "") ?? [];
   return { certificate, commonName };
 }

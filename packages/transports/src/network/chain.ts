@@ -14,15 +14,18 @@ export function chainOf(socket: Duplex): readonly X509Certificate[] {
 }
 
 /**
- * A server must call this for its event `keylog`, the only one that has the socket during the handshake. Node removes the issuers from
- * the socket before it hands over the connection.
+ * A server must call this for its event `keylog`, the only one that has the socket during the handshake. Node 24 removes the issuers
+ * from the socket before it hands over the connection (nodejs/node#65579). Afterwards, `getPeerX509Certificate` must not be used.
  */
 export function keepChain(socket: TLSSocket): void {
   socket.off("secure", readOwnChain).prependListener("secure", readOwnChain);
 }
 
 function readOwnChain(this: TLSSocket): void {
-  readChain(this);
+  const [certificate] = readChain(this);
+  // Node also never frees the issuers that it removes, which are 5 KB for each connection. It calls this method only to
+  // learn whether there is a certificate.
+  Object.assign(Reflect.get(this, "_handle") ?? {}, { getPeerX509Certificate: () => certificate });
 }
 
 function readChain(socket: TLSSocket): readonly X509Certificate[] {
