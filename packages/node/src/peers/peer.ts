@@ -126,6 +126,7 @@ export class Peer implements AsyncDisposable {
 
   close(): Promise<void> {
     this.#stopping.abort();
+    this.#woken.abort();
     return this.#ended;
   }
 
@@ -149,7 +150,7 @@ export class Peer implements AsyncDisposable {
         const pauseMs =
           waitedMs === undefined ? (this.#missesMember ? maxPauseMs : restMs) : Math.min(maxPauseMs, waitedMs / 10);
         await pause(minPauseMs, signal);
-        await pause(pauseMs, AbortSignal.any([signal, this.#woken.signal]));
+        await pause(pauseMs, this.#woken.signal);
       }
       this.#over.abort(new ConfigurationError({ message: "the peer was closed before it became a member" }));
     } catch (failure) {

@@ -41,7 +41,9 @@ export class Dialler {
   /** The endpoint that last answered at this address. */
   answered: Endpoint | undefined;
   readonly #options: DiallerOptions;
-  readonly #closing = new AbortController();
+  #closed = false;
+  /** Ends the present attempt to connect. */
+  #attempt: AbortController | undefined;
   #socket: AnySocket | undefined;
   #pause: NodeJS.Timeout | undefined;
   #pauseMs = firstPauseMs;
@@ -58,19 +60,16 @@ export class Dialler {
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#closed = true;
+    this.#attempt?.abort();
     clearTimeout(this.#pause);
     this.#socket?.destroy();
   }
 
-  get #closed(): boolean {
-    return this.#closing.signal.aborted;
-  }
-
   async #dial(secureContext: SecureContext | undefined): Promise<void> {
     const { place, openPort, refused } = this.#options;
-    const patience = new AbortController();
-    const timer = setTimeout(() => patience.abort(new Error("no answer")), answerMs);
+    const attempt = (this.#attempt = new AbortController());
+    const timer = setTimeout(() => attempt.abort(new Error("no answer")), answerMs);
     let failure: Error | undefined;
     const over = (): void => {
       if (this.#closed) return;
@@ -79,7 +78,7 @@ export class Dialler {
     };
     try {
       const port = openPort();
-      const signal = AbortSignal.any([patience.signal, this.#closing.signal]);
+      const { signal } = attempt;
       const socket = port === undefined ? await dialSocket(place, secureContext, signal) : new PortSocket(await port);
       if (this.#closed) return void socket.destroy();
       this.#socket = socket;
