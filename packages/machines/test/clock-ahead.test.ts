@@ -46,4 +46,10 @@ test("a timer still runs after its delay, and the node says why it is slow", () 
   runDue();
   expect(rung).toEqual([3000]);
   expect(notices).toEqual([expect.stringContaining("86399 seconds ahead of this node's clock")]);
+
+  // The steps go on when the clock has almost caught up.
+  waitedMs = 86_370_000;
+  apply((command) => encodeMachineCommand(command, { machine: "alarm", name: "set", input: 2000 }));
+  runDue();
+  expect(rung).toEqual([3000, 86_372_000]);
 });

@@ -314,10 +314,11 @@ describe("the environment and flags", () => {
   });
 });
 
-test("~/ is the home folder, unless a folder has the name ~", async () => {
+test("~/ is the home folder, unless the path exists with a folder of that name", async () => {
   const file = fileWith({ data: "data: ~/synod" });
-  expect(await load(file)).toMatchObject({ data: join(homedir(), "synod") });
   mkdirSync(join(dirname(file), "~"));
+  expect(await load(file)).toMatchObject({ data: join(homedir(), "synod") });
+  mkdirSync(join(dirname(file), "~", "synod"));
   expect(await load(file)).toMatchObject({ data: join(dirname(file), "~", "synod") });
 });
 

@@ -7,7 +7,8 @@ export function amountOf(name: string, value: unknown): number {
   throw new RangeError(`${name}: expected a number from 0, got ${showValue(value)}`);
 }
 
-/** Shows a value so that a string does not look like a number. */
+/** Shows a value so that a string or a bigint does not look like a number. */
 export function showValue(value: unknown): string {
+  if (typeof value === "bigint") return `${value}n`;
   return typeof value === "string" ? JSON.stringify(value) : String(value);
 }

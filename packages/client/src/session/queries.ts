@@ -66,7 +66,7 @@ export class Queries {
     options: Asking | undefined,
   ): void {
     this.isEmpty = false;
-    const staleMs = options?.staleMs === undefined ? 0 : amountOf("staleMs", options.staleMs ?? 0);
+    const staleMs = options?.staleMs || Number.isNaN(options?.staleMs) ? amountOf("staleMs", options?.staleMs) : 0;
     const isPatient = options?.isPatient === true;
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
     const intake = staleMs < 1 ? this.#linearizable : this.#stale;

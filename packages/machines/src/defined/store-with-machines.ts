@@ -199,7 +199,7 @@ export class StoreWithMachines implements StateMachine {
     const { now } = this.#time;
     const aheadMs = now - this.#host.wallClock();
     const wasAhead = this.#isAhead;
-    this.#isAhead = aheadMs > maxAheadMs;
+    this.#isAhead = aheadMs > (wasAhead ? stepMs : maxAheadMs);
     if (!this.#isAhead) return undefined;
     if (!wasAhead) {
       this.#host.failed(

@@ -70,13 +70,13 @@ export class Settings {
   }
 
   /**
-   * The absolute path of a file that a setting names. `~/` is the home folder, as in a shell, unless a folder has the name
-   * `~`: it may hold the data of a node.
+   * The absolute path of a file that a setting names. `~/` is the home folder, as in a shell, unless the path exists
+   * with a folder of the name `~`: it may hold the data of a node.
    */
   fileOf(path: Path, file: string): string {
-    const { folder } = this.originOf(path);
-    const isInHome = file.startsWith("~/") && statSync(resolve(folder, "~"), { throwIfNoEntry: false }) === undefined;
-    return isInHome ? resolve(homedir(), `.${file.slice(1)}`) : resolve(folder, file);
+    const literal = resolve(this.originOf(path).folder, file);
+    const isInHome = file.startsWith("~/") && statSync(literal, { throwIfNoEntry: false }) === undefined;
+    return isInHome ? resolve(homedir(), `.${file.slice(1)}`) : literal;
   }
 }
 
