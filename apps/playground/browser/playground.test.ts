@@ -188,3 +188,34 @@ test("the page is small, and fits a small screen", async () => {
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
   }
 });
+
+test("a held message can be delivered later", async () => {
+  await open("multi/steady-state/at-7");
+  for (const fate of ["Hold back", "Deliver now"]) {
+    await press(/^Accept from proposer 1 to acceptor 2/);
+    await press(fate);
+  }
+  await now.isLinked(/-hold-\d+.*-deliver-\d+/);
+});
+
+test("after a bad link, the address follows the first move", async () => {
+  await open("basic/no-failure/3-cra");
+  await press(/^acceptor 2/);
+  await press("Crash");
+  await now.isLinked(/-crash-acceptor-2/);
+});
+
+test("a late move also applies to the shorter of two plays", async () => {
+  await open("two-phase/no-failure/and/multi/leader-change");
+  await now.page.keyboard.press("End");
+  await press(/^(participant 1|Pa1)/);
+  await press("Crash");
+  await now.page.getByRole("button", { name: /^(participant 1|Pa1), down/ }).waitFor();
+});
+
+test("the keys step through the play after a click on the slider", async () => {
+  await open("basic/no-failure/at-1");
+  await now.page.getByRole("slider", { name: "Time" }).focus();
+  await now.page.keyboard.press("ArrowRight");
+  expect(await told()).toContain("Acceptors 1, 2 and 3 promise ballot 1");
+});

@@ -2,7 +2,7 @@
  * The actions of the user: opening a play, selecting a role or message, and changing the run. Each change can be
  * undone.
  */
-import type { Blow, Fate, Linked, Move, Play } from "@synod/stage";
+import { mostUnits, type Blow, type Fate, type Linked, type Move, type Play } from "@synod/stage";
 import { batch, signal } from "@preact/signals";
 import { glideTo, stopAt, usualPace } from "./clock.ts";
 import { atRest, boards, newBoard, other, place, play, unit, type Board } from "./state.ts";
@@ -60,10 +60,14 @@ export function act(on: Board, deed: Deed): void {
     place.value = undefined;
     for (const each of isShared ? boards.value : [on]) {
       const { protocol, scenario, moves, more } = each.play.value;
-      const at = each.shown.value.prologue + unit.value + 1;
+      const { prologue, moments } = each.shown.value;
+      const at = prologue + unit.value + 1;
+      // Of two compared plays, the shorter one may be over by now.
+      const overUnits = unit.value - moments.length;
+      const needed = overUnits > 0 ? Math.min(more + overUnits + aftermathUnits, mostUnits) : aftermathUnits;
       const move: Move = { at, ...done };
       each.play.value = {
-        ...{ protocol, scenario, more: Math.max(more, aftermathUnits) },
+        ...{ protocol, scenario, more: Math.max(more, needed) },
         moves: [...moves.filter((earlier) => earlier.at <= at), move],
       };
     }

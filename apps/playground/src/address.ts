@@ -113,9 +113,12 @@ export function followAddress(): void {
     isReading = false;
   });
   effect(() => {
-    if (isClusterOpen.value || isRunning.value || trouble.value !== undefined) return;
+    if (isClusterOpen.value || isRunning.value) return;
     const hash = `#${linkOfNow()}`;
     const turn = takeTurn();
+    // A bad link stays in the address, so that it can be corrected, until the user makes a move.
+    if (turn === "move") trouble.value = undefined;
+    if (trouble.value !== undefined) return;
     if (hash === written) return;
     written = hash;
     if (turn === undefined || isReading) return writeStep(hash);

@@ -1,6 +1,7 @@
 import { chapters, readLink, scenarios, type Linked, type Play } from "@synod/stage";
 import { computed, effect, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
 import { isRunning, linkOfNow, trouble } from "./address.ts";
 import { opened, openChapter } from "./chapter.ts";
 import { stepBack, stepOn, stopAt, togglePlaying } from "./clock.ts";
@@ -202,15 +203,18 @@ const comparisons = [
 /** A list of scenarios. The first entry means none. */
 function ScenarioChoice({ label, value, none, choose, children }: ChoiceProps) {
   const protocols = [...new Set(scenarios.map((each) => each.protocol))];
+  const isTyping = useRef(false);
   return (
     <select
       aria-label={label}
+      onKeyDown={() => (isTyping.current = true)}
+      onPointerDown={() => (isTyping.current = false)}
       value={value === undefined ? "" : `${value.protocol}/${value.scenario}`}
       onChange={(event) => {
         const link = event.currentTarget.value;
         trouble.value = undefined;
-        // After the choice, the arrow keys should step through the play, not through the list.
-        event.currentTarget.blur();
+        // After a click, the arrow keys should step through the play, not through the list.
+        if (!isTyping.current) event.currentTarget.blur();
         choose(link === "" ? undefined : readLink(link));
       }}
     >
@@ -252,7 +256,8 @@ const keys: Readonly<Record<string, () => void>> = {
 /** Keys that control time. They work wherever the focus is, unless the focused element uses them itself. */
 export function listenToKeys(): void {
   addEventListener("keydown", (event) => {
-    const wants = event.target instanceof Element ? event.target.closest("select, input, button") : null;
+    const wants =
+      event.target instanceof Element ? event.target.closest("select, input:not([type=range]), button") : null;
     const isOwn = wants !== null && (wants.tagName !== "BUTTON" || event.key === " ");
     const act = keys[event.key];
     if (isClusterOpen.value || isOwn || act === undefined || event.ctrlKey || event.metaKey || event.altKey) return;

@@ -65,7 +65,9 @@ function OfMessage({ board, index }: { readonly board: Board; readonly index: nu
   if (message === undefined) return null;
   const mayChange = board.recorded.value === undefined;
   // A lost message cannot be changed any more, only sent again.
-  const offered = message.lost === undefined ? fates : fates.filter(([fate]) => fate === "duplicate");
+  const offered = fates.filter(([fate]) =>
+    message.lost === "held" ? fate !== "hold" : message.lost === undefined || fate === "duplicate",
+  );
   return (
     <Card title={message.kind} about={`from ${message.from} to ${message.to}`} fields={fieldsOf(message)}>
       {(mayChange ? offered : []).map(([fate, words]) => (
@@ -127,8 +129,16 @@ interface CardProps {
 
 function Card({ title, about, fields, children }: CardProps) {
   const card = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => card.current?.querySelector("button")?.focus({ preventScroll: true }), [title, about]);
-  const close = (): void => void (picked.value = undefined);
+  const opener = useRef<Element | null>(null);
+  useLayoutEffect(() => {
+    if (card.current?.contains(document.activeElement) !== true) opener.current = document.activeElement;
+    card.current?.querySelector("button")?.focus({ preventScroll: true });
+  }, [title, about]);
+  const close = (): void => {
+    const { current: back } = opener;
+    if (back instanceof HTMLElement || back instanceof SVGElement) back.focus({ preventScroll: true });
+    picked.value = undefined;
+  };
   return (
     <div class="menu" role="dialog" aria-label={title} ref={card} onKeyDown={({ key }) => key === "Escape" && close()}>
       <div class="about">

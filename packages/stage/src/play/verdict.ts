@@ -69,7 +69,11 @@ const refusals = /^(NoQuorum|NotPrimary)$/;
 /** Where no client has sent a command, it may be about the members. */
 function ofMembers({ messages }: Film, unit: number): Verdict {
   const change = messages.findLast(({ kind, at }) => kind === "Reconfigure" && at <= unit);
-  if (change === undefined) return { tone: "open", text: "No client has sent a command yet." };
+  if (change === undefined) {
+    // The run of a seed has requests, but no list of operations.
+    const hasRequests = messages.some(({ kind, at }) => kind === "Request" && at <= unit);
+    return { tone: "open", text: hasRequests ? "No rule is broken so far." : "No client has sent a command yet." };
+  }
   const answer = messages.find(
     ({ kind, to, at }) => /^(Reconfigured|ChangeRefused)$/.test(kind) && to === change.from && at < unit,
   );

@@ -32,7 +32,7 @@ function awaitMembers(play: MultiPlay, leader: number, members: string): void {
     play.stage.run(play.stage.now);
     if (play.members(leader) === members) return;
   }
-  throw new Error(`the members do not come to be ${members}, they are ${play.members(leader)}`);
+  throw new Error(`the scenario expects the members ${members}, but they are still ${play.members(leader)}`);
 }
 
 export const cheapScenarios: readonly Scenario[] = [

@@ -82,7 +82,7 @@ export class DerechoPlay {
   await(node: number, what: string, isSo: (status: RoleStatus) => boolean): void {
     const end = this.stage.now + 20 * usual.electionTicks;
     while (!isSo(this.stage.role(learner(node)).status())) {
-      if (this.stage.now >= end) throw new Error(`after ${end} units it is not so that ${what}`);
+      if (this.stage.now >= end) throw new Error(`the scenario has waited in vain, for ${end} units, until ${what}`);
       this.stage.run(this.stage.now);
     }
     this.stage.note(what);
