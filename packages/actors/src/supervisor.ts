@@ -33,6 +33,7 @@ import type { ActorState, ClusterFolder, Child } from "./child.ts";
 import { Signers, type SigningSettings } from "./signing.ts";
 import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
 import { atOnce, wireParticipant, wireThread, type Participant, type PathOptions, type Wired } from "./wiring.ts";
+import { lacksFiles } from "./open-files.ts";
 
 export interface SupervisorSettings {
   readonly plan: Plan;
@@ -69,6 +70,9 @@ export interface SupervisorSettings {
   /** Called when a thread has ended too often and stays down. */
   readonly onGivenUp?: (why: string) => void;
 }
+
+/** A thread that cannot start for lack of file descriptors is tried this often, without a limit. */
+const openFilesPauseMs = 1000;
 
 export class Supervisor {
   readonly #settings: SupervisorSettings;
@@ -435,9 +439,10 @@ export class Supervisor {
     });
   }
 
-  #startAgain(child: Child, what: string): Effect.Effect<void> {
+  /** @param before the reason of the attempt before */
+  #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const delayMs = restartDelayMs(child);
+      const delayMs = lacksFiles(what) ? openFilesPauseMs : restartDelayMs(child);
       if (delayMs === undefined) {
         const { onNotice, onGivenUp } = this.#settings;
         child.failed = new Map(child.plan.roles.map((role) => [role, what]));
@@ -445,11 +450,12 @@ export class Supervisor {
         onNotice(why, "threadEnded");
         return onGivenUp?.(why);
       }
-      this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
+      if (!lacksFiles(what) || !lacksFiles(before))
+        this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
       yield* pause(delayMs);
       yield* child.lock
         .withPermit(this.#spawn(child))
-        .pipe(Effect.catchTag("ActorError", ({ message }) => this.#startAgain(child, message)));
+        .pipe(Effect.catchTag("ActorError", ({ message }) => this.#startAgain(child, message, what)));
     });
   }
 

@@ -5,7 +5,7 @@ import { newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "
 import { FileLog, isThere, lockFolder, nodeFiles, readIfThere, StorageError, writeWholeFile } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
 import { beganWithRevisions, newClusterName } from "./legacy/cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
@@ -45,11 +45,13 @@ export interface OwnNode {
 
 /** Locks the folder until the scope closes, and compares it with the options. Creates a folder that does not exist. */
 export const openFolder = Effect.fnUntraced(function* (
-  folder: string,
+  given: string,
   plan: Plan,
   machine: string,
   own?: OwnNode,
 ): Effect.fn.Return<Kept, StorageError | ConfigurationError, Scope.Scope> {
+  // The program may change its working directory while the cluster runs.
+  const folder = resolve(given);
   const where = join(folder, "cluster.json");
   const joinsAnew = plan.rejoins && own?.mayJoinAnew === true;
   const mustExist = own?.isNew === false && !joinsAnew;

@@ -4,6 +4,7 @@
 import { maxAcceptors } from "@synod/protocol";
 import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
+import { toStderr } from "@synod/actors/internal";
 import type { MachineDefinition } from "@synod/machines";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
@@ -147,7 +148,7 @@ export interface CheckedOptions {
 const mebibyte = 1024 * 1024;
 
 function printNotice(notice: string): void {
-  console.error(`synod: ${notice}`);
+  toStderr(`synod: ${notice}`);
 }
 
 export const checkOptions = Effect.fnUntraced(function* (

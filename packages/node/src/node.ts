@@ -5,7 +5,7 @@
 import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
 import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
-import { startService, type RunningService } from "@synod/actors/internal";
+import { toStderr, startService, type RunningService } from "@synod/actors/internal";
 import {
   checkOptions,
   keyValueModule,
@@ -369,8 +369,4 @@ function readQuestion(text: string): Readonly<Record<string, unknown>> {
     if (!(failure instanceof SyntaxError)) throw failure;
     return {};
   }
-}
-
-function toStderr(notice: string): void {
-  process.stderr.write(`${notice}\n`);
 }

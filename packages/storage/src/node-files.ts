@@ -217,7 +217,8 @@ function createFolder(folder: string, mode?: number): void {
     fs.mkdirSync(folder, { mode });
   } catch (cause) {
     // If another thread has created the folder meanwhile, this is not an error.
-    if (!isFolder(folder)) throw cause;
+    if (isFolder(folder)) return syncFolder(above);
+    throw errorCode(cause) === "EEXIST" ? new Error(`${folder} is a link to a folder that does not exist`) : cause;
   }
   syncFolder(above);
 }

@@ -3,6 +3,7 @@ import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
+import { lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -65,6 +66,8 @@ export class Peer implements AsyncDisposable {
   readonly #stopping = new AbortController();
   /** Aborts with the reason when the peer ends. */
   readonly #over = new AbortController();
+  /** Why the keys could not be read last time. It is logged only once. */
+  #keysFault: string | undefined;
   /** Ends the present pause. */
   #woken = new AbortController();
   #own: OwnPlace | undefined;
@@ -146,7 +149,7 @@ export class Peer implements AsyncDisposable {
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
-        const waitedMs = this.#note(await this.#round());
+        const waitedMs = this.#note(await this.#round().catch(reasonToWait));
         const pauseMs =
           waitedMs === undefined ? (this.#missesMember ? maxPauseMs : restMs) : Math.min(maxPauseMs, waitedMs / 10);
         await pause(minPauseMs, signal);
@@ -155,7 +158,10 @@ export class Peer implements AsyncDisposable {
       this.#over.abort(new ConfigurationError({ message: "the peer was closed before it became a member" }));
     } catch (failure) {
       this.#over.abort(failure);
-      (this.#options.onGivenUp ?? ((why) => this.#tell(why, "threadEnded")))(errorMessage(failure));
+      (
+        this.#options.onGivenUp ??
+        ((why) => this.#tell(`${why}; this peer has stopped: restart the process`, "threadEnded"))
+      )(errorMessage(failure));
     } finally {
       stopWatching();
       stopCalling?.();
@@ -363,8 +369,12 @@ export class Peer implements AsyncDisposable {
   #refreshKeys(): void {
     try {
       this.#keys.refresh();
+      this.#keysFault = undefined;
     } catch (failure) {
-      this.#tell(`${errorMessage(failure)}; the peer continues with its present certificate`, "certificate");
+      const fault = errorMessage(failure);
+      if (fault !== this.#keysFault)
+        this.#tell(`${fault}; the peer continues with its present certificate`, "certificate");
+      this.#keysFault = fault;
     }
   }
 
@@ -404,7 +414,7 @@ export class Peer implements AsyncDisposable {
   }
 
   #tell(notice: string, event: NoticeEvent): void {
-    if (this.#options.onNotice === undefined) process.stderr.write(`${notice}\n`);
+    if (this.#options.onNotice === undefined) toStderr(notice);
     else this.#options.onNotice(notice, event);
   }
 }
@@ -416,4 +426,10 @@ function show({ place, answer }: Asked): string {
 /** Ends early when the signal aborts. */
 function pause(ms: number, signal: AbortSignal): Promise<void> {
   return setTimeout(ms, undefined, { signal }).catch(() => undefined);
+}
+
+/** Any other failure of a round ends the peer. */
+function reasonToWait(failure: unknown): string {
+  if (!lacksFiles(errorMessage(failure))) throw failure;
+  return `it has too many open files; raise the limit (ulimit -n): ${errorMessage(failure)}`;
 }

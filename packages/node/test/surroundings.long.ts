@@ -1,0 +1,36 @@
+/** A service goes on when its process runs out of file descriptors, changes its folder, or loses the reader of its log. */
+import { freePorts } from "@synod/transports/network";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { newFolder } from "./folders.ts";
+
+const script = join(import.meta.dirname, "troubled-service.ts");
+
+async function run(trouble: string, cwd = newFolder()): Promise<string> {
+  const [port] = await freePorts(2);
+  const words = [process.execPath, "--conditions=@synod/source", script, trouble, `127.0.0.1:${port}`];
+  const child = spawn("sh", ["-c", 'ulimit -n 400 && exec "$@"', "sh", ...words], { cwd });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let said = "";
+  child.stdout.on("data", (text) => (said += text));
+  if (trouble === "log") child.stderr.destroy();
+  else child.stderr.on("data", (text) => (said += text));
+  const [code] = await once(child, "exit");
+  return `${code} ${said}`;
+}
+
+test.each(["files of a cluster", "files of a peer", "log"])(
+  "a service survives trouble with the %s",
+  async (trouble) => {
+    expect(await run(trouble)).toMatch(/^0 [^]*the last write has succeeded/);
+  },
+);
+
+test("a cluster keeps its folder when the working directory changes", async () => {
+  const cwd = newFolder();
+  expect(await run("folder", cwd)).toMatch(/^0 the last write has succeeded/);
+  expect(readdirSync(join(cwd, "other"))).toEqual([]);
+});
