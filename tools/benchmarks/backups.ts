@@ -6,19 +6,19 @@ import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { table } from "./page.ts";
 import { synod as program } from "./programs.ts";
+import { scratch } from "./scratch.ts";
 import { inTurns, rounded, showProgress, withSpread } from "./series.ts";
 
 const keys = 1_000_000;
 const loadSeconds = 12;
 const value = randomBytes(1000);
 const deadlineMs = 600_000;
-const folder = join(tmpdir(), `synod-backup-benchmark-${process.pid}`);
+const folder = join(scratch, "backups");
 const backupFlags = ["--backup", "backup", "--backup-key-file", "key"];
 /** Makes a command report its peak memory, in KiB. */
 const peakProbe = "data:text/javascript,process.on('exit',()=>console.error(process.resourceUsage().maxRSS))";

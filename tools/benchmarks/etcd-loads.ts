@@ -10,7 +10,7 @@ type Load = readonly [label: string, connections: number, clients: number, calls
 
 const puts = (keys: number): string => `put --key-size=8 --sequential-keys --key-space-size=${keys} --val-size=256`;
 const warmUp: Load = ["warm-up", 1, 1, 2000, puts(2000)];
-/** In this order, because the list reads what the puts have written. */
+/** In this order, because the first list reads what the puts have written. */
 const loads: readonly Load[] = [
   ["put, 1,000 clients on 100 connections", 100, 1000, 60_000, puts(60_000)],
   ["put, 1 client", 1, 1, 2000, puts(2000)],
@@ -20,7 +20,8 @@ const loads: readonly Load[] = [
   ["linearizable read, 1,000 clients", 100, 1000, 60_000, "range foo --consistency=l"],
   ["serializable read, 1 client", 1, 1, 5000, "range foo --consistency=s"],
   ["serializable read, 1,000 clients", 100, 1000, 60_000, "range foo --consistency=s"],
-  ["list of 500 keys, 8 clients", 4, 8, 1000, "range \x01 \uffff --limit=500 --consistency=l"],
+  ["first 500 of over 50,000 keys, 8 clients", 4, 8, 1000, "range \x01 \uffff --limit=500 --consistency=l"],
+  ["list of a prefix with 500 keys, 8 clients", 4, 8, 3000, "range list/ list0 --consistency=l"],
   [
     "transaction of 4 puts, 64 clients",
     8,
@@ -43,6 +44,16 @@ async function measure(servers: Servers, [, connections, clients, calls, words]:
   return calls / (servers.seconds() - before);
 }
 
+/** `benchmark` cannot write keys with a prefix. */
+async function putListed({ endpoints: [endpoint] }: Servers): Promise<void> {
+  for (let number = 0; number < 500; number++) {
+    const body = JSON.stringify({ key: btoa(`list/${number}`), value: btoa("x".repeat(256)) });
+    const answer = await fetch(`http://${endpoint}/v3/kv/put`, { method: "POST", body });
+    const text = await answer.text();
+    if (!answer.ok) throw new Error(`${endpoint} has refused a put: ${text}`);
+  }
+}
+
 /** Both stores run at the same time, and get each load one after the other, because the speed of a machine changes within minutes. */
 async function series(both: readonly Servers[]) {
   showProgress("idle");
@@ -54,7 +65,10 @@ async function series(both: readonly Servers[]) {
     idlePercent: (100 * (servers.seconds() - before)) / idleSeconds,
     rates: [] as number[],
   }));
-  for (const servers of both) await measure(servers, warmUp);
+  for (const servers of both) {
+    await putListed(servers);
+    await measure(servers, warmUp);
+  }
   for (const load of loads) {
     showProgress(load[0]);
     for (const { servers, rates } of runs) rates.push(await measure(servers, load));
@@ -88,7 +102,7 @@ export async function etcdLoads(): Promise<readonly string[]> {
       ["calls per core-second", "Synod", etcd, "ratio"],
       [
         ...rows.map(({ label, own, theirs, ratios }) => [label, ...[own, theirs, ratios].map(withSpread)]),
-        ["_memory of a node after these loads, MB_", ...ofBoth("megabytes"), ""],
+        ["_memory of the largest node after these loads, MB_", ...ofBoth("megabytes"), ""],
         ["_three idle nodes, % of a core_", ...ofBoth("idlePercent"), ""],
       ],
     ),

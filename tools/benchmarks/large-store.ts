@@ -36,7 +36,7 @@ export async function largeStore(): Promise<readonly string[]> {
   const figures = {
     seconds: "time, seconds",
     longestMs: "longest wait of the second client, ms",
-    megabytes: "memory of a node afterwards, MB",
+    megabytes: "memory of the largest node afterwards, MB",
   };
   const rows = (["seconds", "longestMs", "megabytes"] as const).map((figure) => [
     figures[figure],

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { cache } from "./programs.ts";
+import { scratch } from "./scratch.ts";
 
 export interface Library {
   /** With its version. */
@@ -42,10 +42,11 @@ export function buildLibraries(hasAll: boolean): readonly Library[] {
         ]),
     };
   };
-  const raft = go("etcd-raft", "go.etcd.io/raft/v3", "etcd-io/raft", "-wire");
-  if (!hasAll) return [raft];
+  const raft = (...words: readonly string[]) => go("etcd-raft", "go.etcd.io/raft/v3", "etcd-io/raft", ...words);
+  const rafts = [raft("-wire"), { ...raft("-wire", "-pack"), name: "etcd-io/raft, batched" }];
+  if (!hasAll) return rafts;
   return [
-    raft,
+    ...rafts,
     go("dragonboat", "github.com/lni/dragonboat/v4", "Dragonboat"),
     go("hashicorp-raft", "github.com/hashicorp/raft", "HashiCorp Raft"),
     openraft(join(copy, "openraft")),
@@ -69,7 +70,7 @@ function openraft(cwd: string): Library {
 
 /** Runs a program with a new folder for its logs. */
 function inFolder(wordsIn: (data: string) => readonly string[]): number {
-  const data = mkdtempSync(join(tmpdir(), "synod-benchmark-"));
+  const data = mkdtempSync(join(scratch, "library-"));
   try {
     const [program = "", ...words] = wordsIn(join(data, "log"));
     const said = execFileSync(program, words, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });

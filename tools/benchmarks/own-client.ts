@@ -8,7 +8,7 @@ export async function ownClient(): Promise<readonly string[]> {
   const etcd = `etcd ${buildEtcd()}`;
   // Each run measures both stores.
   const [reports = []] = await inTurns(["both"], () =>
-    bench<NetworkedReport>("--networked", "--seconds", "1", "--kills", "3"),
+    bench<NetworkedReport>("--networked", "--seconds", "3", "--kills", "3"),
   );
   const ofBoth = <Each extends { readonly cluster: string }>(all: readonly Each[], figure: (each: Each) => number) =>
     ["synod", etcd].map((name) => withSpread(all.filter(({ cluster }) => cluster === name).map(figure)));

@@ -8,9 +8,10 @@ import { inTurns, median, rounded, withSpread } from "./series.ts";
 
 export async function allProtocols(): Promise<readonly string[]> {
   const names = [...protocols.keys()];
-  const measure = (clients: number) =>
-    inTurns(names, (name) => bench<BenchReport>(`--protocol=${name}`, `--clients=${clients}`, "--seconds=1"));
-  const [alone, together] = [await measure(1), await measure(512)];
+  const measure = (clients: number, seconds: number) =>
+    inTurns(names, (name) => bench<BenchReport>(`--protocol=${name}`, `--clients=${clients}`, `--seconds=${seconds}`));
+  // In a shorter run with many clients, much of the time goes into compiling.
+  const [alone, together] = [await measure(1, 1), await measure(512, 5)];
   const rows = names.map((name, index) => {
     const [one = [], many = []] = [alone[index], together[index]];
     return [

@@ -2,13 +2,13 @@
 import { freePorts } from "@synod/transports/network";
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { serverSeconds } from "../../packages/test-tools/src/bench/networked/contender.ts";
 import { Server } from "../../packages/test-tools/src/bench/networked/processes.ts";
 import { synod } from "./programs.ts";
+import { scratch } from "./scratch.ts";
 
 export const stores = ["Synod", "etcd"] as const;
 export type Store = (typeof stores)[number];
@@ -28,7 +28,7 @@ const startMs = 60_000;
 const quotaBytes = 4 * 2 ** 30;
 
 export async function withServers<Result>(store: Store, use: (servers: Servers) => Promise<Result>): Promise<Result> {
-  const folder = mkdtempSync(join(tmpdir(), "synod-benchmark-"));
+  const folder = mkdtempSync(join(scratch, "servers-"));
   const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
   const [endpoints, peers] = [places.slice(0, 3), places.slice(3)];
   const servers = store === "etcd" ? etcdMembers(folder, endpoints, peers) : await synodNodes(folder, endpoints, peers);
