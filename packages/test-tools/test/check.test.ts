@@ -101,7 +101,8 @@ describe("replay", () => {
     const program = new Program("replay", "1", "--messages");
     await program.line();
     program.closeOutput();
-    expect((await program.ended).code).toBe(141);
+    const { code, stderr } = await program.ended;
+    expect({ code, stderr }).toEqual({ code: 141, stderr: "" });
   });
 
   test("refuses a file that cannot be written, and a fault that the seed does not have", async () => {
