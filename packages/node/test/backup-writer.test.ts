@@ -4,7 +4,7 @@ import { cpSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
-import { logFolder, logName } from "../src/backup/continuous/names.ts";
+import { logFolder, logName, manifestName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { BackupWriter, type BackupSource } from "../src/backup/continuous/writer.ts";
 import { newFolder } from "./folders.ts";
 
@@ -26,7 +26,7 @@ function leaderOf(folder: string) {
   const writer = new BackupWriter(() => archive, { target: folder }, source);
   const running = writer.run(stop.signal);
   onTestFinished(() => (stop.abort(), running));
-  return { target, archive, writer, apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()) };
+  return { target, archive, writer, source, apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()) };
 }
 
 test("a folder that is replaced by an earlier state just before a write gets the missing slots", async () => {
@@ -60,4 +60,39 @@ test("a leader that stays behind the end of the backup says so", async () => {
   const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
   onTestFinished(() => clock.mockRestore());
   await expect.poll(() => writer.status.failure).toContain("ends at slot 99, which this node has not reached");
+});
+
+const yearMs = 365 * 86_400_000;
+
+/** A leader whose backup has snapshots of the first slots with these times. It has applied one more slot. */
+async function leaderAfter(...timesMs: readonly number[]) {
+  const folder = newFolder();
+  const earlier = new Archive(new FolderTarget(folder), "cluster", []);
+  for (const [at, atMs] of timesMs.entries())
+    await earlier.write(manifestName(snapshotFolder({ slot: at + 1, revision: at + 1, atMs })), Uint8Array.of());
+  const leader = leaderOf(folder);
+  for (let slot = 0; slot <= timesMs.length; slot++) leader.apply();
+  return leader;
+}
+
+test("a clock that jumps a year ahead removes no snapshot", async () => {
+  const nowMs = Date.now();
+  const { archive } = await leaderAfter(nowMs - 4, nowMs - 3, nowMs - 2, nowMs - 1);
+  const listed = vi.spyOn(archive, "snapshots");
+  await expect.poll(async () => (await archive.newestLog())?.last.slot).toBe(5);
+  const clock = vi.spyOn(Date, "now");
+  onTestFinished(() => clock.mockRestore());
+  // Each jump makes a removal due, and one ends before the next begins.
+  for (const years of [1, 2, 3]) {
+    listed.mockClear();
+    clock.mockReturnValue(nowMs + years * yearMs);
+    await expect.poll(() => (clock.mockReturnValue(Date.now() + 60_000), listed.mock.calls.length)).toBeGreaterThan(2);
+  }
+  expect(await archive.snapshots()).toHaveLength(4);
+});
+
+test("a snapshot that is dated next year does not delay the next one", async () => {
+  const { source } = await leaderAfter(Date.now() + yearMs);
+  const making = vi.spyOn(source.snapshots, "makeSnapshot");
+  await expect.poll(() => making.mock.calls.length).toBeGreaterThan(0);
 });

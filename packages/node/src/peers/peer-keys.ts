@@ -13,6 +13,7 @@ import { readTextFile } from "../config/text-file.ts";
 
 /** Certificates are valid for two years. */
 const renewalMs = 30 * 24 * 3_600_000;
+/** If the clock is set back by more than this, the peer makes a new certificate. */
 const clockStepMs = 3_600_000;
 
 export class PeerKeys {

@@ -158,10 +158,9 @@ export class Peer implements AsyncDisposable {
       this.#over.abort(new ConfigurationError({ message: "the peer was closed before it became a member" }));
     } catch (failure) {
       this.#over.abort(failure);
-      (
-        this.#options.onGivenUp ??
-        ((why) => this.#tell(`${why}; this peer has stopped: restart the process`, "threadEnded"))
-      )(errorMessage(failure));
+      const [{ onGivenUp }, why] = [this.#options, errorMessage(failure)];
+      if (onGivenUp !== undefined) onGivenUp(why);
+      else this.#tell(`${why}; this peer has stopped: restart the process`, "threadEnded");
     } finally {
       stopWatching();
       stopCalling?.();

@@ -43,3 +43,13 @@ test("the lag of a node outside the view is unknown", () => {
   expect(lagOf(observed({ learner: { state: "member" } }))).toBe(0);
   expect(lagOf(observed({ learner: { state: "joining" } }))).toBeUndefined();
 });
+
+test("a node waits for its server for clients of etcd, but a witness does not", () => {
+  const member = { ...observed(), awaitsEtcd: true };
+  const threads = member.threads.map((each) => ({
+    ...each,
+    roles: each.roles.filter(({ role }) => role === "acceptor"),
+  }));
+  expect(whyNotReady(member)).toBe("its server for clients of etcd is starting");
+  expect(whyNotReady({ ...member, threads })).toBeUndefined();
+});
