@@ -15,6 +15,8 @@ export class Progress {
   #snapshotsTaken = 0;
   #snapshotsInstalled = 0;
   #looksBehind = 0;
+  /** The last slot that was known at the previous look. */
+  #known = 0;
 
   constructor(node: number, tell: (message: string, event: NoticeEvent) => void) {
     this.#node = node;
@@ -47,7 +49,10 @@ export class Progress {
 
   #lookAtLag(delivered: number, known: number, fetchedBytes: number, sizeBytes: number): void {
     const isFetching = fetchedBytes > 0 && sizeBytes > 0;
-    if (!isFetching && known - delivered <= behindSlots) {
+    // A few slots can hold hundreds of megabytes, so their number does not show that catching up is over.
+    const continues = this.#looksBehind > 0 && delivered < this.#known;
+    this.#known = known;
+    if (!isFetching && !continues && known - delivered <= behindSlots) {
       if (this.#looksBehind > 0) this.#tell(`has caught up to slot ${delivered}`, "catchingUp");
       this.#looksBehind = 0;
     } else if (this.#looksBehind++ % looksPerLine === 0) {

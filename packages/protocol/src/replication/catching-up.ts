@@ -24,6 +24,15 @@ interface Output extends FetchOutput {
 
 /** The first part of a snapshot may take up to this many election times, because a network may be slow. */
 const mostPatience = 16;
+/** The node that helped last may take this many election times for its next answer, before a snapshot of another is fetched. */
+const helperPatience = 8;
+
+/** A node whose log or snapshot has brought the learner to `slot`, at the tick `at`. */
+interface Helper {
+  readonly node: number;
+  readonly slot: Slot;
+  readonly at: number;
+}
 
 export class CatchingUp {
   readonly #sources: Sources;
@@ -47,6 +56,7 @@ export class CatchingUp {
   /** After a start, the log of this node's acceptor may contain values that no message has mentioned yet. */
   #starting = true;
   #fetch: FetchedSnapshot | undefined;
+  #helper: Helper | undefined;
   /** Set if the fetched snapshot replaces a wrong state. Then it helps if it is of a later slot than this one. */
   #replacesAfter: Slot | undefined;
 
@@ -105,9 +115,10 @@ export class CatchingUp {
     if (node === this.#node) this.#starting = false;
     else this.#measure(node);
     if (moved) {
+      if (node !== this.#node) this.#helper = { node, slot: delivered, at: this.#ticks };
       this.#source = node;
       this.#ask(delivered, out);
-    } else if (trimmedThrough > delivered && node !== this.#node && this.#fetch === undefined) {
+    } else if (trimmedThrough > delivered && this.#mayFetchFrom(node, delivered)) {
       this.#fetch = new FetchedSnapshot(this.#sources.timing, addressOf("learner", node));
       this.#fetch.begin(out);
     }
@@ -117,7 +128,20 @@ export class CatchingUp {
   part(from: Address, part: SnapshotPart, delivered: Slot, out: Output): void {
     if (from !== this.#fetch?.learner) return;
     if (!this.#fetch.take(part, this.#replacesAfter ?? delivered, out)) return this.finished();
-    if (this.#fetch.offset >= part.sizeBytes) this.#patienceTicks = this.#sources.timing.electionTicks;
+    if (this.#fetch.offset < part.sizeBytes) return;
+    this.#patienceTicks = this.#sources.timing.electionTicks;
+    this.#helper = { node: nodeOf(from), slot: part.slot, at: this.#ticks };
+  }
+
+  /**
+   * Nodes trim their logs at different slots. The node that helped last probably has the next values, so a snapshot of
+   * another node, which costs a copy of the state, waits for its answer.
+   */
+  #mayFetchFrom(node: number, delivered: Slot): boolean {
+    if (node === this.#node || this.#fetch !== undefined) return false;
+    const helper = this.#helper;
+    if (helper === undefined || helper.node === node || helper.slot > delivered) return true;
+    return this.#ticks - helper.at >= helperPatience * this.#sources.timing.electionTicks;
   }
 
   /** The next question goes to the acceptor of this node. */

@@ -88,6 +88,42 @@ describe("a learner that is behind", () => {
     expect(step(role, acceptor(3), chosen(11, ["k"])).deliver).toMatchObject([{ slot: 11 }]);
   });
 
+  describe("after a snapshot of node 3", () => {
+    const received = (): Learner => {
+      const role = fetching();
+      step(role, learner(3), part(10, 0, 12));
+      return role;
+    };
+    const installed = (): Learner => {
+      const role = received();
+      turn((out) => role.installed(10, out, unchanged));
+      step(role, proposer(1), heartbeat(1, 30));
+      return role;
+    };
+    /** Whether the learner fetches a snapshot when it hears that the log of this node begins after slot 20. */
+    const fetchesFrom = (role: Learner, node: number): boolean =>
+      sentKind(step(role, acceptor(node), chosen(11, [], 20)), "FetchSnapshot").length > 0;
+
+    test("fetches no snapshot of another node while the log of node 3 helps", () => {
+      const role = installed();
+      for (let slot = 11; slot < 20; slot++) {
+        for (let ticks = 0; ticks < 4 * timing.electionTicks; ticks++) tick(role);
+        expect(fetchesFrom(role, 1)).toBe(false);
+        expect(step(role, acceptor(3), chosen(slot, ["k"])).deliver).toMatchObject([{ slot }]);
+      }
+    });
+
+    test("fetches one if node 3 is silent, has trimmed its log, or sent a damaged snapshot", () => {
+      const waiting = installed();
+      for (let ticks = 0; ticks < 8 * timing.electionTicks; ticks++) tick(waiting);
+      expect(fetchesFrom(waiting, 1)).toBe(true);
+      expect(fetchesFrom(installed(), 3)).toBe(true);
+      const refusing = received();
+      refusing.refused();
+      expect(fetchesFrom(refusing, 1)).toBe(true);
+    });
+  });
+
   test("begins again if the snapshot has changed, was removed, or is too old", () => {
     for (const message of [part(11, 5), part(10, 5, 0), part(0, 5)]) {
       const role = fetching();
