@@ -2,4 +2,4 @@
 export type { LocalNode } from "./network/local-node.ts";
 export { startService, type Remote, type RunningService, type Service } from "./network/service.ts";
 export { lacksFiles } from "./open-files.ts";
-export { toStderr } from "./stderr.ts";
+export { guardedLogger, toStderr } from "./stderr.ts";

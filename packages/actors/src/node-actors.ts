@@ -9,6 +9,7 @@ import { importDefinitions } from "./definitions.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
 import { remedyFor } from "./network/remedy.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
+import { reportRejectionsOf } from "./stray-rejections.ts";
 
 /** The parts of a thread that all its nodes use. */
 export type ThreadParts = Pick<
@@ -106,11 +107,12 @@ export class NodeActors {
   /** Returns the function that creates the state machine. */
   async #loadMachine(): Promise<() => StateMachine> {
     const { machine, machines = [] } = this.#settings;
+    const failed = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
+    for (const { url } of [machine, ...machines]) if (url !== keyValueModule.url) reportRejectionsOf(url, failed);
     const make = await factoryOf(machine);
     if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
     const definitions = [...builtInMachines, ...(await importDefinitions(machines))];
     this.#thread.facts?.has(definitions);
-    const failed = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
     return () => new StoreWithMachines(make() as KeyValueMachine, definitions, { ...timeSource, failed });
   }
 

@@ -4,7 +4,7 @@
 import { maxAcceptors } from "@synod/protocol";
 import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
-import { toStderr } from "@synod/actors/internal";
+import { guardedLogger, toStderr } from "@synod/actors/internal";
 import type { MachineDefinition } from "@synod/machines";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
@@ -184,6 +184,6 @@ export const checkOptions = Effect.fnUntraced(function* (
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes,
-    onNotice: options.onNotice ?? printNotice,
+    onNotice: guardedLogger(options.onNotice ?? printNotice),
   };
 });

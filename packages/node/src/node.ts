@@ -5,7 +5,7 @@
 import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
 import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
-import { toStderr, startService, type RunningService } from "@synod/actors/internal";
+import { guardedLogger, toStderr, startService, type RunningService } from "@synod/actors/internal";
 import {
   checkOptions,
   keyValueModule,
@@ -144,7 +144,8 @@ export class Node implements AsyncDisposable {
     config: NodeConfig,
     options: NodeOptions = {},
   ): Effect.fn.Return<Node, NodeError, Scope.Scope> {
-    const { onNotice = toStderr, onRemoved, onGivenUp, meter, machines = [] } = options;
+    const { onRemoved, onGivenUp, meter, machines = [] } = options;
+    const onNotice = guardedLogger(options.onNotice ?? toStderr);
     yield* Effect.promise(inProgramOnly);
     const { cluster, node, data } = config;
     const checked = yield* checkOptions({ ...optionsOf(config), machines });

@@ -3,7 +3,7 @@ import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
-import { lacksFiles, toStderr } from "@synod/actors/internal";
+import { guardedLogger, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -413,8 +413,7 @@ export class Peer implements AsyncDisposable {
   }
 
   #tell(notice: string, event: NoticeEvent): void {
-    if (this.#options.onNotice === undefined) toStderr(notice);
-    else this.#options.onNotice(notice, event);
+    guardedLogger(this.#options.onNotice ?? toStderr)(notice, event);
   }
 }
 

@@ -1,0 +1,21 @@
+/** A machine that starts promises. Worker threads import this module. */
+import { defineMachine } from "@synod/machines";
+
+async function check(amount: number): Promise<void> {
+  if (amount < 0) throw new RangeError("negative");
+}
+
+export const unawaited = defineMachine(import.meta, {
+  name: "unawaited",
+  version: 1,
+  initial: () => ({ count: 0 }),
+  commands: {
+    add(state, amount: number) {
+      void check(amount);
+      return (state.count += amount);
+    },
+    /** Stands for a mistake in Synod's own code: the error's stack does not name this module. */
+    failElsewhere: () => void Promise.reject(Object.assign(new Error("elsewhere"), { stack: "Error: elsewhere" })),
+  },
+  queries: {},
+});

@@ -1,0 +1,32 @@
+/** The cluster keeps running when the code of its user fails. */
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Cluster } from "../src/index.ts";
+import { patient, soon } from "./load.ts";
+import { unawaited } from "./unawaited.ts";
+
+test("a promise that a command leaves behind ends no replica, and any other rejection does", async () => {
+  const notices: string[] = [];
+  const onNotice = (notice: string): number => notices.push(notice);
+  await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [unawaited], onNotice });
+  const client = cluster.clientOf(unawaited);
+  for (const count of [-1, -2, -3]) expect(await client.add(-1, patient)).toBe(count);
+  expect(await client.add(4, patient)).toBe(1);
+  await vi.waitFor(() => expect(notices).toHaveLength(1), soon);
+  expect(notices[0]).toMatch(
+    /^node 1 learner: a machine started a promise, .* RangeError: negative, at check .*unawaited/,
+  );
+  await client.failElsewhere(undefined, patient);
+  await vi.waitFor(() => expect(notices[1]).toContain("ended unexpectedly: elsewhere"), soon);
+});
+
+test.each([
+  ["throws", (): never => JSON.parse("{") as never],
+  ["rejects", () => Promise.reject(new SyntaxError("no log"))],
+])("a logger that %s does not disturb the removal of a node, and its notice goes to stderr", async (_, onNotice) => {
+  const printed = vi.spyOn(console, "error").mockImplementation(() => undefined);
+  onTestFinished(() => printed.mockRestore());
+  await using cluster = await Cluster.start({ placement: "cluster", onNotice });
+  await cluster.remove(3);
+  await vi.waitFor(async () => expect((await cluster.status()).roles).toHaveLength(6), soon);
+  expect(printed.mock.calls.join()).toMatch(/node 3 was removed.*\nsynod: onNotice failed with SyntaxError/);
+});
