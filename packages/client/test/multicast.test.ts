@@ -24,7 +24,14 @@ test("a client sends messages from an iterator, and knows whether its member run
   using _ = client;
   // Callers without type checks do this.
   await answerTo(client.send(new Set(["a", "b"]).values() as never));
-  expect(sent).toEqual(["a", "b"]);
+  const signal = new AbortController() as never;
+  await expect(client.send("refused", { signal })).rejects.toThrow("signal: expected an AbortSignal");
+  await expect(client.sendAll(["refused"], { signal })).rejects.toThrow("signal: expected an AbortSignal");
+  await expect(client.messages({ signal }).next()).rejects.toThrow("signal: expected an AbortSignal");
+  await expect(client.send(5 as never)).rejects.toThrow("message: expected a string or a Uint8Array, got Number");
+  await expect(client.sendAll((async function* () {})() as never)).rejects.toThrow("synchronous iterable");
+  await answerTo(client.send("c"));
+  expect(sent).toEqual(["a", "b", "c"]);
   client.disconnect(member);
   const failure = await failureOf(client.send("b", { deadlineMs: 50 }));
   expect(failure).toBeInstanceOf(Timeout);

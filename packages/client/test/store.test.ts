@@ -14,6 +14,13 @@ import { connectToOneNode } from "./one-node.ts";
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (given = new Uint8Array(0)): string => new TextDecoder().decode(given);
 
+test("a write after the end of a transaction function is refused, because it would be lost", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const attempt = await client.atomically(async (given) => given);
+  expect(() => attempt.put("a", "1")).toThrow("put: the function of atomically has ended");
+  expect(() => attempt.delete("a")).toThrow("delete: the function of atomically has ended");
+});
+
 test("a transaction function runs again if a key that it has read was changed, and stores nothing of the first run", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
   await client.put("from", "10");

@@ -60,6 +60,30 @@ describe("a queue", () => {
     expect([await queue.remove(id), await queue.remove(id)]).toEqual([true, false]);
   });
 
+  test.each([
+    ["an Effect", () => Effect.sync(ignore)],
+    ["a generator", async function* () {}],
+  ])("does not complete a job whose handler returns %s, which has not run", async (what, handler) => {
+    const queue = cluster.queue<number>(what, { attempts: 1 });
+    await using _ = queue.work(handler, { onError: ignore });
+    await queue.add(1);
+    await hasCounts(queue, { dead: 1 });
+    expect(await listed(queue.deadLetters())).toMatchObject([{ error: expect.stringContaining(`returned ${what}`) }]);
+  });
+
+  test("completes a job whose handler has run an Effect, and returns its Exit", async () => {
+    const queue = cluster.queue<number>("exit", { attempts: 1 });
+    await using _ = queue.work(() => Effect.runPromiseExit(Effect.void));
+    await queue.add(1);
+    await hasCounts(queue, {});
+  });
+
+  test("waits for a schema that answers with a thenable", async () => {
+    const validate = () => ({ then: (done: (result: unknown) => void) => done({ issues: [{ message: "no" }] }) });
+    const queue = cluster.queue("thenable", { schema: { "~standard": { validate } } as never });
+    await expect(queue.add(1)).rejects.toThrow(InvalidInput);
+  });
+
   test("repeats a failed job, keeps it as a dead letter, and runs it again on request", async () => {
     const queue = cluster.queue<string>("failures", { attempts: 2, backoffMs: 1 });
     const attempts: number[] = [];

@@ -43,8 +43,7 @@ export function admit(options: CallOptions | undefined, waiting = 0): number {
   const signal = options?.signal;
   if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason, mayTakeEffect: false });
   // Otherwise the call would fail only after its command was written.
-  if (signal !== undefined && typeof signal?.addEventListener !== "function")
-    throw new TypeError(`signal: expected an AbortSignal, got ${showValue(signal)}`);
+  if (signal !== undefined) requireSignal(signal);
   const given = options?.deadlineMs ?? defaultDeadlineMs;
   const deadlineMs = typeof given === "number" && given >= 0 ? given : amountOf("deadlineMs", given);
   if (waiting >= limits.clientCommands && waiting >= (lastingKey in Object(options) ? 2 : 1) * limits.clientCommands) {
@@ -52,4 +51,10 @@ export function admit(options: CallOptions | undefined, waiting = 0): number {
     throw new Overloaded({ message, mayTakeEffect: false });
   }
   return deadlineMs;
+}
+
+/** Callers without type checks may pass anything. @throws TypeError */
+export function requireSignal(signal: AbortSignal): void {
+  if (typeof signal?.addEventListener !== "function")
+    throw new TypeError(`signal: expected an AbortSignal, got ${showValue(signal)}`);
 }

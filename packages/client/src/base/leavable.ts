@@ -4,6 +4,7 @@
  * the next item.
  */
 import { Cancelled } from "../errors.ts";
+import { requireSignal } from "./admission.ts";
 
 const done = { done: true, value: undefined } as const;
 
@@ -29,6 +30,7 @@ export function leavable<Item>(
   return {
     async next() {
       if (!hasBegun && !hasLeft) {
+        if (signal) requireSignal(signal);
         hasBegun = true;
         if (signal?.aborted === true) end();
         else signal?.addEventListener("abort", end, { once: true });

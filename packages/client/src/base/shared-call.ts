@@ -3,6 +3,7 @@
  * signal. When no caller waits any more, the whole call is cancelled.
  */
 import { Cancelled } from "../errors.ts";
+import { requireSignal } from "./admission.ts";
 
 export class SharedCall {
   readonly #made = Promise.withResolvers<void>();
@@ -36,7 +37,8 @@ export class SharedCall {
   }
 }
 
-/** @throws Cancelled when a signal has fired before the call */
+/** @throws Cancelled when a signal has fired before the call; TypeError */
 export function requireWanted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason, mayTakeEffect: false });
+  if (signal !== undefined) requireSignal(signal);
 }

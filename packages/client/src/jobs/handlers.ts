@@ -1,5 +1,6 @@
 /** What workers and schedules have in common: they run a handler of the user, report its errors, and close gracefully. */
 import { inspect } from "node:util";
+import { isGeneratorObject } from "node:util/types";
 import { admit } from "../base/admission.ts";
 import { requireKnown } from "../base/known-options.ts";
 
@@ -17,6 +18,14 @@ export function closeDeadlineOf(options: CloseOptions | undefined): number {
 /** @throws TypeError */
 export function requireFunction(name: string, value: unknown): void {
   if (typeof value !== "function") throw new TypeError(`${name}: expected a function, got ${typeof value}`);
+}
+
+/** An Effect or a generator has not run yet, so its job must not count as done. @throws TypeError */
+export function requireDone(result: unknown): void {
+  if (isGeneratorObject(result)) throw new TypeError("the handler returned a generator; use an async function");
+  // Exits and Effect's errors are effects too, but they are results.
+  if ("~effect/Effect" in Object(result) && !("~effect/Exit" in Object(result) || result instanceof Error))
+    throw new TypeError("the handler returned an Effect; use queueOf or scheduleOf of synod/client/effect");
 }
 
 /** Handlers may throw anything. */
@@ -44,5 +53,5 @@ export function reporterOf<About>(
   return (error, about) =>
     void Promise.resolve()
       .then(() => onError(error, about))
-      .catch(warn);
+      .catch((failure: unknown) => warn(`${textOf(error)}; onError failed with ${textOf(failure)}`));
 }

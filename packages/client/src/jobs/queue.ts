@@ -6,7 +6,7 @@ import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown, type Known } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
-import { closeDeadlineOf, reporterOf, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
+import { closeDeadlineOf, reporterOf, requireDone, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
 import { decodeData, encodeData } from "./job-data.ts";
 import type { Link } from "./link.ts";
 import { WorkerLoop } from "./worker-loop.ts";
@@ -125,7 +125,7 @@ export class Queue<Data, Input = Data> {
     const job = { ...defaults, queue: this.name, id, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
     const result = this.#schema?.["~standard"].validate(data);
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
-    if (result !== undefined) outputOf(result instanceof Promise ? await result : result, `the queue ${this.name}`);
+    if (result !== undefined) outputOf("then" in result ? await result : result, `the queue ${this.name}`);
     return { id, isDuplicate: !(await this.#client.add(job, call)) };
   }
 
@@ -144,7 +144,7 @@ export class Queue<Data, Input = Data> {
       let job: Job<Data> | undefined;
       try {
         job = jobOf(taken, await this.#read(taken), lost);
-        await handler(job);
+        requireDone(await handler(job));
         return undefined;
       } catch (failure) {
         if (!lost.signal.aborted) onError(failure, job);

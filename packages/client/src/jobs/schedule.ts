@@ -4,7 +4,7 @@ import type { CallOptions } from "../base/admission.ts";
 import { requireKnown, type Known } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
-import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "./handlers.ts";
+import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import type { Link } from "./link.ts";
 import { ScheduleLoop } from "./schedule-loop.ts";
 
@@ -70,7 +70,7 @@ export async function startSchedule(
   await client.define({ name, rule: encodeRule({ cron, timeZone, everyMs }) }, call);
   const perform = async (run: ScheduledRun): Promise<void> => {
     try {
-      await handler(run);
+      requireDone(await handler(run));
     } catch (failure) {
       if (!run.signal.aborted) onError(failure, run);
     }

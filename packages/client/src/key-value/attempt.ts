@@ -24,6 +24,7 @@ export class Attempt {
   #revision: number | undefined;
   readonly #read = new Map<string, Comparison>();
   readonly #writes = new Map<string, Operation>();
+  #isOver = false;
 
   constructor(store: AttemptStore, options: WriteOptions | undefined) {
     this.#store = store;
@@ -46,6 +47,7 @@ export class Attempt {
   /** Stores a value, a text or bytes, when the function is done. */
   put(key: Data, value: Data, options: { readonly lease?: bigint } = {}): void {
     requireKnown("put", options, { lease: true });
+    this.#requireOpen("put");
     const bytes = encodeKey(key);
     this.#writes.set(byteString(bytes), {
       kind: "put",
@@ -57,15 +59,22 @@ export class Attempt {
 
   /** Deletes a key when the function is done. */
   delete(key: Data): void {
+    this.#requireOpen("delete");
     const bytes = encodeKey(key);
     this.#writes.set(byteString(bytes), { kind: "delete", key: bytes });
   }
 
   /** Stores the writes. Returns false if a key that was read has changed. */
   async commit(): Promise<boolean> {
+    this.#isOver = true;
     if (this.#writes.size === 0) return true;
     const transaction = { compare: [...this.#read.values()], success: [...this.#writes.values()], failure: [] };
     return (await this.#store.transact(transaction, this.#options)).succeeded;
+  }
+
+  #requireOpen(call: string): void {
+    if (this.#isOver)
+      throw new Error(`${call}: the function of atomically has ended; await all its work before it returns`);
   }
 
   async #range(range: KeyRange): Promise<RangeReply> {

@@ -101,7 +101,9 @@ export class MulticastClient extends ClientBase<PlainMessage> {
   async send(messages: string | Uint8Array | readonly (string | Uint8Array)[], options?: CallOptions): Promise<void> {
     requireKnown("send", options, queryOptions);
     // An array, because the messages are read twice, and an iterator can be read only once.
-    const all = typeof messages === "string" || isBytes(messages) ? [messages] : [...messages];
+    const isOne = typeof messages === "string" || isBytes(messages);
+    // Anything else that is not iterable is refused as a message.
+    const all = isOne || !(Symbol.iterator in Object(messages)) ? [messages as string] : [...messages];
     if (all.length === 0) return;
     return this.#publisher.send(all, options);
   }

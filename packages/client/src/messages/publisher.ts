@@ -129,6 +129,9 @@ export class Publisher {
     if (typeof messages === "string" || isBytes(messages)) {
       throw new TypeError("messages: expected several, got one: write sendAll([message]), or send(message)");
     }
+    if (!(Symbol.iterator in Object(messages))) {
+      throw new TypeError("messages: expected an array or another synchronous iterable");
+    }
     requireWanted(options?.signal);
     const underWay: Sent[] = [];
     for (const message of messages) {
