@@ -116,7 +116,9 @@ export class LogBuffers {
   #numberOf(buffer: SharedArrayBuffer): number {
     const known = this.#numbers.get(buffer);
     if (known !== undefined) return known;
-    this.#latest += 1;
+    // A reference has 32 bits for the number.
+    do this.#latest = (this.#latest + 1) >>> 0;
+    while (this.#buffers.has(this.#latest));
     this.#numbers.set(buffer, this.#latest);
     this.#tell({ kept: { number: this.#latest, buffer } });
     return this.#latest;

@@ -13,6 +13,11 @@ const rememberedBuffers = 4;
  * to it. This takes one copy instead of two.
  */
 const longBytes = 32 * 1024;
+/**
+ * A reference has only the low 32 bits of a buffer's number, which a busy path uses up within weeks. The numbers begin
+ * below zero, so that every path passes that point early.
+ */
+const beforeFirstNumber = -2;
 const wordBytes = 4;
 const referenceBytes = 4 * wordBytes;
 
@@ -30,7 +35,7 @@ export class SharedPartsSender {
   readonly #slab = new SharedSlab();
   /** The buffers that the receiver remembers, the latest last. */
   readonly #remembered: SharedArrayBuffer[] = [];
-  #latest = 0;
+  #latest = beforeFirstNumber;
 
   /** @param post sends a buffer by the message port */
   constructor(post: (buffer: SharedArrayBuffer) => void) {
@@ -91,7 +96,7 @@ export interface ReferringFrame {
 
 export class SharedPartsReceiver {
   readonly #buffers = new Map<number, SharedArrayBuffer>();
-  #latest = 0;
+  #latest = beforeFirstNumber;
 
   /** Called for each buffer that arrives through the message port. */
   add(buffer: SharedArrayBuffer): void {
@@ -112,7 +117,7 @@ export class SharedPartsReceiver {
     const references: Reference[] = [];
     let referredBytes = 0;
     for (let word = 0; word < words.byteLength; word += referenceBytes) {
-      const number = words.getUint32(word + wordBytes, true);
+      const number = this.#latest + ((words.getUint32(word + wordBytes, true) - this.#latest) | 0);
       while (this.#latest < number) if (!receive()) return undefined;
       const buffer = this.#buffers.get(number);
       if (buffer === undefined) return undefined;
