@@ -190,8 +190,12 @@ test("a call with an argument of the wrong type changes nothing", async () => {
   }
   await expect(client.put("stays", "2", { deadlineMs: new Date() as never })).rejects.toThrow("deadlineMs: expected");
   await expect(client.get("stays", { staleMs: new Date() as never })).rejects.toThrow("staleMs: expected");
-  await expect(client.lock("stays/lock", { ttlMs: "5000" as never })).rejects.toThrow('got "5000"');
+  await expect(client.lock("stays/lock", { ttlMs: "5 s" as never })).rejects.toThrow('got "5 s"');
   await expect(client.revokeLease(5 as never)).rejects.toThrow("lease: expected a bigint");
   expect(() => client.changes({ prefix: "", only: "PUT" as never })).toThrow("only: expected put or delete");
   expect(await client.revision(patient)).toBe(before);
+  // Digits from the environment count as a number.
+  await using _ = await client.lock("stays/lock", { ttlMs: "5000" as never });
+  expect(JSON.parse((await client.get("stays/lock", patient)) ?? "")).toMatchObject({ ttlMs: 5000 });
+  expect(await client.barrier("stays/barrier", { size: 1, ttlMs: "5000" as never })).toBeTypeOf("number");
 });

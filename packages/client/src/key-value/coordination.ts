@@ -10,7 +10,7 @@ import { Election } from "./election.ts";
 import type { LeasedStore } from "./leased-key.ts";
 import { holderOf, type HolderOptions, type LockHolder } from "./lock-holder.ts";
 import { lockOptions, type Lock, type LockOptions } from "./lock.ts";
-import { requireTtl } from "./lock-record.ts";
+import { ttlOf } from "./lock-record.ts";
 import { lockStoreOf, type LockStore } from "./lock-store.ts";
 import { Registration, type RegistrationOptions } from "./registration.ts";
 import { takePlace, type SemaphoreOptions } from "./semaphore.ts";
@@ -39,8 +39,7 @@ export class CoordinationClient extends StoreClient {
    */
   async lock(key: string, options?: LockOptions): Promise<Lock> {
     requireKnown("lock", options, lockOptions);
-    requireTtl(options?.ttlMs);
-    return promiseOf(takeLock(this.#locks, this.#connection.time, key, options));
+    return promiseOf(takeLock(this.#locks, this.#connection.time, key, { ...options, ttlMs: ttlOf(options?.ttlMs) }));
   }
 
   /**

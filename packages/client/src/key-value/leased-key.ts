@@ -10,7 +10,7 @@ import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
 import { LeaseQueue, type QueueEntry } from "./lease-queue.ts";
 import type { LockOptions } from "./lock.ts";
-import { requireTtl, usualTtlMs } from "./lock-record.ts";
+import { ttlOf } from "./lock-record.ts";
 import type { StoreClient } from "./store.ts";
 import { Tenure, type Held } from "./tenure.ts";
 
@@ -52,9 +52,9 @@ export class LeasedKey implements Held {
     place: LeasedStore,
     prefix: string,
     value: Data,
-    { ttlMs = usualTtlMs, signal }: Pick<LockOptions, "ttlMs" | "signal">,
+    { ttlMs: given, signal }: Pick<LockOptions, "ttlMs" | "signal">,
   ): Promise<LeasedKey> {
-    requireTtl(ttlMs);
+    const ttlMs = ttlOf(given);
     const { store, time } = place;
     const untilThere = lasting(signal);
     const queue = new LeaseQueue(store, encodeKey(prefix));

@@ -31,10 +31,11 @@ export const firstBeat = 1e11;
 /** Others wait this much longer than `ttlMs`, because clocks may run at slightly different speeds. */
 const patience = 1.1;
 
-/** @throws RangeError */
-export function requireTtl(ttlMs: number | undefined): void {
-  if (ttlMs === undefined || (typeof ttlMs === "number" && ttlMs >= leastTtlMs && ttlMs <= mostTtlMs)) return;
-  throw new RangeError(`ttlMs: expected milliseconds from ${leastTtlMs} to ${mostTtlMs}, got ${showValue(ttlMs)}`);
+/** Digits in a string count, because settings often come from the environment. @throws RangeError */
+export function ttlOf(given: unknown = usualTtlMs): number {
+  const ttlMs = typeof given === "string" ? Number(given) : given;
+  if (typeof ttlMs === "number" && ttlMs >= leastTtlMs && ttlMs <= mostTtlMs) return ttlMs;
+  throw new RangeError(`ttlMs: expected milliseconds from ${leastTtlMs} to ${mostTtlMs}, got ${showValue(given)}`);
 }
 
 /** @throws UnreadableReply when the key contains something other than a lock */
