@@ -30,7 +30,10 @@ export function whyNotReady(seen: Observation): string | undefined {
   const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
   if (standing === "catching up") return "it has just become a member, and is catching up";
-  const { delivered, halted, machineFailure, damagedSnapshot, state, lostView } = statusOf(seen, "learner");
+  const { delivered, halted, machineFailure, damagedSnapshot, fetchedBytes, state, lostView } = statusOf(
+    seen,
+    "learner",
+  );
   if (lostView === true) {
     return "half or more of the members have lost their data, so the cluster cannot continue: start a new one from a backup";
   }
@@ -40,6 +43,8 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (halted === true) return `its state machine has halted: ${machineFailure}`;
   const lag = lagOf(seen) ?? 0;
   if (lag > limits.learnerSlots) return `it is ${lag} slots behind, and is catching up`;
+  // A few slots can hold more than the logs keep.
+  if (lag > 0 && Number(fetchedBytes) > 0) return "it fetches the snapshot of another node, and is catching up";
   if (lag > 0 && damagedSnapshot !== undefined) {
     return `its snapshot is damaged, and it has not received one from another node yet: ${damagedSnapshot}`;
   }

@@ -34,6 +34,7 @@ test.each([
     observed({ learner: { halted: true, machineFailure: "out of stack" } }),
   ],
   ["it is 1025 slots behind", observed({ learner: { delivered: 1, known: 1026 } })],
+  ["it fetches the snapshot", observed({ learner: { delivered: 1, known: 900, fetchedBytes: 1 } })],
   ["it is 2000 slots behind", observed({ proposer: { commitPoint: 2010 } })],
 ])("otherwise it gives the reason: %s", (why, seen) => {
   expect(whyNotReady(seen)).toContain(why);
