@@ -252,8 +252,8 @@ class VersionsReader {
   readonly #reader: PartsReader;
   readonly #revisions: Revisions;
   readonly #changes: number;
-  /** For each change, the present entry of its key. */
-  readonly #present = new Map<number, number>();
+  /** For each change, the present entry of its key. The high bits of the change choose a map, because one holds only 2^24 keys. */
+  readonly #present: Map<number, number>[] = [];
   readonly #entry = new ByteWriter();
   readonly #stamp = newStamp();
   /** The change that wrote the last version; -1 for none. */
@@ -274,7 +274,7 @@ class VersionsReader {
       if (state.find(bytes, 0, keyBytes) !== absent) throw reader.error("key", "each key once");
       const entry = state.add(bytes, 0, keyBytes, bytes, keyBytes, bytes.length);
       state.entries.stamp(entry, this.#stamp);
-      if (this.#writtenBy >= 0) this.#present.set(this.#writtenBy, entry);
+      if (this.#writtenBy >= 0) (this.#present[this.#writtenBy >>> 22] ??= new Map()).set(this.#writtenBy, entry);
       if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);
     }
     for (let change = 0; change < this.#changes; change++) this.#readChange(change);
@@ -285,7 +285,7 @@ class VersionsReader {
     const reader = this.#reader;
     const revision = reader.integer("revision");
     const [isDeletion, isThere] = [reader.u32("deleted the key") === 1, reader.u32("was there before") === 1];
-    const written = { isDeletion, entry: this.#present.get(change) };
+    const written = { isDeletion, entry: this.#present[change >>> 22]?.get(change) };
     this.#revisions.log.addRead(revision, written, isThere ? this.#readBefore(change) : undefined);
   }
 

@@ -1,3 +1,5 @@
+import { EntrySet } from "./entry-set.ts";
+
 /**
  * Leases. The keys of a lease are deleted when it ends. A state machine has no clock, so the nodes propose the expiry
  * of a lease. Each renewal has a number, so that an expiry that was proposed before a renewal is recognized as
@@ -11,13 +13,13 @@ export interface Lease {
   /** The last result of `expiryOf`, unless the lease was renewed since. */
   expiry: string | undefined;
   /** The entries of its keys, by number. */
-  readonly entries: Set<number>;
+  readonly entries: EntrySet;
 }
 
 export class Leases {
   readonly #byId = new Map<bigint, Lease>();
   /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
-  readonly #waiting = new Map<bigint, Set<number>>();
+  readonly #waiting = new Map<bigint, EntrySet>();
   /** The number of the last renewal of any lease. */
   renewals = 0;
 
@@ -53,7 +55,7 @@ export class Leases {
       ttlSeconds,
       renewal,
       expiry: undefined,
-      entries: this.#waiting.get(id) ?? new Set(),
+      entries: this.#waiting.get(id) ?? new EntrySet(),
     });
     this.#waiting.delete(id);
   }
@@ -71,13 +73,13 @@ export class Leases {
     if (id === 0n) return;
     const lease = this.#byId.get(id);
     if (lease !== undefined) lease.entries.add(entry);
-    else this.#waiting.set(id, (this.#waiting.get(id) ?? new Set<number>()).add(entry));
+    else this.#waiting.set(id, (this.#waiting.get(id) ?? new EntrySet()).add(entry));
   }
 
   detach(id: bigint, entry: number): void {
     this.#byId.get(id)?.entries.delete(entry);
     const waiting = this.#waiting.get(id);
-    if (waiting?.delete(entry) === true && waiting.size === 0) this.#waiting.delete(id);
+    if (waiting?.delete(entry) === true && waiting.isEmpty) this.#waiting.delete(id);
   }
 }
 
