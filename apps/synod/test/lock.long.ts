@@ -3,6 +3,7 @@
  */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
+import { readFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { beginCluster } from "./one-node-cluster.ts";
 import { newFolder, Program, run } from "./program.ts";
@@ -73,4 +74,18 @@ test("the programs that a command has started end before the lock is released, a
   expect(await second.signal("SIGTERM")).toMatchObject({ code: 143 });
   expect(await run([...lock, "echo", "--ttl", "1", "--", "-x"])).toMatchObject({ code: 0, stdout: "--ttl 1 -- -x\n" });
   expect(await run([...lock, ""])).toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*cannot be run.*\n$/) });
+});
+
+test("Ctrl-Z pauses the command, which does not continue if the lock was lost meanwhile", async () => {
+  const cluster = await beginCluster(newFolder());
+  const lock = ["lock", ...cluster, "--ttl", "5000", "jobs"];
+  const holder = new Program(...lock, "sh", "-c", "echo $$ $PPID; exec sleep 1000");
+  const pids = (await holder.line()).split(" ");
+  const arePaused = () => pids.map((pid) => readFileSync(`/proc/${pid}/stat`, "utf8").includes(") T "));
+  for (const signal of ["SIGTSTP", "SIGCONT", "SIGTSTP"] as const) {
+    void holder.signal(signal);
+    await expect.poll(arePaused, { timeout: 10_000 }).toEqual(pids.map(() => signal === "SIGTSTP"));
+  }
+  expect(await run([...lock, "true"])).toMatchObject({ code: 0 });
+  expect(await holder.signal("SIGCONT")).toMatchObject({ code: 137 });
 });

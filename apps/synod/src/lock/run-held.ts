@@ -54,6 +54,18 @@ interface Command extends Times {
   readonly words: readonly string[];
 }
 
+/** Ctrl-Z reaches only this program's process group. The command must stop too, because nothing confirms its lock meanwhile. */
+function pauseTogether(lock: Lock, group: number): Disposable {
+  const stop = (): void => {
+    signalGroup(group, "SIGSTOP");
+    // This call returns when the program continues.
+    process.kill(process.pid, "SIGSTOP");
+    signalGroup(group, lock.isHeld ? "SIGCONT" : "SIGKILL");
+  };
+  process.on("SIGTSTP", stop);
+  return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop) };
+}
+
 async function run(
   lock: Lock,
   { program, words, graceMs, lingerMs }: Command,
@@ -73,6 +85,7 @@ async function run(
     killing = setTimeout(send, graceMs, "SIGKILL");
   });
   using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
+  using _paused = group === undefined ? undefined : pauseTogether(lock, group);
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
     if (group !== undefined && (lock.signal.aborted || interrupted.aborted)) {
