@@ -11,7 +11,7 @@ import {
   Timeout,
 } from "../src/index.ts";
 import { nothingToDo } from "../src/key-value/write-options.ts";
-import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
+import { after, answerTo, failureOf, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const ttlMs = 1000;
@@ -121,4 +121,17 @@ test("keepLease continues after errors that pass, renews a long lease rarely, an
   store.close();
   await after(500);
   expect(ended).toHaveBeenCalled();
+});
+
+test("after an outage in which no lease expires, there is one entry, and none after its release", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  const grants = vi.spyOn(store, "grantLease");
+  pass(3 * ttlMs);
+  await after(ttlMs);
+  expect(grants).toHaveBeenCalledOnce();
+  await answerTo(entry.update("second"));
+  expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "second" }]);
+  await answerTo(entry.release());
+  expect(await answerTo(store.count("billing/"))).toBe(0);
 });

@@ -59,11 +59,16 @@ export class LeasedKey implements Held {
     const untilThere = lasting(signal);
     const queue = new LeaseQueue(store, encodeKey(prefix));
     for (;;) {
-      const since = time.now();
+      let since = time.now();
       try {
         const { id: lease } = await store.grantLease({ ttlSeconds: Math.ceil(ttlMs / 1000) }, untilThere);
         const id = lease.toString(16);
         try {
+          // After an outage, the key would count as lost before it exists.
+          if (time.now() - since > ttlMs / 2) {
+            since = time.now();
+            await store.renewLease(lease, untilThere);
+          }
           const entry = await queue.join({ lease, id, value: encodeValue(value) }, untilThere);
           return new LeasedKey(place, { key: prefix + id, queue, entry, lease }, { ttlMs, since });
         } catch (failure) {
@@ -92,7 +97,8 @@ export class LeasedKey implements Held {
   }
 
   async release(): Promise<void> {
-    if (this.#tenure.isLost) return;
+    // The lease does not age while the cluster is down, so the key may still be there when it is back.
+    if (this.#tenure.isLost) return void this.#store.revokeLease(this.#lease, lasting(undefined)).catch(leaveToExpire);
     await promiseOf(this.#tenure.end());
     const revoke = () => this.#store.revokeLease(this.#lease).catch(falseIfExpired);
     // The next command opens a new session.

@@ -4,7 +4,7 @@
  * clock; the clocks may show different times, but must run at about the same speed.
  */
 import { SessionExpired } from "../errors.ts";
-import type { CallOptions } from "../base/admission.ts";
+import { lasting, type CallOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
 import { promiseOf, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
@@ -66,6 +66,8 @@ export class Lock implements Held {
 
   /** Releases the lock for the next client. Rejects like `cas`; then call it again, or let the lock expire. */
   release(): Promise<void> {
+    // After an outage of the whole cluster, the others would wait for another `ttlMs`. If this fails, they do.
+    if (this.#tenure.isLost) promiseOf(this.#writeFree(lasting(undefined))).catch(() => undefined);
     this.#releasing ??= promiseOf(this.free()).finally(() => (this.#releasing = undefined));
     return this.#releasing;
   }
@@ -83,11 +85,11 @@ export class Lock implements Held {
     }
   }
 
-  *#writeFree(): Routine<void> {
+  *#writeFree(options?: CallOptions): Routine<void> {
     const free = JSON.stringify({ token: this.token });
-    while (!(yield* this.#store.cas(this.key, JSON.stringify(this.#held), free))) {
+    while (!(yield* this.#store.cas(this.key, JSON.stringify(this.#held), free, options))) {
       // An unanswered confirmation may have taken effect.
-      const there = readRecord(this.key, yield* this.#store.get(this.key));
+      const there = readRecord(this.key, yield* this.#store.get(this.key, options));
       if (there.id !== this.#held.id || there.beat === this.#held.beat) return;
       this.#held = there;
     }

@@ -107,12 +107,13 @@ export class Registration implements AsyncDisposable {
     this.#isEntering = true;
     const entry = await LeasedKey.create(this.#store, `${this.#name}/`, this.#value, { ...this.#ttlMs, signal });
     this.#isEntering = false;
-    entry.signal.addEventListener("abort", () => this.#enterAgain());
+    entry.signal.addEventListener("abort", () => this.#enterAgain(entry));
     return entry;
   }
 
-  #enterAgain(): void {
+  #enterAgain(lost: LeasedKey): void {
     if (this.#over.signal.aborted) return;
+    lost.release().catch(leaveToExpire);
     this.#entry = this.#enterWhenThereIsRoom();
     this.#entry.catch((failure: unknown) => this.#over.abort(failure));
   }
