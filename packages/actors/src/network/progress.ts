@@ -41,7 +41,8 @@ export class Progress {
 
   #lookAtLeader(leader: number, ballot: number): void {
     if (leader === this.#leader && (leader === 0 || ballot === this.#ballot)) return;
-    if (leader === 0) this.#tell(`has lost its leader, node ${this.#leader}`, "election");
+    if (leader === 0 && this.#leader === this.#node) this.#tell("no longer leads", "election");
+    else if (leader === 0) this.#tell(`has lost its leader, node ${this.#leader}`, "election");
     else this.#tell(`${leader === this.#node ? "leads" : `follows node ${leader}`} in ballot ${ballot}`, "election");
     this.#leader = leader;
     this.#ballot = ballot;

@@ -49,7 +49,11 @@ export function explainDialled(failure: Error): Error {
  */
 export function explainLeft(hasSpoken: boolean): Error {
   const why = "it closed the connection before it introduced itself";
-  return new Error(hasSpoken ? `${why}: it may not trust the authority that signed this node's certificate` : why);
+  return new Error(
+    hasSpoken
+      ? `${why}: it may not trust the authority that signed this node's certificate, or this node was paused or too busy to answer in time`
+      : why,
+  );
 }
 
 export function explainCalling(failure: Error): Error {

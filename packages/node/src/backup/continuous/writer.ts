@@ -205,7 +205,9 @@ export class BackupWriter {
   async #requireNewest({ archive, newest }: Position): Promise<void> {
     if (newest === undefined || !(await archive.hasLost(newest.name))) return;
     this.#position = undefined;
-    throw new BackupError(`${archive.show(newest.name)} has disappeared: is the target still mounted?`);
+    throw new BackupError(
+      `${archive.show(newest.name)} has disappeared: is the target still mounted? If another node has led meanwhile, it may have removed the file, which is harmless`,
+    );
   }
 
   async #requireOwnLog(position: Position): Promise<void> {
