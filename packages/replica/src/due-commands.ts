@@ -24,6 +24,8 @@ export type NodeFacts = Readonly<Record<string, unknown>>;
 export interface DueHost {
   /** The time of the replica's count, in milliseconds. */
   readonly nowMs: number;
+  /** The number of elections that the replica has seen. */
+  readonly elections?: number;
   /** The facts of each member; undefined for a member that has not greeted this node yet. */
   readonly members: readonly (NodeFacts | undefined)[];
 }
@@ -47,6 +49,8 @@ export class DueCommands {
   readonly #seen = new Map<string, Seen>();
   #now = 0;
   #looks = 0;
+  /** The number of calls of `extend`. */
+  elections = 0;
 
   /** How long this replica had seen a command when `take` was last called. */
   ageMs(name: string): number {
@@ -56,6 +60,7 @@ export class DueCommands {
 
   /** A new leader was elected. */
   extend(now: number): void {
+    this.elections += 1;
     for (const seen of this.#seen.values()) {
       if (seen.isExtended) continue;
       seen.isExtended = true;

@@ -166,7 +166,8 @@ export class Replica {
   due(nowMs: number, members: DueHost["members"] = []): Uint8Array | undefined {
     const { due } = this.#machine;
     if (due === undefined || this.#halted !== undefined) return undefined;
-    const writes = this.#recent.due.take(due({ nowMs, members }), nowMs).map(({ write }) => write);
+    const { due: seen } = this.#recent;
+    const writes = seen.take(due({ nowMs, members, elections: seen.elections }), nowMs).map(({ write }) => write);
     return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
   }
 

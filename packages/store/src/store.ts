@@ -93,12 +93,12 @@ export class Store implements KeyWrites {
     return !part.startsWith(accountsPart) || slot === this.#accountsSlot;
   }
 
-  /** The commands that will be due: compactions of old history, a new quota, and the expiry of each lease. */
+  /** The commands that will be due: compactions of old history, a new quota, and the ends of leases. */
   *due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     if (host !== undefined) this.#revisions.passTime(host.nowMs);
     yield* this.#compactions();
     yield* this.dueForMembers(host?.members ?? []);
-    return yield* this.#leases.expiries();
+    return yield* this.#leases.expiries(host);
   }
 
   snapshot(nextPart: NextPart): IterableIterator<Uint8Array> {

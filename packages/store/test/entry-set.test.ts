@@ -10,7 +10,7 @@ test("a set of entries behaves like one Set, also when it needs several", () => 
       for (const [adds, entry] of all) {
         if (adds) for (const each of [entries, model]) each.add(entry);
         else expect(entries.delete(entry)).toBe(model.delete(entry));
-        expect([[...entries].sort(), entries.isEmpty]).toEqual([[...model].sort(), model.size === 0]);
+        expect([[...entries].sort(), entries.size]).toEqual([[...model].sort(), model.size]);
       }
     }),
   );

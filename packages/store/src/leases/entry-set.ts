@@ -7,12 +7,16 @@ export class EntrySet implements Iterable<number> {
     this.#maxPerSet = maxPerSet;
   }
 
-  get isEmpty(): boolean {
-    return this.#sets.every(({ size }) => size === 0);
+  get size(): number {
+    return this.#sets.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  has(entry: number): boolean {
+    return this.#sets.some((set) => set.has(entry));
   }
 
   add(entry: number): this {
-    if (this.#sets.some((set) => set.has(entry))) return this;
+    if (this.has(entry)) return this;
     const set = this.#sets.find(({ size }) => size < this.#maxPerSet);
     if (set === undefined) this.#sets.push(new Set([entry]));
     else set.add(entry);

@@ -1,13 +1,13 @@
 /** The commands and queries about leases. */
-import type { DueCommand, Recent } from "@synod/replica/internal";
+import type { DueCommand, DueHost, Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { encodeExpire } from "../format/commands.ts";
 import { replyKind } from "../format/key-value.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readNumber, writeNumber } from "../format/transactions.ts";
-import { compareBytes } from "../memory/sorted-keys.ts";
 import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
+import { inKeyOrder } from "./key-order.ts";
 import { expiryOf, type Lease } from "./leases.ts";
 
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
@@ -21,12 +21,13 @@ export class LeaseCalls {
     this.#revisions = revisions;
   }
 
-  /** Each lease ends unless it is renewed. */
-  *expiries(): Generator<DueCommand, undefined> {
-    for (const lease of this.#revisions.leases.each()) {
+  /** The ends of the leases whose time is over. Without the host's time, it lists all leases, and the caller measures their times. */
+  *expiries(host: DueHost | undefined): Generator<DueCommand, undefined> {
+    const { leases } = this.#revisions;
+    for (const lease of host === undefined ? leases.each() : leases.times.check(host)) {
       const { id, ttlSeconds, renewal } = lease;
       const write = (command: ByteWriter): void => encodeExpire(command, id, renewal);
-      yield { name: expiryOf(lease), afterMs: 1000 * ttlSeconds, write };
+      yield { name: expiryOf(lease), afterMs: host === undefined ? 1000 * ttlSeconds : 0, write };
     }
     return undefined;
   }
@@ -74,23 +75,22 @@ export class LeaseCalls {
     const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
     query.end("lease");
     const lease = this.#lease(id);
-    this.#write(lease, withKeys, reply, recent.ageMs?.(expiryOf(lease)));
+    const ageMs = this.#revisions.leases.times.ageMs(lease) ?? recent.ageMs?.(expiryOf(lease));
+    this.#write(lease, withKeys, reply, ageMs);
   }
 
   /** Answers with the next keys of a lease that has too many for one answer. */
   pageKeys(query: ByteReader, reply: ByteWriter): void {
     const [id, after] = [readNumber(query, "lease"), query.flag("behind a key") ? query.bytes("key") : undefined];
     query.end("keys of a lease");
-    const { entries } = this.#revisions.state;
-    const later = [...this.#lease(id).entries].filter(
-      (entry) => !after || entries.compareKey(entry, after, 0, after.length) > 0,
-    );
+    const { state } = this.#revisions;
+    const later = inKeyOrder(state, this.#lease(id).entries, after);
     reply.u8(replyKind.keys);
     const moreAt = reply.length;
     reply.u8(0);
-    for (const entry of this.#entriesOf({ entries: later })) {
+    for (const entry of later) {
       if (reply.length - moreAt > 2 * pageBytes) return reply.setU8(moreAt, 1);
-      reply.bytes(entries.key(entry));
+      reply.bytes(state.entries.key(entry));
     }
   }
 
@@ -110,15 +110,12 @@ export class LeaseCalls {
 
   #end(lease: Lease): void {
     for (const entry of this.#entriesOf(lease)) this.#revisions.deleteEntry(entry);
-    this.#revisions.leases.delete(lease.id);
+    this.#revisions.leases.delete(lease);
     this.#revisions.commit();
   }
 
-  /** The entries of a lease, in the order of their keys. The order of their numbers differs between replicas. */
-  #entriesOf({ entries }: { readonly entries: Iterable<number> }): readonly number[] {
-    const { entries: stored } = this.#revisions.state;
-    const keys = Array.from(entries, (entry) => ({ entry, key: stored.key(entry) }));
-    return keys.sort((one, other) => compareBytes(one.key, other.key, 0, other.key.length)).map(({ entry }) => entry);
+  #entriesOf({ entries }: Lease): readonly number[] {
+    return [...inKeyOrder(this.#revisions.state, entries)];
   }
 
   /** @param ageMs the time since the last renewal */

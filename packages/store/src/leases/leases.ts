@@ -1,22 +1,21 @@
 import { EntrySet } from "./entry-set.ts";
+import { LeaseTimes, type TimedLease } from "./lease-times.ts";
 
 /**
  * Leases. The keys of a lease are deleted when it ends. A state machine has no clock, so the nodes propose the expiry
  * of a lease. Each renewal has a number, so that an expiry that was proposed before a renewal is recognized as
  * outdated.
  */
-export interface Lease {
+export interface Lease extends TimedLease {
   readonly id: bigint;
-  readonly ttlSeconds: number;
   /** The unique number of its last renewal, or of its grant. */
   renewal: number;
-  /** The last result of `expiryOf`, unless the lease was renewed since. */
-  expiry: string | undefined;
   /** The entries of its keys, by number. */
   readonly entries: EntrySet;
 }
 
 export class Leases {
+  readonly times = new LeaseTimes<Lease>();
   readonly #byId = new Map<bigint, Lease>();
   /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
   readonly #waiting = new Map<bigint, EntrySet>();
@@ -50,23 +49,21 @@ export class Leases {
 
   /** Adds a lease, which must not exist yet. */
   add(id: bigint, ttlSeconds: number, renewal = (this.renewals += 1)): void {
-    this.#byId.set(id, {
-      id,
-      ttlSeconds,
-      renewal,
-      expiry: undefined,
-      entries: this.#waiting.get(id) ?? new EntrySet(),
-    });
+    const entries = this.#waiting.get(id) ?? new EntrySet();
+    const lease = { id, ttlSeconds, renewal, entries, endsAtMs: 0, second: 0, isExtended: false };
+    this.#byId.set(id, lease);
     this.#waiting.delete(id);
+    this.times.renewed(lease);
   }
 
   renew(lease: Lease): void {
     lease.renewal = this.renewals += 1;
-    lease.expiry = undefined;
+    this.times.renewed(lease);
   }
 
-  delete(id: bigint): void {
-    this.#byId.delete(id);
+  delete(lease: Lease): void {
+    this.#byId.delete(lease.id);
+    this.times.delete(lease);
   }
 
   attach(id: bigint, entry: number): void {
@@ -79,11 +76,11 @@ export class Leases {
   detach(id: bigint, entry: number): void {
     this.#byId.get(id)?.entries.delete(entry);
     const waiting = this.#waiting.get(id);
-    if (waiting?.delete(entry) === true && waiting.isEmpty) this.#waiting.delete(id);
+    if (waiting?.delete(entry) === true && waiting.size === 0) this.#waiting.delete(id);
   }
 }
 
 /** Identifies the expiry that is valid unless the lease is renewed. */
 export function expiryOf(lease: Lease): string {
-  return (lease.expiry ??= `lease ${lease.id}, renewal ${lease.renewal}`);
+  return `lease ${lease.id}, renewal ${lease.renewal}`;
 }

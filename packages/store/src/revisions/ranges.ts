@@ -9,7 +9,7 @@ import type { Revisions } from "./revisions.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { PageRequest } from "../format/transactions.ts";
-import type { KeyRange, OrderBy } from "../format/types.ts";
+import type { KeyRange } from "../format/types.ts";
 import { newStamp, type Stamp } from "../memory/stored-entries.ts";
 
 /** A page of records ends when it has this many bytes. One more record still fits. */
@@ -162,11 +162,18 @@ export class Ranges {
     const { order } = request;
     const wanted = isFiltered(request) ? this.#filtered(request, unseen) : this.#at(request, unseen);
     if (order === undefined || (order.by === "key" && order.descending !== true)) return wanted;
-    const sorted = [...wanted];
+    const places = [...wanted];
     const { by, descending } = order;
-    if (by !== "key") sorted.sort((one, other) => this.#compare(by, one, other) * (descending === true ? -1 : 1));
-    else sorted.reverse();
-    return sorted;
+    if (by === "key") return places.reverse();
+    const sign = descending === true ? -1 : 1;
+    const { versions } = this.#revisions.state.entries;
+    if (by === "value") return places.sort((one, other) => sign * versions.compareValue(one, versions.value(other)));
+    // Reading a stamp costs more than comparing, so each is read once.
+    const ranked = places.map((place) => {
+      this.#revisions.readStamp(place, this.#other);
+      return { place, rank: sign * stamped(by, this.#other) };
+    });
+    return ranked.sort((one, other) => one.rank - other.rank).map(({ place }) => place);
   }
 
   *#filtered(request: PageRequest, unseen: number): Generator<number, undefined> {
@@ -230,15 +237,6 @@ export class Ranges {
       const key = versions.key(other);
       return versions.compareKey(one, key, 0, key.length);
     });
-  }
-
-  #compare(by: Exclude<OrderBy, "key">, one: number, other: number): number {
-    const { versions } = this.#revisions.state.entries;
-    if (by === "value") return versions.compareValue(one, versions.value(other));
-    const [first, second] = [this.#stamp, this.#other];
-    this.#revisions.readStamp(one, first);
-    this.#revisions.readStamp(other, second);
-    return stamped(by, first) - stamped(by, second);
   }
 }
 

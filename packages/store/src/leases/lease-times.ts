@@ -1,0 +1,88 @@
+/**
+ * When leases end by the clock of this replica's host. These times differ between replicas and are in no snapshot, so they only
+ * decide what is proposed. They follow the rules of `DueCommands`, but a check costs only as much as the leases that were
+ * renewed or end, because a store may have millions.
+ */
+import type { DueHost } from "@synod/replica/internal";
+
+export interface TimedLease {
+  readonly ttlSeconds: number;
+  /** Its end, unless it was renewed since the last check. It never moves to an earlier time. */
+  endsAtMs: number;
+  /** The second in which it is examined next; 0 before its first check. */
+  second: number;
+  /** Whether an election has given it its full time again since its last renewal. */
+  isExtended: boolean;
+}
+
+export class LeaseTimes<Lease extends TimedLease> {
+  /** The leases that were granted or renewed since the last check. */
+  readonly #renewed = new Set<Lease>();
+  readonly #bySecond = new Map<number, Set<Lease>>();
+  /** No lease waits for an earlier second. */
+  #firstSecond = Infinity;
+  #nowMs = 0;
+  #elections = 0;
+
+  renewed(lease: Lease): void {
+    this.#renewed.add(lease);
+  }
+
+  delete(lease: Lease): void {
+    this.#renewed.delete(lease);
+    this.#unschedule(lease);
+  }
+
+  /** The time since the lease's last renewal, as of the last check; undefined if no check has seen that renewal. */
+  ageMs(lease: Lease): number | undefined {
+    return this.#renewed.has(lease) ? undefined : this.#nowMs - (lease.endsAtMs - 1000 * lease.ttlSeconds);
+  }
+
+  /** Returns the leases whose time is over. */
+  check({ nowMs, elections = 0 }: DueHost): readonly Lease[] {
+    this.#nowMs = nowMs;
+    if (elections !== this.#elections) this.#extendAll();
+    this.#elections = elections;
+    for (const lease of this.#renewed) {
+      this.#restart(lease, false);
+      if (lease.second === 0) this.#schedule(lease);
+    }
+    this.#renewed.clear();
+    const over: Lease[] = [];
+    for (let second = this.#firstSecond; second <= secondOf(nowMs); second++) {
+      for (const lease of this.#bySecond.get(second) ?? []) {
+        if (lease.endsAtMs <= nowMs) over.push(lease);
+        else if (secondOf(lease.endsAtMs) > second) this.#schedule(lease);
+      }
+      if (second === this.#firstSecond && !this.#bySecond.has(second)) this.#firstSecond += 1;
+    }
+    return over;
+  }
+
+  #extendAll(): void {
+    for (const leases of this.#bySecond.values()) {
+      for (const lease of leases) if (!lease.isExtended) this.#restart(lease, true);
+    }
+  }
+
+  #restart(lease: Lease, isExtended: boolean): void {
+    lease.endsAtMs = this.#nowMs + 1000 * lease.ttlSeconds;
+    lease.isExtended = isExtended;
+  }
+
+  #schedule(lease: Lease): void {
+    this.#unschedule(lease);
+    const second = (lease.second = secondOf(lease.endsAtMs));
+    this.#bySecond.set(second, (this.#bySecond.get(second) ?? new Set<Lease>()).add(lease));
+    this.#firstSecond = Math.min(this.#firstSecond, second);
+  }
+
+  #unschedule(lease: Lease): void {
+    const leases = this.#bySecond.get(lease.second);
+    if (leases?.delete(lease) === true && leases.size === 0) this.#bySecond.delete(lease.second);
+  }
+}
+
+function secondOf(ms: number): number {
+  return Math.floor(ms / 1000);
+}

@@ -1,0 +1,22 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { EntrySet } from "../src/leases/entry-set.ts";
+import { inKeyOrder } from "../src/leases/key-order.ts";
+import { KeyValueState } from "../src/memory/key-value-state.ts";
+
+test("the keys of a lease come in order, whether they are few or many among the others", () => {
+  const state = new KeyValueState();
+  // Some keys are the beginning of others, and the order of the entries is not that of the keys.
+  const keys = Array.from({ length: 3000 }, (_, index) => String((index * 7919) % 3000).replaceAll("0", "\0"));
+  const entryOf = keys.map((key) => state.add(Buffer.from(key), 0, key.length, Buffer.alloc(0), 0, 0));
+  const after = fc.option(fc.constantFrom(...keys), { nil: undefined });
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(2999), { maxLength: 400, size: "max" }), after, (chosen, after) => {
+      const entries = new EntrySet();
+      for (const index of chosen) entries.add(entryOf[index] ?? 0);
+      const found = inKeyOrder(state, entries, after === undefined ? undefined : Buffer.from(after));
+      const expected = chosen.map((index) => keys[index] ?? "").filter((key) => after === undefined || key > after);
+      expect(Array.from(found, (entry) => Buffer.from(state.entries.key(entry)).toString())).toEqual(expected.sort());
+    }),
+  );
+});

@@ -1,0 +1,58 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { LeaseTimes, type TimedLease } from "../src/leases/lease-times.ts";
+
+const newLease = (ttlSeconds: number): TimedLease => ({ ttlSeconds, endsAtMs: 0, second: 0, isExtended: false });
+
+test("a lease ends its full time after the check that saw its renewal, or after the first election since", () => {
+  const step = fc.record({
+    kind: fc.constantFrom("renew", "renew", "revoke", "check", "check", "check", "elect"),
+    id: fc.nat(4),
+    ms: fc.oneof(fc.nat(2500), fc.constantFrom(0, 250, 1000, 60_000)),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
+      const times = new LeaseTimes();
+      const model = new Map<number, { lease: TimedLease; sinceMs?: number; isExtended?: boolean }>();
+      let [nowMs, elections] = [0, 0];
+      for (const { kind, id, ms } of steps) {
+        const lease = model.get(id)?.lease ?? newLease(id + 1);
+        if (kind === "renew") {
+          model.set(id, { lease });
+          times.renewed(lease);
+        } else if (kind === "revoke") {
+          if (model.delete(id)) times.delete(lease);
+        } else {
+          nowMs += ms;
+          if (kind === "elect") elections += 1;
+          for (const each of model.values()) {
+            if (each.sinceMs === undefined) each.sinceMs = nowMs;
+            else if (kind === "elect" && !each.isExtended) Object.assign(each, { sinceMs: nowMs, isExtended: true });
+          }
+          const over = [...model.values()].filter(
+            ({ lease, sinceMs = 0 }) => nowMs - sinceMs >= 1000 * lease.ttlSeconds,
+          );
+          const found = times.check({ nowMs, elections, members: [] });
+          expect(found.map(({ ttlSeconds }) => ttlSeconds).sort()).toEqual(
+            over.map(({ lease }) => lease.ttlSeconds).sort(),
+          );
+        }
+        for (const { lease, sinceMs } of model.values())
+          expect(times.ageMs(lease)).toBe(sinceMs === undefined ? undefined : nowMs - sinceMs);
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test("a check does not look at leases that are neither renewed nor near their end", () => {
+  const times = new LeaseTimes();
+  let looks = 0;
+  const counted = { get: (lease: TimedLease, name: keyof TimedLease) => (looks++, lease[name]) };
+  for (let count = 0; count < 1000; count++) times.renewed(new Proxy(newLease(60 + count), counted));
+  times.check({ nowMs: 0, members: [] });
+  looks = 0;
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 250) times.check({ nowMs, members: [] });
+  expect(looks).toBe(0);
+  expect(times.check({ nowMs: 61_000, members: [] })).toHaveLength(2);
+});
