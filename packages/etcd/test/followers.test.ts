@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { isWithin } from "../src/ranges.ts";
+import type { KeyChange } from "../src/store.ts";
 import { Followers, type Follower } from "../src/watch/followers.ts";
 
 const told: Follower[] = [];
@@ -11,8 +12,10 @@ const listening = {
   missed: () => undefined,
 };
 
+const deletionOf = (key: Uint8Array) => ({ kind: "delete", record: { key } }) as KeyChange;
+
 function toldOf(followers: Followers, key: Uint8Array): readonly Follower[] {
-  followers.tell(key, { revision: 2, changes: [] });
+  followers.tell({ revision: 2, changes: [deletionOf(key)] });
   return told.splice(0);
 }
 
@@ -37,6 +40,23 @@ test("a change finds the watches of its key, of its prefixes and of other ranges
       expect(new Set(followers.all())).toEqual(new Set(staying));
     }),
   );
+});
+
+test("each watch gets a revision once, with only its own changes", () => {
+  const followers = new Followers();
+  const ranges = [["a"], ["b"], ["z"], ["a", "b"], ["aa", "c"]];
+  const got = ranges.map(([key = "", end]) => {
+    const revisions: string[][] = [];
+    followers.add({
+      ...listening,
+      key: Buffer.from(key),
+      end: end === undefined ? undefined : Buffer.from(end),
+      take: ({ changes }) => revisions.push(changes.map(({ record }) => String(record.key))),
+    });
+    return revisions;
+  });
+  followers.tell({ revision: 2, changes: ["b", "a", "ab"].map((key) => deletionOf(Buffer.from(key))) });
+  expect(got).toEqual([[["a"]], [["b"]], [], [["a", "ab"]], [["b", "ab"]]]);
 });
 
 test("a change does not examine watches of other keys and prefixes, however many there are", () => {

@@ -18,10 +18,15 @@ const retryMs = 200;
 /** How old the position of the feed may become while only other keys change, in milliseconds. */
 const progressMs = 1000;
 
-/** The present request for changes. */
-interface Subscription {
+interface Needs {
+  /** The smallest range that contains all watches. */
   readonly range: WholeRange;
+  /** Without previous values, the deletion of a large range costs only its keys. */
   readonly hasPrevious: boolean;
+}
+
+/** The present request for changes. */
+interface Subscription extends Needs {
   readonly changes: ReturnType<EtcdStore["changes"]>;
   readonly ending: AbortController;
 }
@@ -35,7 +40,8 @@ export class Feed {
   #position = 0;
   #isRunning = false;
   #subscription: Subscription | undefined;
-  /** Whether watches have left since the range was last determined. */
+  /** What the watches need together. It may be too much if watches have left since it was determined. */
+  #needs: Needs | undefined;
   #hasLeavers = false;
 
   constructor(backing: Backing) {
@@ -60,6 +66,7 @@ export class Feed {
   /** The watch receives every change after the present position. */
   join(follower: Follower): void {
     this.#followers.add(follower);
+    this.#needs = withFollower(this.#needs, follower);
     if (this.#subscription !== undefined && !covers(this.#subscription, follower)) this.#endSubscription();
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -81,9 +88,9 @@ export class Feed {
   /** Runs as long as there are watches. */
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let range = this.#findRange(); range !== undefined && !signal.aborted; range = this.#findRange()) {
+    for (let needs = this.#findNeeds(); needs !== undefined && !signal.aborted; needs = this.#findNeeds()) {
       try {
-        const subscription = this.#subscribe(range);
+        const subscription = this.#subscribe(needs);
         for await (const changes of subscription.changes) {
           // After the end, changes may be missing that a new watch needs. The next subscription reports them again.
           if (subscription.ending.signal.aborted) break;
@@ -100,16 +107,14 @@ export class Feed {
     this.#arrive([...this.#waiting].reduce((last, { revision }) => Math.max(last, revision), 0));
   }
 
-  /** The smallest range that contains all watches. */
-  #findRange(): WholeRange | undefined {
+  #findNeeds(): Needs | undefined {
+    if (this.#hasLeavers) this.#needs = this.#followers.all().reduce(withFollower, undefined);
     this.#hasLeavers = false;
-    return rangeOfAll(this.#followers.all());
+    return this.#needs;
   }
 
-  #subscribe(range: WholeRange): Subscription {
+  #subscribe({ range, hasPrevious }: Needs): Subscription {
     const ending = new AbortController();
-    // Without previous values, the deletion of a large range costs only its keys.
-    const hasPrevious = this.#followers.all().some(({ wantsPrevious }) => wantsPrevious === true);
     const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
     const changes = this.#backing.store.changes(pushed(continued(wanted)));
     if (this.#waiting.size > 0) changes.requestProgress();
@@ -136,10 +141,9 @@ export class Feed {
 
   #tell(changes: RevisionChanges): void {
     this.#arrive(changes.revision);
-    for (const { record } of changes.changes) this.#followers.tell(record.key, changes);
-    if (changes.changes.length > 0) return;
+    if (changes.changes.length > 0) return this.#followers.tell(changes);
     if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
-    if (this.#hasLeavers && !isSameRange(this.#findRange(), this.#subscription?.range)) this.#endSubscription();
+    if (this.#hasLeavers && !isSameRange(this.#findNeeds()?.range, this.#subscription?.range)) this.#endSubscription();
   }
 
   #arrive(revision: number): void {
@@ -153,6 +157,11 @@ export class Feed {
   }
 }
 
-function covers({ range, hasPrevious }: Subscription, follower: Follower): boolean {
+function withFollower(needs: Needs | undefined, follower: Follower): Needs | undefined {
+  const range = rangeOfAll(needs === undefined ? [follower] : [needs.range, follower]);
+  return range && { range, hasPrevious: needs?.hasPrevious === true || follower.wantsPrevious === true };
+}
+
+function covers({ range, hasPrevious }: Needs, follower: Follower): boolean {
   return isSameRange(rangeOfAll([range, follower]), range) && (hasPrevious || follower.wantsPrevious !== true);
 }

@@ -3,7 +3,7 @@
  * that are not prefixes are examined one by one.
  */
 import { isWithin } from "../ranges.ts";
-import type { RevisionChanges } from "../store.ts";
+import type { KeyChange, RevisionChanges } from "../store.ts";
 
 export interface Follower {
   readonly key: Uint8Array;
@@ -11,7 +11,7 @@ export interface Follower {
   readonly end: Uint8Array | undefined;
   /** Whether it needs the previous record of each changed key. */
   readonly wantsPrevious?: boolean;
-  /** Receives the changes of a revision, once for each of them that is in the range. */
+  /** Receives those changes of a revision that are in its range. */
   take(changes: RevisionChanges): void;
   /** The changes from this revision on were missed. The watch must read them from the store. */
   missed(from: number): void;
@@ -40,15 +40,33 @@ export class Followers {
     else if (deleteFrom(this.#ofPrefixes, prefix, follower)) this.#count(prefix.length, -1);
   }
 
-  /** Gives the changes of a revision to the followers of one of their keys. */
-  tell(key: Uint8Array, changes: RevisionChanges): void {
+  /** Gives each follower its changes of a revision. */
+  tell(all: RevisionChanges): void {
+    const [first, second] = all.changes;
+    if (first !== undefined && second === undefined) {
+      for (const follower of this.#of(first.record.key)) follower.take(all);
+      return;
+    }
+    const byFollower = new Map<Follower, KeyChange[]>();
+    for (const change of all.changes) {
+      for (const follower of this.#of(change.record.key)) {
+        const changes = byFollower.get(follower);
+        if (changes === undefined) byFollower.set(follower, [change]);
+        else changes.push(change);
+      }
+    }
+    for (const [follower, changes] of byFollower) follower.take({ ...all, changes });
+  }
+
+  #of(key: Uint8Array): readonly Follower[] {
     const name = nameOf(key);
-    for (const follower of this.#ofKeys.get(name) ?? []) follower.take(changes);
+    const found = [...(this.#ofKeys.get(name) ?? [])];
     for (const length of this.#lengths.keys()) {
       if (length > name.length) continue;
-      for (const follower of this.#ofPrefixes.get(name.slice(0, length)) ?? []) follower.take(changes);
+      for (const follower of this.#ofPrefixes.get(name.slice(0, length)) ?? []) found.push(follower);
     }
-    for (const follower of this.#ofRanges) if (isWithin(follower, key)) follower.take(changes);
+    for (const follower of this.#ofRanges) if (isWithin(follower, key)) found.push(follower);
+    return found;
   }
 
   get isEmpty(): boolean {

@@ -9,7 +9,6 @@ import type { Draft, Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
 import type { RevisionChanges } from "../store.ts";
-import { isWithin } from "../ranges.ts";
 import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
@@ -91,9 +90,9 @@ export class Watcher implements Follower {
   }
 
   take(changes: RevisionChanges): void {
-    // It may have got this revision for another key, or from the store.
-    if (changes.revision < this.#next) return;
-    if (this.#ends.hasRoom()) return void this.#tell(changes);
+    // It may have got this revision from the store. Sending to another watch of its stream may have closed it.
+    if (changes.revision < this.#next || this.#isClosed) return;
+    if (this.#ends.hasRoom()) return void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
     this.missed(changes.revision);
   }
 
@@ -157,24 +156,15 @@ export class Watcher implements Follower {
     }
   }
 
-  #tell(changes: RevisionChanges): Promise<void> | undefined {
-    // The feed has found this watch by one of the keys.
-    return this.#send(this.#pass(changes, sharedEventOf, changes.changes.length === 1), changes.revision);
-  }
-
   /** Continues after a revision. Returns the changes that the client wants. */
-  #pass(
-    { revision, changes }: RevisionChanges,
-    convert: typeof eventOf,
-    areWithin = false,
-  ): readonly Draft<typeof Event>[] {
+  #pass({ revision, changes }: RevisionChanges, convert: typeof eventOf): readonly Draft<typeof Event>[] {
     this.#next = Math.max(this.#next, revision + 1);
     const { filters } = this.request;
     const hasPrevious = this.wantsPrevious && revision !== this.#withoutPrevious;
     const events: Draft<typeof Event>[] = [];
     for (const change of changes) {
       if (filters.length > 0 && filters.includes(change.kind === "put" ? "NOPUT" : "NODELETE")) continue;
-      if (areWithin || isWithin(this, change.record.key)) events.push(convert(change, hasPrevious));
+      events.push(convert(change, hasPrevious));
     }
     return events;
   }
