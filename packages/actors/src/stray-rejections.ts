@@ -1,27 +1,42 @@
 /**
  * A command of a user's machine may start a promise that nobody awaits. If its rejection ended the thread, it would end
- * every replica, and again at each replay of the log. So it is only reported. Any other rejection still ends the thread.
+ * every replica, and again at each replay of the log. So it is only reported. An error in Synod's own code still ends the
+ * thread, because it may have interrupted a role.
  */
 import { unescape } from "node:querystring";
 
-/** The function that reports for each module, by the module's path without its extension, which a compiler may change. */
-const reporters = new Map<string, (message: string) => void>();
+/** The folder with all of Synod's packages. */
+const ownPath = pathOf(new URL("../../", import.meta.url));
+/** The paths of the users' modules without their extensions, which a compiler may change. */
+const modules = new Set<string>();
 let reported: string | undefined;
 
+/** If several nodes share the thread, the first one reports. */
 export function reportRejectionsOf(url: string, report: (message: string) => void): void {
-  if (reporters.size === 0) process.on("unhandledRejection", rejected);
-  reporters.set(unescape(new URL(url).pathname).replace(/[cm]?[jt]sx?$/, ""), report);
+  const rejected = (reason: unknown): void => {
+    // The user's program has a listener of its own.
+    if (process.listenerCount("unhandledRejection") > 1) return;
+    const stack = reason instanceof Error ? unescape(String(reason.stack)) : undefined;
+    if (stack !== undefined && isOwn(stack)) {
+      process.off("unhandledRejection", rejected);
+      return void Promise.reject(reason);
+    }
+    const what = stack?.split("\n", 2).join(",").replaceAll(/\s+/g, " ") ?? `a value of type ${typeof reason}`;
+    if (what === reported) return;
+    reported = what;
+    report(
+      `a machine started a promise, which was rejected with ${what}; the command did not fail, so make that code synchronous`,
+    );
+  };
+  if (modules.size === 0) process.on("unhandledRejection", rejected);
+  modules.add(pathOf(new URL(url)).replace(/[cm]?[jt]sx?$/, ""));
 }
 
-function rejected(reason: unknown): void {
-  const stack = reason instanceof Error ? unescape(String(reason.stack)) : undefined;
-  // Synod rejects only with errors.
-  const report = [...reporters].find(([path]) => stack?.includes(path) ?? true)?.[1];
-  if (report === undefined) throw reason;
-  const what = stack?.split("\n", 2).join(",").replaceAll(/\s+/g, " ") ?? `a value of type ${typeof reason}`;
-  if (what === reported) return;
-  reported = what;
-  report(
-    `a machine started a promise, which was rejected with ${what}; the command did not fail, so make that code synchronous`,
-  );
+function isOwn(stack: string): boolean {
+  const names = (path: string): boolean => ["file://", "(", " "].some((start) => stack.includes(start + path));
+  return names(ownPath) && ![...modules].some(names);
+}
+
+function pathOf({ pathname }: URL): string {
+  return unescape(pathname);
 }

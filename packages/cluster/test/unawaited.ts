@@ -1,5 +1,6 @@
 /** A machine that starts promises. Worker threads import this module. */
 import { defineMachine } from "@synod/machines";
+import { readFile } from "node:fs/promises";
 
 async function check(amount: number): Promise<void> {
   if (amount < 0) throw new RangeError("negative");
@@ -14,8 +15,11 @@ export const unawaited = defineMachine(import.meta, {
       void check(amount);
       return (state.count += amount);
     },
-    /** Stands for a mistake in Synod's own code: the error's stack does not name this module. */
-    failElsewhere: () => void Promise.reject(Object.assign(new Error("elsewhere"), { stack: "Error: elsewhere" })),
+    /** The stack of this error names no module. */
+    read: (_state, path: string) => void readFile(path),
+    /** Stands for a mistake in Synod's own code: the stack of the error has only Synod's functions. */
+    failInSynod: (_state, _input: undefined, { after }) => void Promise.resolve(NaN).then(after),
+    listen: () => void process.on("unhandledRejection", () => undefined),
   },
   queries: {},
 });

@@ -4,7 +4,7 @@ import { Cluster } from "../src/index.ts";
 import { patient, soon } from "./load.ts";
 import { unawaited } from "./unawaited.ts";
 
-test("a promise that a command leaves behind ends no replica, and any other rejection does", async () => {
+test("a promise that a command leaves behind ends no replica, and an error in Synod's code does", async () => {
   const notices: string[] = [];
   const onNotice = (notice: string): number => notices.push(notice);
   await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [unawaited], onNotice });
@@ -15,17 +15,31 @@ test("a promise that a command leaves behind ends no replica, and any other reje
   expect(notices[0]).toMatch(
     /^node 1 learner: a machine started a promise, .* RangeError: negative, at check .*unawaited/,
   );
-  await client.failElsewhere(undefined, patient);
-  await vi.waitFor(() => expect(notices[1]).toContain("ended unexpectedly: elsewhere"), soon);
+  await client.read("no such file", patient);
+  await vi.waitFor(() => expect(notices[1]).toContain("rejected with Error: ENOENT"), soon);
+  await client.failInSynod(undefined, patient);
+  await vi.waitFor(() => expect(notices[2]).toContain("ended unexpectedly: after: expected"), soon);
+});
+
+test("a program's own listener decides about all rejections", async () => {
+  const notices: string[] = [];
+  const onNotice = (notice: string): number => notices.push(notice);
+  await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [unawaited], onNotice });
+  const client = cluster.clientOf(unawaited);
+  await client.listen(undefined, patient);
+  await client.failInSynod(undefined, patient);
+  for (const count of [-1, -2, -3]) expect(await client.add(-1, patient)).toBe(count);
+  await cluster.status();
+  expect(notices).toEqual([]);
 });
 
 test.each([
   ["throws", (): never => JSON.parse("{") as never],
   ["rejects", () => Promise.reject(new SyntaxError("no log"))],
-])("a logger that %s does not disturb the removal of a node, and its notice goes to stderr", async (_, onNotice) => {
+])("a logger that %s does not disturb the removal of a node, and its notice goes to stderr", async (_, log) => {
   const printed = vi.spyOn(console, "error").mockImplementation(() => undefined);
   onTestFinished(() => printed.mockRestore());
-  await using cluster = await Cluster.start({ placement: "cluster", onNotice });
+  await using cluster = await Cluster.start({ placement: "cluster", onNotice: log as () => void });
   await cluster.remove(3);
   await vi.waitFor(async () => expect((await cluster.status()).roles).toHaveLength(6), soon);
   expect(printed.mock.calls.join()).toMatch(/node 3 was removed.*\nsynod: onNotice failed with SyntaxError/);
