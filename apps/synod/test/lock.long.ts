@@ -87,5 +87,8 @@ test("Ctrl-Z pauses the command, which does not continue if the lock was lost me
     await expect.poll(arePaused, { timeout: 10_000 }).toEqual(pids.map(() => signal === "SIGTSTP"));
   }
   expect(await run([...lock, "true"])).toMatchObject({ code: 0 });
-  expect(await holder.signal("SIGCONT")).toMatchObject({ code: 137 });
+  expect(await holder.signal("SIGCONT")).toMatchObject({
+    code: 137,
+    stderr: expect.stringContaining("lost during the pause"),
+  });
 });

@@ -127,7 +127,11 @@ test("after an outage in which no lease expires, there is one entry, and none af
   using store = newStore();
   const entry = await answerTo(store.register("billing", "first", { ttlMs }));
   const grants = vi.spyOn(store, "grantLease");
+  const changes = store.watch("billing/");
+  await answerTo(changes.next());
   pass(3 * ttlMs);
+  // The new entry comes before the old one goes.
+  expect((await answerTo(changes.next())).value).toMatchObject({ value: "first" });
   await after(ttlMs);
   expect(grants).toHaveBeenCalledOnce();
   await answerTo(entry.update("second"));

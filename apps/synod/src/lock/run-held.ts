@@ -60,7 +60,9 @@ function pauseTogether(lock: Lock, group: number): Disposable {
     signalGroup(group, "SIGSTOP");
     // This call returns when the program continues.
     process.kill(process.pid, "SIGSTOP");
-    signalGroup(group, lock.isHeld ? "SIGCONT" : "SIGKILL");
+    if (lock.isHeld) return void signalGroup(group, "SIGCONT");
+    process.stderr.write(`synod: the lock ${lock.key} was lost during the pause; killing the command\n`);
+    signalGroup(group, "SIGKILL");
   };
   process.on("SIGTSTP", stop);
   return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop) };

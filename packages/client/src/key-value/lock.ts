@@ -66,7 +66,7 @@ export class Lock implements Held {
 
   /** Releases the lock for the next client. Rejects like `cas`; then call it again, or let the lock expire. */
   release(): Promise<void> {
-    // After an outage of the whole cluster, the others would wait for another `ttlMs`. If this fails, they do.
+    // Frees a lost lock in the background, so that others need not wait for another `ttlMs` after an outage. It expires if that fails.
     if (this.#tenure.isLost) promiseOf(this.#writeFree(lasting(undefined))).catch(() => undefined);
     this.#releasing ??= promiseOf(this.free()).finally(() => (this.#releasing = undefined));
     return this.#releasing;

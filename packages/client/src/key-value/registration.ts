@@ -113,9 +113,12 @@ export class Registration implements AsyncDisposable {
 
   #enterAgain(lost: LeasedKey): void {
     if (this.#over.signal.aborted) return;
-    lost.release().catch(leaveToExpire);
     this.#entry = this.#enterWhenThereIsRoom();
-    this.#entry.catch((failure: unknown) => this.#over.abort(failure));
+    this.#entry
+      .catch((failure: unknown) => this.#over.abort(failure))
+      // The old entry may have outlasted an outage. It goes last, so that readers always find one.
+      .then(() => lost.release())
+      .catch(leaveToExpire);
   }
 
   /** After an outage, many other calls may wait, or the store may be full. */

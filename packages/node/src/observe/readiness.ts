@@ -43,7 +43,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (halted === true) return `its state machine has halted: ${machineFailure}`;
   const lag = lagOf(seen) ?? 0;
   if (lag > limits.learnerSlots) return `it is ${lag} slots behind, and is catching up`;
-  // A few slots can hold more than the logs keep.
+  // A node may need a snapshot although it is only a few large slots behind.
   if (lag > 0 && Number(fetchedBytes) > 0) return "it fetches the snapshot of another node, and is catching up";
   if (lag > 0 && damagedSnapshot !== undefined) {
     return `its snapshot is damaged, and it has not received one from another node yet: ${damagedSnapshot}`;
