@@ -148,6 +148,10 @@ test("clients and nodes can be added later, and certificates renewed", async () 
   expect(renewed.map(({ identity }) => identity)).toHaveLength(6);
   expect(certificateIn(client).serialNumber).not.toBe(serialNumber);
   expect(await load(next.folder)).toMatchObject({ node: 5 });
+  // The second call also names the key that the first has replaced, because the first may have been interrupted.
+  const [first] = await run(renewCertificates(dir, [client], { newKey: true }));
+  expect(first).not.toHaveProperty("earlier");
+  expect(await run(renewCertificates(dir, [client], { newKey: true }))).toMatchObject([{ earlier: [first?.former] }]);
   const stranger = (await init()).client;
   await expect(run(renewCertificates(dir, [stranger]))).rejects.toThrow(`it does not belong to the cluster ${cluster}`);
 });

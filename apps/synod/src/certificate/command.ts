@@ -89,7 +89,7 @@ const renew = Command.make(
         ? "next: copy each certificate.pem and key.pem to its machine, and replace the old ones"
         : "next: copy each file to its machine, and replace the old one; the keys have not changed",
     );
-    const formers = renewed.flatMap(({ former }) => (former === undefined ? [] : [shown(former)]));
+    const formers = renewed.flatMap(({ former, earlier = [] }) => earlier.concat(former ?? [])).map(shown);
     if (formers.length > 0)
       yield* Console.log(
         `an old key works until you revoke it\n  npx synod certificate revoke ${formers.map(shellWord).join(" ")} --dir ${shellWord(dir)}`,

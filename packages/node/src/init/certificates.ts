@@ -57,4 +57,5 @@ export const addNode = Effect.fnUntraced(function* (
     Effect.onError(() => removeFolders([folder])),
   );
   return { folder, place };
-});
+  // An interruption could otherwise remove the folder, and keep its number as taken.
+}, Effect.uninterruptible);

@@ -2,7 +2,7 @@
 import { ConfigurationError } from "@synod/cluster";
 import { errorCode } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { showCause } from "../config/sources.ts";
 
@@ -38,6 +38,13 @@ export function renameFile(folder: string, from: string, to: string): Effect.Eff
   return attempt(folder, () => rename(join(folder, from), join(folder, to)));
 }
 
+export function namesIn(folder: string): Effect.Effect<readonly string[], ConfigurationError> {
+  return Effect.tryPromise({
+    try: () => readdir(folder),
+    catch: (cause) => new ConfigurationError({ message: `${folder}: cannot be read: ${showCause(cause)}`, cause }),
+  });
+}
+
 export function removeFolders(folders: readonly string[]): Effect.Effect<void> {
   return Effect.promise(async () => {
     for (const folder of folders) await rm(folder, { recursive: true, force: true });
@@ -49,6 +56,7 @@ function modeOf(name: string): number {
   return name.endsWith("key.pem") ? 0o600 : 0o644;
 }
 
+/** The work would go on after an interruption, so an interruption waits for it. */
 function attempt(folder: string, work: () => Promise<void>): Effect.Effect<void, ConfigurationError> {
   return Effect.tryPromise({
     try: work,
@@ -57,5 +65,5 @@ function attempt(folder: string, work: () => Promise<void>): Effect.Effect<void,
       const why = isThere ? "it exists, and is not overwritten" : showCause(cause);
       return new ConfigurationError({ message: `${folder}: cannot be written: ${why}`, cause });
     },
-  });
+  }).pipe(Effect.uninterruptible);
 }

@@ -55,7 +55,7 @@ export const initCluster = Effect.fnUntraced(function* (
 
   const written: string[] = [];
   const write = (folder: string, files: Files) =>
-    Effect.tap(writeNewFolder(folder, files), () => Effect.sync(() => written.push(folder)));
+    Effect.uninterruptible(Effect.tap(writeNewFolder(folder, files), () => Effect.sync(() => written.push(folder))));
   yield* Effect.gen(function* () {
     yield* write(join(dir, "authority"), authorityFiles(settings, authority));
     yield* write(clientFolder, clientFiles(authority, client, places.values()));

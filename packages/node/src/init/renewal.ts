@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { renewCertificate, replaceKey } from "../certificates/authority.ts";
 import { readAuthority } from "./authority-folder.ts";
 import { certificateNames } from "./config-text.ts";
-import { replaceFile } from "./folders.ts";
+import { namesIn, replaceFile } from "./folders.ts";
 import { readHolders, updateTrust } from "./holders.ts";
 import { readRevoked } from "./revoked-file.ts";
 
@@ -20,6 +20,8 @@ export interface Renewed {
   readonly isRevoked?: true;
   /** If the key was replaced and is not revoked yet, the file in which its certificate is kept. */
   readonly former?: string;
+  /** The files of keys that earlier calls have replaced, and that are not revoked either. */
+  readonly earlier?: readonly string[];
   /** The file of the trusted authorities, if it was changed too. */
   readonly authorityFile?: string;
 }
@@ -57,7 +59,9 @@ export const renewCertificates = Effect.fnUntraced(function* (
     }
     // The folder may have been elsewhere while the authority was changed.
     const authorityFile = yield* updateTrust(folder, ofAuthority);
-    const former = newKey && !isRevoked ? `former-${keyIdOf(old).slice(0, 16)}.pem` : undefined;
+    const former = newKey && !isRevoked ? formerName(keyIdOf(old)) : undefined;
+    // An interrupted call has not told anyone of its files.
+    const earlier = newKey ? yield* unrevokedFormers(folder, [...revoked, keyIdOf(old)]) : [];
     if (former !== undefined) yield* replaceFile(folder, former, old.toString());
     const replaced = newKey ? replaceKey(authority, old.toString()) : undefined;
     if (replaced !== undefined) yield* replaceFile(folder, certificateNames.key, replaced.key);
@@ -69,8 +73,21 @@ export const renewCertificates = Effect.fnUntraced(function* (
       identity,
       until,
       ...(former !== undefined && { former: join(folder, former) }),
+      ...(earlier.length > 0 && { earlier }),
       ...(authorityFile !== undefined && { authorityFile }),
     });
   }
   return renewed;
 });
+
+/** The files with former certificates in a folder, except those of the keys with these ids. */
+function unrevokedFormers(folder: string, except: readonly string[]): Effect.Effect<string[], ConfigurationError> {
+  const leftOut = new Set(except.map(formerName));
+  return Effect.map(namesIn(folder), (names) =>
+    names.filter((name) => /^former-\w+\.pem$/.test(name) && !leftOut.has(name)).map((name) => join(folder, name)),
+  );
+}
+
+function formerName(keyId: string): string {
+  return `former-${keyId.slice(0, 16)}.pem`;
+}

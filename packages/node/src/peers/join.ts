@@ -56,6 +56,9 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
     signal?.throwIfAborted();
     const cluster = await connect({ ...(await peer.connection()), deadlineMs: 30_000 });
     const closeClients = cluster.close.bind(cluster);
+    // The other peers may have answered after the signal had stopped this one.
+    if (signal?.aborted === true) await closeClients();
+    signal?.throwIfAborted();
     return Object.assign(cluster, { close: () => closeClients().then(() => peer.close()) });
   } catch (failure) {
     await peer.close();
