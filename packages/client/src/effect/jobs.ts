@@ -8,6 +8,7 @@ import type { AddedJob, AddOptions, DeadLetter, Job, JobCounts, QueueOptions, Wo
 import type { ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { refusable } from "./store.ts";
+import { heldInScope } from "./held.ts";
 import { streamOf } from "./stream.ts";
 
 export interface QueueEffects<Data, Input = Data> {
@@ -61,11 +62,11 @@ export function scheduleOf<Needs>(
   handler: (run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>,
 ): Effect.Effect<{ readonly remove: Effect.Effect<void, Failure> }, Failure, Needs | Scope.Scope> {
   return Effect.flatMap(promising(handler), (run) =>
-    Effect.acquireRelease(
-      call(() => cluster.schedule(name, options, run)),
-      (schedule) => Effect.promise(() => schedule.close()),
-    ),
-  ).pipe(Effect.map((schedule) => ({ remove: call((signal) => schedule.remove({ signal })) })));
+    heldInScope(async (signal) => {
+      const schedule = await cluster.schedule(name, { signal, ...options }, run);
+      return { schedule, release: () => schedule.close() };
+    }, call),
+  ).pipe(Effect.map(({ schedule }) => ({ remove: call((signal) => schedule.remove({ signal })) })));
 }
 
 /** The handler as a function that returns a promise. It runs with the services of the present fiber. */

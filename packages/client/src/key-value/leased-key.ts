@@ -4,7 +4,7 @@
  */
 import { StoreError } from "@synod/machines";
 import { lasting, type CallOptions } from "../base/admission.ts";
-import { answerTo, promiseOf } from "../base/routine.ts";
+import { answerTo } from "../base/routine.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
 import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
@@ -99,7 +99,8 @@ export class LeasedKey implements Held {
   async release(): Promise<void> {
     // The lease does not age while the cluster is down, so the key may still be there when it is back.
     if (this.#tenure.isLost) return void this.#store.revokeLease(this.#lease, lasting(undefined)).catch(leaveToExpire);
-    await promiseOf(this.#tenure.end());
+    // It does not wait for a renewal that is under way, because the client may be closed in this turn.
+    this.#tenure.stop();
     const revoke = () => this.#store.revokeLease(this.#lease).catch(falseIfExpired);
     // The next command opens a new session.
     await revoke().catch((failure: unknown) =>

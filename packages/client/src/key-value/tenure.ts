@@ -39,7 +39,7 @@ const mayPass = [Timeout, NoQuorum, Overloaded, SessionExpired];
 export class Tenure {
   readonly #options: TenureOptions;
   readonly #over = new AbortController();
-  readonly #stop: () => void;
+  readonly #stopTicks: () => void;
   /** No other client takes its place before this time. */
   #until: number;
   #nextBeat: number;
@@ -51,7 +51,7 @@ export class Tenure {
     this.#options = options;
     this.#until = since + ttlMs;
     this.#nextBeat = since + ttlMs / beatsOfTtl;
-    this.#stop = time.every(ttlMs / (10 * beatsOfTtl), () => this.#tick());
+    this.#stopTicks = time.every(ttlMs / (10 * beatsOfTtl), () => this.#tick());
   }
 
   get signal(): AbortSignal {
@@ -69,19 +69,20 @@ export class Tenure {
 
   /** Ends it because the client releases it. Returns when no confirmation is under way any more. */
   *end(): Routine<void> {
-    this.#end();
+    this.stop();
     while (this.#beating !== undefined) yield this.#beating;
   }
 
   lose(reason: unknown = new LockLost({ key: this.#options.key })): void {
     if (this.signal.aborted) return;
     this.#isLost = true;
-    this.#end(reason);
+    this.stop(reason);
   }
 
-  #end(reason?: unknown): void {
+  /** Ends it at once. */
+  stop(reason?: unknown): void {
     if (this.signal.aborted) return;
-    this.#stop();
+    this.#stopTicks();
     this.#over.abort(reason);
   }
 

@@ -170,10 +170,12 @@ export class Session implements HostedActor<ServiceMessage> {
    */
   close(left: () => void = () => undefined): void {
     if (this.#closed) return;
+    const now = this.#options.now();
+    // A cancelled wait for a lock or barrier removes its key in the background. That command must still leave.
+    if (this.#commands.isWaiting && this.#session?.isIdle(now) === false) this.#flush(now);
     this.#closed = true;
     this.#left = left;
     const { requests, reads } = this.#sent;
-    const now = this.#options.now();
     this.#sent.opensInVain(now);
     if (this.#session !== undefined) this.#end(this.#session.number, now);
     this.#commands.close();
