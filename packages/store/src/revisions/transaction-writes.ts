@@ -9,6 +9,8 @@ const fewPuts = 8;
 
 interface Writes {
   readonly puts: Map<string, Uint8Array>;
+  /** Deletes of single keys, by name like the puts. They need no search. */
+  readonly deletedKeys: Set<string>;
   readonly deletes: Bounds[];
 }
 
@@ -41,12 +43,16 @@ function isWrite(operation: Operation): boolean {
 }
 
 function writesOfList(operations: readonly Operation[]): Writes {
-  const writes: Writes = { puts: new Map(), deletes: [] };
+  const writes: Writes = { puts: new Map(), deletedKeys: new Set(), deletes: [] };
   for (const operation of operations) {
     if (operation.kind === "put") {
       const name = byteString(operation.key);
       requireUnwritten(writes, name, operation.key);
       writes.puts.set(name, operation.key);
+    } else if (operation.kind === "delete" && operation.end === undefined) {
+      const name = byteString(operation.key);
+      if (writes.puts.has(name)) throw new StoreError("duplicateKey");
+      writes.deletedKeys.add(name);
     } else if (operation.kind === "delete") {
       const range = boundsOf(operation);
       requireNoPut(writes, range);
@@ -59,18 +65,21 @@ function writesOfList(operations: readonly Operation[]): Writes {
 /** Only one of the two lists runs, so both may write the same key. */
 function addNested(writes: Writes, { success, failure }: Transaction): void {
   const lists = [writesOfList(success), writesOfList(failure)];
-  for (const { puts, deletes } of lists) {
+  for (const { puts, deletedKeys, deletes } of lists) {
     for (const [name, key] of puts) requireUnwritten(writes, name, key);
+    for (const name of deletedKeys) if (writes.puts.has(name)) throw new StoreError("duplicateKey");
     for (const range of deletes) requireNoPut(writes, range);
   }
-  for (const { puts, deletes } of lists) {
+  for (const { puts, deletedKeys, deletes } of lists) {
     for (const [name, key] of puts) writes.puts.set(name, key);
+    for (const name of deletedKeys) writes.deletedKeys.add(name);
     writes.deletes.push(...deletes);
   }
 }
 
-function requireUnwritten({ puts, deletes }: Writes, name: string, key: Uint8Array): void {
-  if (puts.has(name) || deletes.some((range) => isWithin(range, key))) throw new StoreError("duplicateKey");
+function requireUnwritten({ puts, deletedKeys, deletes }: Writes, name: string, key: Uint8Array): void {
+  if (puts.has(name) || deletedKeys.has(name) || deletes.some((range) => isWithin(range, key)))
+    throw new StoreError("duplicateKey");
 }
 
 function requireNoPut({ puts }: Writes, range: Bounds): void {
