@@ -59,12 +59,12 @@ test("each watch gets a revision once, with only its own changes", () => {
   expect(got).toEqual([[["a"]], [["b"]], [], [["a", "ab"]], [["b", "ab"]]]);
 });
 
-test("a change does not examine watches of other keys and prefixes, however many there are", () => {
+test("a change does not examine watches of other keys, prefixes and ranges, however many there are", () => {
   let looks = 0;
   const followers = new Followers();
   for (let number = 0; number < 10_000; number++) {
     const prefix = Buffer.from(`/watch/${number}/`);
-    const end = Buffer.from(`/watch/${number}0`);
+    const end = Buffer.from(number % 4 === 1 ? `/watch/${number}0` : `/watch/${number}/x`);
     const one = number % 2 === 0 ? { key: prefix, end: undefined } : { key: prefix, end };
     followers.add({
       ...listening,
@@ -77,5 +77,6 @@ test("a change does not examine watches of other keys and prefixes, however many
   }
   looks = 0;
   expect(toldOf(followers, Buffer.from("/watch/4321/name"))).toHaveLength(1);
-  expect(looks).toBe(0);
+  // Only the key of the watch that was found is read.
+  expect(looks).toBe(1);
 });

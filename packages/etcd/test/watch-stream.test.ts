@@ -54,6 +54,38 @@ test("a stream creates its watches together, and answers in the order of the req
   await serving;
 });
 
+test("each watch gets its progress notification, also if the buffer is full after each", async () => {
+  const closing = new AbortController();
+  const { signal } = closing;
+  const backing = {
+    revision: async () => 5,
+    access: { of: async () => ({ requireRead: () => undefined }) },
+    leader: { isPresent: async () => true },
+    header: () => ({}),
+    store: {
+      changes: () => ({
+        [Symbol.asyncIterator]: () => ({ next: () => once(signal, "abort").then(() => ({ done: true })) }),
+      }),
+    },
+  } as unknown as Backing;
+  const feed = new Feed(backing);
+  const [method] = watchMethods(backing, feed, 1);
+  if (method?.kind !== "stream") throw new Error("Watch is a stream");
+  const ids = ["1", "2", "3"];
+  async function* requests() {
+    for (const id of ids) yield { create_request: { key: btoa("a"), watch_id: id, progress_notify: true } };
+  }
+  const notified = new Set<unknown>();
+  const send = async (answer: unknown): Promise<void> => {
+    if (Object(answer).created !== true) notified.add(Object(answer).watch_id);
+  };
+  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  await expect.poll(() => notified).toEqual(new Set(ids));
+  feed.close();
+  closing.abort();
+  await serving;
+});
+
 test("a watch without a revision never needs earlier changes, which a compaction may have removed", async () => {
   const closing = new AbortController();
   const { signal } = closing;

@@ -9,4 +9,5 @@ export { storeFormat } from "./store.ts";
 export { storeMachine } from "./machine.ts";
 export { encodeLeaseKeys } from "./format/lease-keys.ts";
 export { viewRangePage } from "./format/replies.ts";
+export { sharedStart } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";

@@ -9,6 +9,8 @@ import { withSecret } from "./tokens.ts";
 /** How often a write is repeated because another node wrote at the same time. */
 const maxTries = 20;
 const maxWaitingChanges = 10_000;
+/** Each change copies the accounts, and other work waits for the whole group. */
+const maxGroup = 128;
 
 export type Change = (accounts: Accounts) => Accounts;
 
@@ -86,7 +88,7 @@ export class KnownAccounts {
   async #writeWaiting(): Promise<void> {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
-      const group = this.#waiting.splice(0);
+      const group = this.#waiting.splice(0, maxGroup);
       try {
         const refusals = await this.#write(group);
         for (const each of group) {

@@ -77,6 +77,7 @@ class WatchStream {
   #room: Promise<void> | undefined;
   #isProgressWanted = false;
   #isAnsweringProgress = false;
+  #isTellingProgress = false;
   #isClosed = false;
 
   constructor(backing: Backing, feed: Feed, send: Send<Draft<typeof WatchResponse>>, call: Call, usage: Usage) {
@@ -231,12 +232,19 @@ class WatchStream {
   /** A member without a leader stays silent, because its clients would believe that they have missed nothing. */
   async tellProgress(): Promise<void> {
     const isWanted = [...this.#watchers.values()].some(({ request }) => request.progress_notify);
-    if (!isWanted || !(await this.#backing.leader.isPresent()) || this.#isClosed) return;
-    for (const watcher of this.#watchers.values()) {
-      if (watcher.request.progress_notify && watcher.isCurrent && !watcher.isBusy && this.#room === undefined) {
-        void this.#write(this.#feed.position, { watch_id: watcher.id });
+    if (!isWanted || this.#isTellingProgress) return;
+    this.#isTellingProgress = true;
+    try {
+      if (!(await this.#backing.leader.isPresent())) return;
+      for (const watcher of this.#watchers.values()) {
+        if (watcher.request.progress_notify && watcher.isCurrent && !watcher.isBusy) {
+          // Otherwise the same first watches would fill the buffer each time.
+          const room = this.#write(this.#feed.position, { watch_id: watcher.id });
+          if (room !== undefined) await room;
+        } else watcher.isBusy = false;
       }
-      watcher.isBusy = false;
+    } finally {
+      this.#isTellingProgress = false;
     }
   }
 

@@ -1,7 +1,8 @@
 /**
- * Finds the watches for a changed key. The cost does not depend on watches for other keys and prefixes. Only ranges
- * that are not prefixes are examined one by one.
+ * Finds the watches for a changed key. A range is kept under the beginning that all its keys share, so only the ranges under
+ * a beginning of the changed key are examined one by one.
  */
+import { sharedStart } from "@synod/client/internal";
 import { isWithin } from "../ranges.ts";
 import type { KeyChange, RevisionChanges } from "../store.ts";
 
@@ -19,25 +20,22 @@ export interface Follower {
 
 export class Followers {
   readonly #ofKeys = new Map<string, Set<Follower>>();
-  readonly #ofPrefixes = new Map<string, Set<Follower>>();
-  /** The number of prefixes of each length. */
+  readonly #ofRanges = new Map<string, Set<Follower>>();
+  /** The number of beginnings of each length. */
   readonly #lengths = new Map<number, number>();
-  readonly #ofRanges = new Set<Follower>();
 
   add(follower: Follower): void {
     const { key, end } = follower;
-    const prefix = prefixOf(follower);
-    if (end === undefined) addTo(this.#ofKeys, nameOf(key), follower);
-    else if (prefix === undefined) this.#ofRanges.add(follower);
-    else if (addTo(this.#ofPrefixes, prefix, follower)) this.#count(prefix.length, 1);
+    const name = nameOf(sharedStart({ key, end }));
+    if (end === undefined) addTo(this.#ofKeys, name, follower);
+    else if (addTo(this.#ofRanges, name, follower)) this.#count(name.length, 1);
   }
 
   delete(follower: Follower): void {
     const { key, end } = follower;
-    const prefix = prefixOf(follower);
-    if (end === undefined) deleteFrom(this.#ofKeys, nameOf(key), follower);
-    else if (prefix === undefined) this.#ofRanges.delete(follower);
-    else if (deleteFrom(this.#ofPrefixes, prefix, follower)) this.#count(prefix.length, -1);
+    const name = nameOf(sharedStart({ key, end }));
+    if (end === undefined) deleteFrom(this.#ofKeys, name, follower);
+    else if (deleteFrom(this.#ofRanges, name, follower)) this.#count(name.length, -1);
   }
 
   /** Gives each follower its changes of a revision. */
@@ -63,18 +61,17 @@ export class Followers {
     const found = [...(this.#ofKeys.get(name) ?? [])];
     for (const length of this.#lengths.keys()) {
       if (length > name.length) continue;
-      for (const follower of this.#ofPrefixes.get(name.slice(0, length)) ?? []) found.push(follower);
+      for (const each of this.#ofRanges.get(name.slice(0, length)) ?? []) if (isWithin(each, key)) found.push(each);
     }
-    for (const follower of this.#ofRanges) if (isWithin(follower, key)) found.push(follower);
     return found;
   }
 
   get isEmpty(): boolean {
-    return this.#ofKeys.size + this.#ofPrefixes.size + this.#ofRanges.size === 0;
+    return this.#ofKeys.size + this.#ofRanges.size === 0;
   }
 
   all(): readonly Follower[] {
-    const groups = [...this.#ofKeys.values(), ...this.#ofPrefixes.values(), this.#ofRanges];
+    const groups = [...this.#ofKeys.values(), ...this.#ofRanges.values()];
     return groups.flatMap((group) => [...group]);
   }
 
@@ -83,15 +80,6 @@ export class Followers {
     if (count === 0) this.#lengths.delete(length);
     else this.#lengths.set(length, count);
   }
-}
-
-/** The prefix whose keys form this range; undefined when the range is not a prefix. */
-function prefixOf({ key, end }: Follower): string | undefined {
-  if (end === undefined || end.length === 0 || end.length > key.length) return undefined;
-  const last = end.length - 1;
-  const isNext =
-    (key[last] ?? 0) + 1 === end[last] && Buffer.compare(key.subarray(0, last), end.subarray(0, last)) === 0;
-  return isNext && key.subarray(end.length).every((byte) => byte === 0xff) ? nameOf(key) : undefined;
 }
 
 /** Returns whether it is the first one with this name. */
