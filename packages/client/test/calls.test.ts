@@ -205,7 +205,7 @@ test("a signal cancels only its own call, which is not sent again", async () => 
   expect(client.wait(250)).toEqual(["a at 2", "b at 2"]);
 });
 
-test("the signal has a listener only while its call waits", async () => {
+test("the signal has a listener only while one of its calls waits", async () => {
   const client = started();
   const { signal, listeners } = countedSignal();
   const calls = [
@@ -213,9 +213,9 @@ test("the signal has a listener only while its call waits", async () => {
     client.call("b", { signal, deadlineMs: 100 }),
     client.call("c", { signal }),
   ];
-  expect(listeners()).toBe(3);
+  expect(listeners()).toBe(1);
   client.answer("a", "yes");
-  expect(listeners()).toBe(2);
+  expect(listeners()).toBe(1);
   client.wait(100);
   expect(listeners()).toBe(1);
   client.calls.close();

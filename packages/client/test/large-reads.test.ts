@@ -2,9 +2,11 @@
  * The answers to all reads of one turn must fit into one message. The client repeats the reads that did not fit.
  */
 import { limits, type StaleRead } from "@synod/protocol";
-import { encodeJson, jsonMachine, readJson } from "@synod/machines";
+import { encodeJson, encodePut, encodeRange, jsonMachine, newStore, readJson, readRangePage } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { CommandRefused, Timeout } from "../src/index.ts";
+import { countedSignal } from "./counted-signal.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 /** Answers with the requested number of letters. */
@@ -42,6 +44,41 @@ test("reads whose answers do not fit together are all answered", async () => {
   expect(await Promise.all(reads)).toEqual(sizes);
   expect(cluster.session.outstanding).toBe(0);
   expect(cluster.ticking).toBe(false);
+});
+
+test("reads that examine many keys take turns with other work", async () => {
+  const store = newStore();
+  const cluster = new ScriptedCluster({ machine: store });
+  const key = (number: number): Uint8Array => Buffer.from(`key ${number}`);
+  for (let number = 0; number < 5000; number++) {
+    const command = new ByteWriter();
+    encodePut(command, key(number), key(number));
+    store.apply(new ByteReader(command.view()), new ByteWriter(), number + 1);
+  }
+  const newest = {
+    key: key(0),
+    end: Buffer.from("l"),
+    order: { by: "modRevision", descending: true },
+    limit: 1,
+  } as const;
+  const read = () =>
+    cluster.session.query(
+      (query) => encodeRange(query, newest),
+      (reply) => readRangePage(reply).records.map((record) => Buffer.from(record.key).toString()),
+    );
+  const reads = Array.from({ length: 12 }, read);
+  expect(answerAll(cluster)).toBe(3);
+  expect(await Promise.all(reads)).toEqual(reads.map(() => ["key 4999"]));
+});
+
+test("calls that share a signal add one listener to it, which the last of them removes", async () => {
+  const cluster = new ScriptedCluster({ machine });
+  const { signal, listeners } = countedSignal();
+  const reads = [filling, filling, 1].map((size) => ask(cluster, size, { signal }));
+  expect(listeners()).toBe(1);
+  answerAll(cluster);
+  await Promise.all(reads);
+  expect(listeners()).toBe(0);
 });
 
 test("a repeated read keeps its deadline and its signal", async () => {

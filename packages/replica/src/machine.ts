@@ -107,6 +107,11 @@ export interface Recent {
    * @param isWhole `part` is the whole name, so that writes to other parts leave the query waiting
    */
   wait(part: string, isWhole?: boolean): void;
+  /**
+   * Says that the query has examined this many keys or changes. After too many, the remaining queries of the read are not
+   * run, and their client asks again, so that other work gets a turn.
+   */
+  spend?(examined: number): void;
   /** The time since this replica first saw a command of `due`, by its name. It differs between replicas. */
   ageMs?(name: string): number;
 }

@@ -17,6 +17,9 @@ const visitedBytes = 1024 * 1024;
 const placeBytes = 128;
 const nothing = new Uint8Array(0);
 
+/** A read examines about this many keys or changes, which takes some milliseconds. */
+const examinedAtOnce = 20_000;
+
 export class RecentValues implements Recent {
   readonly #mostBytes: number;
   readonly #touches: StateMachine["touches"];
@@ -38,6 +41,8 @@ export class RecentValues implements Recent {
   #awaited: string[] = [];
   /** The bytes that this read has examined. */
   #visitedBytes = 0;
+  /** How many more keys or changes this read may examine. */
+  budget = 0;
   readonly #entry = new ByteReader(nothing);
   readonly #header = new EntryHeader();
   readonly #command = new ByteReader(nothing);
@@ -72,6 +77,12 @@ export class RecentValues implements Recent {
     this.knownThrough = knownThrough;
     this.#awaited = [];
     this.#visitedBytes = 0;
+    // A read that has waited examines little, and a repeated query would lose `knownThrough`.
+    this.budget = knownThrough === undefined ? examinedAtOnce : Infinity;
+  }
+
+  spend(examined: number): void {
+    this.budget -= examined;
   }
 
   /** @param notRun the places of the commands in the value that were not run */

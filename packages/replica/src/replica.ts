@@ -393,7 +393,7 @@ export class Replica {
       const start = end + 4;
       end = start + entry.numbers.getUint32(end, true);
       const at = replies.beginReply(writer);
-      if (at >= replyBytes) {
+      if (at >= replyBytes || (asQueries && this.#recent.budget <= 0)) {
         if (!asQueries) this.#notRun.push(this.#commandsBefore + i);
         this.#counters.refused += 1;
         replies.refuse(writer, at, "not-run", "no room for its reply");

@@ -204,7 +204,7 @@ export class Store implements KeyWrites {
       case queryKind.count:
         return this.keys.count(query, reply);
       case queryKind.range:
-        return this.#range(query, reply);
+        return this.#range(query, reply, recent);
       case queryKind.transaction:
       case queryKind.pagedTransaction: {
         const at = query.offset;
@@ -251,12 +251,14 @@ export class Store implements KeyWrites {
     this.#transactions.apply(transaction, reply, room);
   }
 
-  #range(query: ByteReader, reply: ByteWriter): void {
+  #range(query: ByteReader, reply: ByteWriter, recent: Recent): void {
     const request = readRange(query);
     const changes = query.remaining > 0 ? query.u32("changes") : 0;
     query.end("range");
     reply.u8(replyKind.range);
+    const { examined } = this.#ranges;
     this.#ranges.page(changes > 0 ? { ...request, changes } : request, reply);
+    if (this.#ranges.examined > examined) recent.spend?.(this.#ranges.examined - examined);
   }
 
   #compact(command: ByteReader): void {

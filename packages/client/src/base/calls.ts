@@ -5,6 +5,7 @@
  *     call ──> queued ──> under way, repeated ──> answered, or failed
  */
 import type { Address } from "@synod/protocol";
+import { onAbort } from "./abort-listeners.ts";
 import { admit, type CallOptions } from "./admission.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { ClientContext, ClientRole } from "./client-base.ts";
@@ -82,10 +83,9 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
       const since = this.#options.now();
       const signal = options?.signal;
       const cancel = (): void => this.fail(call, new Cancelled({ reason: signal?.reason }));
-      const forget = (): void => signal?.removeEventListener("abort", cancel);
+      const forget = signal === undefined ? () => undefined : onAbort(signal, cancel);
       const times = { since, deadline: since + deadlineMs, retryAt: since };
       const call: Call<Asked, Answer> = { name, asked, ...times, isAnswered: false, resolve, reject, forget };
-      signal?.addEventListener("abort", cancel);
       this.#queue(call);
       this.#proceed();
     });

@@ -3,6 +3,7 @@
  * signal. When no caller waits any more, the whole call is cancelled.
  */
 import { Cancelled } from "../errors.ts";
+import { onAbort } from "./abort-listeners.ts";
 import { requireSignal } from "./admission.ts";
 
 export class SharedCall {
@@ -30,9 +31,7 @@ export class SharedCall {
       this.#waiting -= 1;
       if (this.#waiting === 0) abandoned.abort(signal.reason);
     };
-    const forget = (): void => signal.removeEventListener("abort", leave);
-    signal.addEventListener("abort", leave, { once: true });
-    this.#made.promise.finally(forget).then(resolve, reject);
+    this.#made.promise.finally(onAbort(signal, leave)).then(resolve, reject);
     return promise;
   }
 }

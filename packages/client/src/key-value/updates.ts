@@ -7,6 +7,7 @@
  * (exponential backoff with jitter).
  */
 import { byteString } from "@synod/wire";
+import { onAbort } from "../base/abort-listeners.ts";
 import { admit } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
 import { passed } from "../base/pause.ts";
@@ -125,10 +126,11 @@ export class Updates {
     const signal = options?.signal;
     const { promise, resolve, reject } = Promise.withResolvers<number>();
     const cancel = (): void => waiting.fail(new Cancelled({ reason: signal?.reason, mayTakeEffect: false }));
+    const stopListening = signal && onAbort(signal, cancel);
     const leave = (): void => {
       this.#waiting -= 1;
       queue.waiting.delete(waiting);
-      signal?.removeEventListener("abort", cancel);
+      stopListening?.();
     };
     const waiting: Waiting = {
       since: time.now(),
@@ -144,7 +146,6 @@ export class Updates {
     };
     this.#waiting += 1;
     queue.waiting.add(waiting);
-    signal?.addEventListener("abort", cancel);
     queue.stopTimer ??= time.every(rareTickMs, () => this.#expire(queue));
     return promise;
   }

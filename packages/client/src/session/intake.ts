@@ -6,6 +6,7 @@ import { limits } from "@synod/protocol";
 import { IllFormedText, queriesOf, type QueryWriter, type Refusal } from "@synod/machines";
 import type { ReplyVisitor, RequestWriter } from "@synod/machines";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { onAbort } from "../base/abort-listeners.ts";
 import { admit, type CallOptions } from "../base/admission.ts";
 import { rareTickMs } from "../base/time.ts";
 import { Cancelled, Closed, CommandRefused, UnreadableReply, type ClientError, type NotPermitted } from "../errors.ts";
@@ -53,8 +54,8 @@ export class Batch implements ReplyVisitor {
   /** The times of the call and of its deadline. Until `date` sets both, the deadline is a duration. */
   readonly #since: number[] = [];
   readonly #deadlines: number[] = [];
-  /** For few calls: functions to run once the call is settled. */
-  #whenSettled: Map<number, () => void> | undefined;
+  /** The signals of the calls that have one. */
+  #signals: Map<number, { readonly signal: AbortSignal; readonly stopListening: () => void }> | undefined;
   #earliest = Infinity;
   /** A proposer that refuses the batch names this number. Each attempt has a new one. */
   ticket = 0;
@@ -154,25 +155,23 @@ export class Batch implements ReplyVisitor {
     this.failAll(new CommandRefused({ message: noRoom, outcome: "not-run" }));
   }
 
-  /** Moves an unanswered call to another batch, which repeats it. Its caller can still cancel it through this batch. */
+  /** Moves an unanswered call to another batch, which repeats it. */
   passOn(index: number, to: Batch, now: number): void {
-    const decode = this.#decodes[index];
+    const [decode, reject, signal] = [this.#decodes[index], this.#rejects[index], this.#signals?.get(index)?.signal];
     const [since = 0, deadline = 0] = [this.#since[index], this.#deadlines[index]];
-    if (decode === undefined) throw new RangeError(`no call ${index}`);
-    const resolve = (answer: unknown): void => this.#settle(index)?.(answer as never);
-    const reject = (error: unknown): void => this.fail(index, error);
+    const resolve = this.#settle(index);
+    if (decode === undefined || resolve === undefined || reject === undefined) throw new RangeError(`no call ${index}`);
     to.date(now);
-    const place = to.add(decode, resolve, reject, deadline - now);
+    const place = to.add(decode as Decode<never>, resolve, reject, deadline - now);
     to.date(now);
     to.#since[place] = since;
-    this.#runWhenSettled(index, () => void to.#settle(place));
+    if (signal !== undefined) to.cancelWith(signal, place);
   }
 
   /** Gives a call up when the signal fires. */
   cancelWith(signal: AbortSignal, index: number): void {
     const abort = (): void => this.fail(index, new Cancelled({ reason: signal.reason }));
-    signal.addEventListener("abort", abort);
-    this.#runWhenSettled(index, () => signal.removeEventListener("abort", abort));
+    (this.#signals ??= new Map()).set(index, { signal, stopListening: onAbort(signal, abort) });
   }
 
   /** Whether a call still waits. */
@@ -211,22 +210,13 @@ export class Batch implements ReplyVisitor {
     for (const index of this.#resolves.keys()) this.fail(index, error);
   }
 
-  #runWhenSettled(index: number, then: () => void): void {
-    this.#whenSettled ??= new Map();
-    const before = this.#whenSettled.get(index);
-    this.#whenSettled.set(index, () => {
-      before?.();
-      then();
-    });
-  }
-
   #settle(index: number): ((answer: never) => void) | undefined {
     const resolve = this.#resolves[index];
     if (resolve === undefined) return undefined;
     this.#resolves[index] = this.#rejects[index] = this.#decodes[index] = undefined;
     this.open -= 1;
     this.#waiting.open -= 1;
-    this.#whenSettled?.get(index)?.();
+    this.#signals?.get(index)?.stopListening();
     return resolve;
   }
 }
@@ -316,7 +306,7 @@ export class Intake {
     return this.#batches.some((batch) => batch.isDueSoon(now));
   }
 
-  /** Repeats the queries of a read that still wait, because their answers did not fit into the reply. */
+  /** Repeats the queries of a read that still wait, because the replica had no room or time for their answers. */
   askAgain(read: Batch, now: number): void {
     for (const [index, query] of queriesOf(read.bytes).entries()) {
       if (!read.isOpen(index)) continue;

@@ -88,7 +88,7 @@ export class Queries {
     return batch;
   }
 
-  /** Repeats the queries of a read that still wait, because their answers did not fit into the reply. */
+  /** Repeats the queries of a read that still wait, because the replica had no room or time for their answers. */
   askAgain(read: Batch, now: number): void {
     this.isEmpty = false;
     const intake = read.isPatient ? this.#patient : (read.staleMs ?? 0) > 0 ? this.#stale : this.#linearizable;

@@ -41,6 +41,8 @@ export class Ranges {
   readonly #revisions: Revisions;
   readonly #stamp = newStamp();
   readonly #other = newStamp();
+  /** The number of keys and changes that all reads have examined, except for plain pages, which their size limits. */
+  examined = 0;
 
   constructor(revisions: Revisions) {
     this.#revisions = revisions;
@@ -84,7 +86,9 @@ export class Ranges {
       this.#writeOne(request, reply);
       return false;
     }
-    reply.integer(this.#count(request, unseen));
+    const count = this.#count(request, unseen);
+    reply.integer(count);
+    this.examined += log.next - unseen + (isFiltered(request) || isSorted(request) ? count : 0);
     const flagsAt = reply.length;
     reply.u8(0);
     reply.u8(0);
@@ -161,7 +165,7 @@ export class Ranges {
   #inOrder(request: PageRequest, unseen: number): Iterable<number> {
     const { order } = request;
     const wanted = isFiltered(request) ? this.#filtered(request, unseen) : this.#at(request, unseen);
-    if (order === undefined || (order.by === "key" && order.descending !== true)) return wanted;
+    if (order === undefined || !isSorted(request)) return wanted;
     const places = [...wanted];
     const { by, descending } = order;
     if (by === "key") return places.reverse();
@@ -238,6 +242,11 @@ export class Ranges {
       return versions.compareKey(one, key, 0, key.length);
     });
   }
+}
+
+/** Whether the order differs from that of the store's index. */
+function isSorted({ order }: PageRequest): boolean {
+  return order !== undefined && (order.by !== "key" || order.descending === true);
 }
 
 function isFiltered(request: PageRequest): boolean {

@@ -103,7 +103,7 @@ export function writeHistory(
   reply.u8(replyKind.history);
   const countAt = reply.length;
   reply.u32(0);
-  let count = 0;
+  let [count, examined] = [0, 0];
   const start = log.after(from.slot - 1) + from.index;
   const { changes, next: end } = byKey.since(byteString(sharedStart(range)), start);
   let next = end;
@@ -112,11 +112,13 @@ export function writeHistory(
       next = change;
       break;
     }
+    examined += 1;
     if ((flags & (log.isDeletion(change) ? flag.noDeletes : flag.noPuts)) !== 0) continue;
     if (!ranges.isWithin(bounds, log.keyOf(change))) continue;
     count += 1;
     writeChange(revisions, ranges, change, (flags & flag.previous) !== 0, reply);
   }
+  recent.spend?.(examined);
   reply.setU32(countAt, count);
   writePlace(revisions, next, Math.max(from.slot, current + 1), reply);
   reply.integer(current);
@@ -156,7 +158,7 @@ function writeChange(
 }
 
 /** The longest beginning that all keys of a range must share. */
-function sharedStart({ key, end }: KeyRange): Uint8Array {
+export function sharedStart({ key, end }: KeyRange): Uint8Array {
   if (end === undefined) return key;
   // An end of one zero byte means that the range has no end.
   if (end.length === 1 && end[0] === 0) return new Uint8Array(0);
