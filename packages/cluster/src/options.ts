@@ -184,6 +184,6 @@ export const checkOptions = Effect.fnUntraced(function* (
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes,
-    onNotice: guardedLogger(options.onNotice ?? printNotice),
+    onNotice: options.onNotice ? guardedLogger(options.onNotice) : printNotice,
   };
 });
