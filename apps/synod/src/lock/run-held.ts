@@ -55,14 +55,14 @@ interface Command extends Times {
 }
 
 /** Ctrl-Z reaches only this program's process group. The command must stop too, because nothing confirms its lock meanwhile. */
-function pauseTogether(lock: Lock, group: number): Disposable {
+function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void): Disposable {
   const stop = (): void => {
-    signalGroup(group, "SIGSTOP");
+    send("SIGSTOP");
     // This call returns when the program continues.
     process.kill(process.pid, "SIGSTOP");
-    if (lock.isHeld) return void signalGroup(group, "SIGCONT");
+    if (lock.isHeld) return send("SIGCONT");
     process.stderr.write(`synod: the lock ${lock.key} was lost during the pause; killing the command\n`);
-    signalGroup(group, "SIGKILL");
+    send("SIGKILL");
   };
   process.on("SIGTSTP", stop);
   return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop) };
@@ -76,6 +76,8 @@ async function run(
   // The command gets its own process group, so that everything it started can be stopped with it. At a terminal it
   // must stay in the terminal's group.
   const detached = process.platform !== "win32" && !process.stdin.isTTY;
+  // It listens before the command starts, so that no Ctrl-Z comes in between.
+  using _paused = detached ? pauseTogether(lock, (signal) => send(signal)) : undefined;
   const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environmentOf(lock) }, detached });
   const group = detached ? child.pid : undefined;
   const send = (signal: NodeJS.Signals): boolean =>
@@ -87,7 +89,6 @@ async function run(
     killing = setTimeout(send, graceMs, "SIGKILL");
   });
   using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
-  using _paused = group === undefined ? undefined : pauseTogether(lock, group);
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
     if (group !== undefined && (lock.signal.aborted || interrupted.aborted)) {
