@@ -3,7 +3,7 @@ import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { cpSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
+import { makeNodeFolder, type Node, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { PeerHost } from "../src/peers/peer-host.ts";
@@ -17,6 +17,12 @@ async function recover(target: Target, from: readonly string[] = [], mayReplaceR
   const { backup, former, findings } = await Effect.runPromise(planRecovery(target, { from }));
   await Effect.runPromise(writeNewCluster(backup, target, { former, mayReplaceRunning }));
   return findings;
+}
+
+/** A main that starts late is removed for a while, and the cluster cannot rely on it until it is ready. */
+async function untilReady([first, second]: readonly Node[]): Promise<void> {
+  const statusOf = async (node?: Node) => (await fetch(`http://127.0.0.1:${node?.observedAt?.port}/readyz`)).status;
+  await expect.poll(() => Promise.all([first, second].map(statusOf)), soon).toEqual([200, 200]);
 }
 
 const machine = { url: new URL("../../cluster/test/machines.ts", import.meta.url).href, factory: "newCounter" };
@@ -96,14 +102,17 @@ test("a cluster with a witness and a state machine of its own is recovered from 
   await using cluster = await world.connect();
   const add = (count: number) => cluster.machineClient(jsonCodec<number, number>()).command(count, patient);
   await add(5);
-  for (const node of nodes) await node.close();
+  await untilReady(nodes);
+  // Without the witness, no main is removed when the other one stops.
+  for (const node of nodes.toReversed()) await node.close();
   const [first, second, witness] = world.configs as [NodeConfig, NodeConfig, NodeConfig];
   cpSync(second.data, `${second.data}-copy`, { recursive: true });
   await expect(recover({ nodes: [first] })).rejects.toThrow("needs 3 nodes, among them the witness 3");
   await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("has no state");
   await recover({ nodes: [first, second, witness] }, [`${second.data}-copy`]);
-  const [one] = await Promise.all([1, 2, 3].map((node) => world.start(node)));
+  const recovered = await Promise.all([1, 2, 3].map((node) => world.start(node)));
   expect(await add(2)).toBe(7);
-  await one?.close();
+  await untilReady(recovered);
+  await recovered[0]?.close();
   expect(await add(1)).toBe(8);
 });
