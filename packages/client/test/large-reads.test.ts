@@ -3,6 +3,7 @@
  */
 import { limits, type StaleRead } from "@synod/protocol";
 import { encodeJson, encodePut, encodeRange, jsonMachine, newStore, readJson, readRangePage } from "@synod/machines";
+import { encodeHistory, readHistory } from "@synod/store";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { CommandRefused, Timeout } from "../src/index.ts";
@@ -69,6 +70,11 @@ test("reads that examine many keys take turns with other work", async () => {
   const reads = Array.from({ length: 12 }, read);
   expect(answerAll(cluster)).toBe(3);
   expect(await Promise.all(reads)).toEqual(reads.map(() => ["key 4999"]));
+  // The keys of this range share no beginning, so each query examines all 5,000 changes.
+  const past = { key: Buffer.from("x"), end: Buffer.from("z"), from: { slot: 1, index: 0 } };
+  const watches = reads.map(() => cluster.session.query((query) => encodeHistory(query, past), readHistory));
+  expect(answerAll(cluster)).toBe(3);
+  expect(await Promise.all(watches)).toMatchObject(watches.map(() => ({ changes: [] })));
 });
 
 test("calls that share a signal add one listener to it, which the last of them removes", async () => {
