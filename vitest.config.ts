@@ -1,7 +1,6 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { bundledThreads } from "./tools/bundled-threads.ts";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 // Tests run the sources, but for those that start the program as it is installed. Every worker thread that a test starts inherits
@@ -23,13 +22,14 @@ class LongOnesFirst extends BaseSequencer {
 }
 
 export default defineConfig({
-  plugins: [bundledThreads(condition)],
-  resolve: { conditions: [condition] },
-  ssr: { resolve: { conditions: [condition], externalConditions: [condition] } },
   test: {
     reporters: ["default", "./tools/slowest-files.ts"],
     include: ["tools/*.test.ts", "packages/*/test/**/*.test.ts", "apps/*/test/**/*.test.ts"],
     pool: "forks",
+    // Node loads the sources itself. Vite would make each use of an imported name a call, which slows the simulator.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    globalSetup: "tools/bundled-threads.ts",
+    setupFiles: "tools/before-each-file.ts",
     // All cores: one would be left idle otherwise, half of a small machine.
     maxWorkers: "100%",
     // Without collection of WebAssembly code, by which Node 24 now and then aborts as threads end: nodejs/node issue 64500.
