@@ -36,7 +36,7 @@ export async function setup(): Promise<void> {
 }
 
 const builtUrls = new Map(
-  scripts.keys().map((path) => [pathToFileURL(join(root, path)).href, pathToFileURL(asBuilt(path)).href]),
+  [...scripts.keys()].map((path) => [pathToFileURL(join(root, path)).href, pathToFileURL(asBuilt(path)).href]),
 );
 let isInUse = false;
 

@@ -2,7 +2,17 @@
  * The answers to all reads of one turn must fit into one message. The client repeats the reads that did not fit.
  */
 import { limits, type StaleRead } from "@synod/protocol";
-import { encodeJson, encodePut, encodeRange, jsonMachine, newStore, readJson, readRangePage } from "@synod/machines";
+import {
+  encodeJson,
+  encodePut,
+  encodeRange,
+  jsonMachine,
+  newStore,
+  readJson,
+  readRangePage,
+  encodeTransaction,
+  readTransactionReply,
+} from "@synod/machines";
 import { encodeHistory, readHistory } from "@synod/store";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
@@ -47,7 +57,7 @@ test("reads whose answers do not fit together are all answered", async () => {
   expect(cluster.ticking).toBe(false);
 });
 
-test("reads that examine many keys take turns with other work", async () => {
+test.each(["ranges", "transactions"])("%s that examine many keys take turns with other work", async (kind) => {
   const store = newStore();
   const cluster = new ScriptedCluster({ machine: store });
   const key = (number: number): Uint8Array => Buffer.from(`key ${number}`);
@@ -62,14 +72,15 @@ test("reads that examine many keys take turns with other work", async () => {
     order: { by: "modRevision", descending: true },
     limit: 1,
   } as const;
+  const transaction = { compare: [], success: [{ kind: "range", ...newest }], failure: [] } as const;
   const read = () =>
     cluster.session.query(
-      (query) => encodeRange(query, newest),
-      (reply) => readRangePage(reply).records.map((record) => Buffer.from(record.key).toString()),
+      (query) => (kind === "ranges" ? encodeRange(query, newest) : encodeTransaction(query, transaction)),
+      (reply) => (kind === "ranges" ? readRangePage(reply) : readTransactionReply(reply).replies[0]),
     );
   const reads = Array.from({ length: 12 }, read);
   expect(answerAll(cluster)).toBe(3);
-  expect(await Promise.all(reads)).toEqual(reads.map(() => ["key 4999"]));
+  expect(await Promise.all(reads)).toMatchObject(reads.map(() => ({ records: [{ key: new Uint8Array(key(4999)) }] })));
   // The keys of this range share no beginning, so each query examines all 5,000 changes.
   const past = { key: Buffer.from("x"), end: Buffer.from("z"), from: { slot: 1, index: 0 } };
   const watches = reads.map(() => cluster.session.query((query) => encodeHistory(query, past), readHistory));

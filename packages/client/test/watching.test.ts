@@ -15,6 +15,18 @@ test("a waiting query continues to wait if its answer did not fit, and takes no 
   expect(queries.take(0, false)).toMatchObject({ isPatient: true });
 });
 
+test("a repeated query goes before newer ones, which could use up the replica's time again", () => {
+  const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
+  const nothing = (): undefined => undefined;
+  const submit = (byte: number) => queries.submit((writer) => writer.u8(byte), nothing, nothing, nothing, {});
+  submit(1);
+  const refused = queries.take(0, true);
+  submit(2);
+  if (refused !== undefined) queries.askAgain(refused, 0);
+  submit(3);
+  expect([1, 2, 3].map(() => queries.take(0, true)?.bytes.at(-1))).toEqual([1, 2, 3]);
+});
+
 test("only a few watches are sent together, because a write that concerns one of them answers all", () => {
   const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
   const nothing = (): undefined => undefined;

@@ -81,11 +81,13 @@ export class Store implements KeyWrites {
   /** Answers a query after its kind. @throws DecodeError */
   query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
     const at = reply.length;
+    const { examined } = this.#ranges;
     try {
       this.#query(kind, query, reply, recent);
     } catch (failure) {
       refuse(failure, reply, at);
     }
+    if (this.#ranges.examined > examined) recent.spend?.(this.#ranges.examined - examined);
   }
 
   /** Each server for clients of etcd always waits for the accounts, which rarely change. */
@@ -204,7 +206,7 @@ export class Store implements KeyWrites {
       case queryKind.count:
         return this.keys.count(query, reply);
       case queryKind.range:
-        return this.#range(query, reply, recent);
+        return this.#range(query, reply);
       case queryKind.transaction:
       case queryKind.pagedTransaction: {
         const at = query.offset;
@@ -251,14 +253,12 @@ export class Store implements KeyWrites {
     this.#transactions.apply(transaction, reply, room);
   }
 
-  #range(query: ByteReader, reply: ByteWriter, recent: Recent): void {
+  #range(query: ByteReader, reply: ByteWriter): void {
     const request = readRange(query);
     const changes = query.remaining > 0 ? query.u32("changes") : 0;
     query.end("range");
     reply.u8(replyKind.range);
-    const { examined } = this.#ranges;
     this.#ranges.page(changes > 0 ? { ...request, changes } : request, reply);
-    if (this.#ranges.examined > examined) recent.spend?.(this.#ranges.examined - examined);
   }
 
   #compact(command: ByteReader): void {

@@ -306,14 +306,21 @@ export class Intake {
     return this.#batches.some((batch) => batch.isDueSoon(now));
   }
 
-  /** Repeats the queries of a read that still wait, because the replica had no room or time for their answers. */
+  /**
+   * Repeats the queries of a read that still wait, because the replica had no room or time for their answers. They go before
+   * newer queries, which could otherwise take that room again and again.
+   */
   askAgain(read: Batch, now: number): void {
+    this.#end();
+    const newer = this.#batches.splice(0);
     for (const [index, query] of queriesOf(read.bytes).entries()) {
       if (!read.isOpen(index)) continue;
       const batch = this.#write((writer) => writer.raw(query));
       if (read.staleMs !== undefined) batch.staleMs = Math.min(batch.staleMs ?? Infinity, read.staleMs);
       read.passOn(index, batch, now);
     }
+    this.#end();
+    this.#batches = this.#batches.concat(newer);
   }
 
   /** Fails calls that passed their deadline before they were sent. */
