@@ -102,6 +102,13 @@ test("old history goes first, then writes that add data are refused, and the ala
   expect(store.status().isFull).toBe(false);
 });
 
+test("a write that is larger than the whole quota does not make the store count as full", () => {
+  const store = new Store();
+  store.setQuota(mebibyte);
+  expect(() => store.put("a", mebibyte + 1)).toThrow(noSpace);
+  expect(store.status().isFull).toBe(false);
+});
+
 test("the quota is the lowest wish of the members, and only a setting raises it while one is unknown", () => {
   const store = new Store();
   const wish = (size: number, isQuotaSet = false) => ({ quotaBytes: size * mebibyte, isQuotaSet });

@@ -124,9 +124,13 @@ export class Revisions {
     throw new StoreError("noSpace");
   }
 
-  /** Whether the last refused write would still be refused, or the quota was lowered below the size of the store. */
+  /**
+   * Whether the last refused write would still be refused, or the quota was lowered below the size of the store. A write that
+   * is larger than the whole quota does not count, because no delete would make room for it.
+   */
   get isFull(): boolean {
-    return !this.hasRoom(this.quota.refusedBytes);
+    const { refusedBytes, sizeBytes } = this.quota;
+    return !this.hasRoom(refusedBytes > sizeBytes ? 0 : refusedBytes);
   }
 
   /** Called before a command of this slot. */
