@@ -32,9 +32,13 @@ export function reportRejectionsOf(url: string, report: (message: string) => voi
   modules.add(pathOf(new URL(url)).replace(/[cm]?[jt]sx?$/, ""));
 }
 
+/** Whether a stack has functions of Synod, and none of the user. Those of Node and of libraries may belong to either. */
 function isOwn(stack: string): boolean {
-  const names = (path: string): boolean => ["file://", "(", " "].some((start) => stack.includes(start + path));
-  return names(ownPath) && ![...modules].some(names);
+  const frames = stack.split("\n").filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line) && !/[( ]node:/.test(line));
+  const isIn = (path: string, frame: string) => ["file://", "(", " "].some((start) => frame.includes(start + path));
+  const isUsers = (frame: string): boolean =>
+    [...modules].some((path) => isIn(path, frame)) || !(isIn(ownPath, frame) || frame.includes("/node_modules/"));
+  return frames.some((frame) => isIn(ownPath, frame)) && !frames.some(isUsers);
 }
 
 function pathOf({ pathname }: URL): string {

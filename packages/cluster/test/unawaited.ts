@@ -1,6 +1,7 @@
 /** A machine that starts promises. Worker threads import this module. */
 import { defineMachine } from "@synod/machines";
 import { readFile } from "node:fs/promises";
+import { callLater } from "./unawaited-helper.ts";
 
 async function check(amount: number): Promise<void> {
   if (amount < 0) throw new RangeError("negative");
@@ -19,6 +20,7 @@ export const unawaited = defineMachine(import.meta, {
     read: (_state, path: string) => void readFile(path),
     /** Stands for a mistake in Synod's own code: the stack of the error has only Synod's functions. */
     failInSynod: (_state, _input: undefined, { after }) => void Promise.resolve(NaN).then(after),
+    failInHelper: (_state, _input: undefined, { after }) => void callLater(after.bind(undefined, NaN)),
     listen: () => void process.on("unhandledRejection", () => undefined),
   },
   queries: {},

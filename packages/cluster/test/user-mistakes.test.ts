@@ -17,8 +17,10 @@ test("a promise that a command leaves behind ends no replica, and an error in Sy
   );
   await client.read("no such file", patient);
   await vi.waitFor(() => expect(notices[1]).toContain("rejected with Error: ENOENT"), soon);
+  await client.failInHelper(undefined, patient);
+  await vi.waitFor(() => expect(notices[2]).toMatch(/a machine started a promise, .* after: expected/), soon);
   await client.failInSynod(undefined, patient);
-  await vi.waitFor(() => expect(notices[2]).toContain("ended unexpectedly: after: expected"), soon);
+  await vi.waitFor(() => expect(notices[3]).toContain("ended unexpectedly: after: expected"), soon);
 });
 
 test("a program's own listener decides about all rejections", async () => {
