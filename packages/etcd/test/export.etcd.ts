@@ -49,6 +49,16 @@ test("a running etcd gets keys, leases and users, and a second export changes no
   expect(await etcd.ctl('get "" --prefix -w json')).toBe(before);
 });
 
+test("a lease that is too long for etcd is exported with etcd's longest time", async () => {
+  await using synod = await startSynod();
+  await synod.store.grantLease({ id: 77n, ttlSeconds: 9e12 });
+  await put(synod, "a", "v", 77n);
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl("lease timetolive 4d")).toContain("granted with TTL(9000000000s)");
+});
+
 test("a value that etcd refuses ends the export, which names its key", async () => {
   await using synod = await startSynod();
   await put(synod, "a large one", "x".repeat(1536 * 1024));

@@ -2,6 +2,9 @@
 import { bool, bytes, id, int64, message, nested, repeated, string } from "../protobuf/message.ts";
 import { KeyValue, ResponseHeader } from "./kv.ts";
 
+/** The longest lease that etcd grants. */
+export const maxLeaseSeconds = 9_000_000_000;
+
 const header = nested(1, ResponseHeader);
 
 export const LeaseGrantRequest = message({ TTL: int64(1), ID: id(2) });

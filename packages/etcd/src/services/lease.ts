@@ -13,6 +13,7 @@ import {
   LeaseRevokeResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
+  maxLeaseSeconds,
 } from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
@@ -21,9 +22,8 @@ import type { LeaseRecord } from "../store.ts";
 import { asked, forwardingOf, grpcErrorOf, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 
-/** The shortest and longest lease that etcd grants, in seconds. It must be long enough to elect a leader. */
+/** The shortest lease that etcd grants, in seconds. It must be long enough to elect a leader. */
 const shortestSeconds = 2;
-const longestSeconds = 9_000_000_000;
 
 /** How many renewals of one stream run at the same time. */
 const maxRenewals = 1024;
@@ -39,7 +39,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseGrantRequest,
       LeaseGrantResponse,
       async ({ ID: id, TTL: seconds }, call) => {
-        if (seconds > longestSeconds) throw etcdError("leaseTtlTooLarge");
+        if (seconds > maxLeaseSeconds) throw etcdError("leaseTtlTooLarge");
         const wanted = { ...(id === 0n ? {} : { id }), ttlSeconds: Math.max(seconds, shortestSeconds) };
         const store = await backing.storeFor(call);
         const granted = await asked(store.grantLease(wanted, optionsOf(call)));

@@ -2,6 +2,7 @@
  * Reads a whole store, in parts.
  */
 import { internalsOf } from "@synod/client/internal";
+import { maxLeaseSeconds } from "../messages/lease.ts";
 import type { CallOptions, EtcdStore, KeyRecord, StoreInternals } from "../store.ts";
 
 /** How many keys are read at once. */
@@ -78,7 +79,9 @@ export async function inGroups<Item, Result>(
 
 export async function leaseOf(store: Pick<EtcdStore, "lease">, id: bigint, options?: CallOptions): Promise<Lease> {
   try {
-    return await store.lease(id, options);
+    const { ttlSeconds } = await store.lease(id, options);
+    // Synod's own client may grant a longer lease than etcd accepts.
+    return { id, ttlSeconds: Math.min(ttlSeconds, maxLeaseSeconds) };
   } catch (failure) {
     if (refusalOf(failure) !== "noLease") throw failure;
     return endedLease(id);
