@@ -19,3 +19,18 @@ test("a new cluster serves every call while one node has never started, and take
   await expect.poll(() => client.leases(patient)).not.toContain(id);
   await expect.poll(async () => (await internalsOf(client)?.status(patient))?.quotaBytes).toBe(2 ** 24);
 });
+
+test("closed clients do not count towards the 256 of a connection, and open ones do", async () => {
+  await using world = await newThreeNodes({ cluster: newClusterName() });
+  await makeFolders(world);
+  await Promise.all([1, 2].map((node) => world.start(node)));
+  await using cluster = await world.connect(world.endpoints.slice(0, 2));
+  const request = async (): Promise<void> => {
+    using client = cluster.client();
+    await client.append("requests", "x", patient);
+  };
+  await Promise.all(Array.from({ length: 256 }, () => request().then(request).then(request)));
+  const [first] = Array.from({ length: 256 }, () => cluster.client());
+  expect(() => cluster.client()).toThrow("a process can have 256 clients");
+  expect(await first?.get("requests", patient)).toBe("x".repeat(768));
+});

@@ -78,9 +78,11 @@ export async function connectWith(
   return new RemoteCluster(await ClientNetwork.open(settings));
 }
 
+type RemoteClient = AttachedClient & { readonly isClosed: boolean };
+
 export class RemoteCluster implements AsyncDisposable {
   readonly #network: ClientNetwork;
-  readonly #clients = new Set<AttachedClient>();
+  readonly #clients = new Set<RemoteClient>();
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
   readonly #machines = new MachineClients(() => this.#connection());
@@ -311,7 +313,9 @@ export class RemoteCluster implements AsyncDisposable {
     );
   }
 
-  #join<Client extends AttachedClient>(newClient: (place: ClientPlace) => Client): Client {
+  #join<Client extends RemoteClient>(newClient: (place: ClientPlace) => Client): Client {
+    // A closed client keeps its number until the cluster has ended its session, unless a new client needs the number.
+    if (this.#network.isFull) [...this.#clients].find(({ isClosed }) => isClosed)?.leave();
     const left = (): void => {
       if (this.#clients.delete(client)) this.#endIfEmpty();
     };

@@ -235,10 +235,15 @@ export class ClientNetwork {
     };
   }
 
+  /** Whether all client numbers of this process are in use. */
+  get isFull(): boolean {
+    return this.#present.size >= clientsOfProcess;
+  }
+
   /** The connections for a new client of this process. */
   newPlace(closed: () => void): ClientPlace {
     if (this.#host === undefined) throw new Unreachable({ message: "no node has answered yet" });
-    if (this.#present.size >= clientsOfProcess) {
+    if (this.isFull) {
       const message = `overloaded: a process can have ${clientsOfProcess} clients; close those that you no longer need`;
       throw new Overloaded({ message, mayTakeEffect: false });
     }
