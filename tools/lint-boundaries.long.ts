@@ -1,75 +1,108 @@
-import { ESLint } from "eslint";
-import tseslint from "typescript-eslint";
-import { expect, test } from "vitest";
+import { spawnSync } from "node:child_process";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { root } from "./workspace.ts";
 
-// Rules that use types need the linted text in a file. These cases only concern imports and globals, so such rules are
-// off.
-const withoutTypes = Object.assign({}, ...[tseslint.configs.disableTypeChecked].flat());
-const eslint = new ESLint({ cwd: new URL("..", import.meta.url).pathname, overrideConfig: withoutTypes });
+const boundary = "@nx(enforce-module-boundaries)";
+const imports = "eslint(no-restricted-imports)";
 
-const boundary = "@nx/enforce-module-boundaries";
-const imports = "no-restricted-imports";
-
-/** The rules that each line of `text` breaks as the content of `filePath`. This file must exist, so that Nx knows its package. */
-const lint = async (filePath: string, text: string): Promise<readonly (readonly string[])[]> => {
-  const results = await eslint.lintText(text, { filePath });
-  const found = results.flatMap(({ messages }) => messages);
-  return text
-    .split("\n")
-    .map((_, index) => found.filter(({ line }) => line === index + 1).map(({ ruleId, message }) => ruleId ?? message));
-};
-
-/** What each imported module breaks. All imports of a file are linted at once, because each call takes two seconds. */
-async function brokenByImports(filePath: string, specifiers: readonly string[]) {
-  const names = specifiers.map((_, index) => `imported${index}`);
-  const imports = specifiers.map((specifier, index) => `import * as ${names[index]} from "${specifier}";`);
-  const rules = await lint(filePath, `${imports.join("\n")}\nexport { ${names.join(", ")} };\n`);
-  return Object.fromEntries(specifiers.map((specifier, index) => [specifier, rules[index]]));
+interface Diagnostic {
+  readonly code: string;
+  readonly filename: string;
+  readonly labels: readonly { readonly span: { readonly line: number } }[];
 }
 
-test.each<[name: string, forbidden: Readonly<Record<string, readonly string[]>>]>([
-  [
-    "protocol",
-    {
+/** Lints files in a copy of the workspace without its sources. Returns the rules that each line of each file breaks. */
+function lint(files: Readonly<Record<string, readonly string[]>>): Readonly<Record<string, readonly string[][]>> {
+  const cwd = mkdtempSync(join(tmpdir(), "synod-lint-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const settings = ["{packages,apps}/*/{package,tsconfig}.json", "{nx,package,tsconfig*}.json", "oxlint.config.ts"];
+  for (const path of globSync(settings, { cwd: root })) cpSync(join(root, path), join(cwd, path));
+  // The links to Synod's packages are relative, so they lead into the copy.
+  cpSync(join(root, "node_modules/@synod"), join(cwd, "node_modules/@synod"), {
+    recursive: true,
+    verbatimSymlinks: true,
+  });
+  for (const name of readdirSync(join(root, "node_modules"))) {
+    if (name !== "@synod") symlinkSync(join(root, "node_modules", name), join(cwd, "node_modules", name));
+  }
+  for (const [path, lines] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true });
+    writeFileSync(join(cwd, path), `${lines.join("\n")}\n`);
+  }
+  const words = [join(root, "node_modules/oxlint/bin/oxlint"), "--format=json", ...Object.keys(files)];
+  const { stdout } = spawnSync(process.execPath, words, { cwd, encoding: "utf8" });
+  const { diagnostics } = JSON.parse(stdout) as { readonly diagnostics: readonly Diagnostic[] };
+  const rulesAt = (path: string, line: number): string[] =>
+    diagnostics
+      .filter(({ filename, labels }) => filename === path && labels[0]?.span.line === line)
+      .map(({ code }) => code);
+  return Object.fromEntries(
+    Object.entries(files).map(([path, lines]) => [path, lines.map((_, index) => rulesAt(path, index + 1))]),
+  );
+}
+
+/** The rules that each import breaks, by file and imported module. */
+type Broken = Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
+
+function brokenByImports(cases: Broken): Broken {
+  const files = Object.entries(cases).map(([path, modules]) => [path, Object.keys(modules)] as const);
+  const linesOf = (modules: readonly string[]) => modules.map((name, at) => `export { a as a${at} } from "${name}";`);
+  const broken = lint(Object.fromEntries(files.map(([path, modules]) => [path, linesOf(modules)])));
+  return Object.fromEntries(
+    files.map(([path, modules]) => [
+      path,
+      Object.fromEntries(modules.map((name, at) => [name, broken[path]?.[at]?.toSorted() ?? []])),
+    ]),
+  );
+}
+
+const entryOf = (name: string): string => `packages/${name}/src/index.ts`;
+
+test("packages may not import some modules", () => {
+  const forbidden: Broken = {
+    [entryOf("protocol")]: {
       "@synod/wire": [boundary, imports],
       effect: [imports],
       "node:fs": [imports],
       "fast-check": [imports],
       "../../wire/src/index.ts": [boundary],
     },
-  ],
-  ["linearizability", { "@synod/protocol": [boundary] }],
-  ["wire", { "@synod/storage": [boundary], "@synod/driver": [boundary], "node:buffer": [imports], effect: [imports] }],
-  ["storage", { "@synod/transports": [boundary], "@synod/driver": [boundary], effect: [imports] }],
-  ["transports", { "@synod/machines": [boundary], "@synod/cluster": [boundary] }],
-  ["machines", { "node:fs": [imports], "@synod/client": [boundary] }],
-  ["stage", { "@synod/world": [boundary] }],
-  ["driver", { effect: [imports], "effect/testing": [imports], "@effect/platform-node": [imports] }],
-  ["world", { "node:timers": [imports], effect: [imports] }],
-  ["actors", { effect: [imports] }],
-  ["cluster", { "../../../apps/synod/src/main.ts": [boundary], "@synod/cli/output": [boundary] }],
-])("%s may not import some modules", async (name, forbidden) => {
-  const broken = await brokenByImports(`packages/${name}/src/index.ts`, Object.keys(forbidden));
-  for (const [specifier, rules] of Object.entries(forbidden)) {
-    expect(broken[specifier], specifier).toEqual(expect.arrayContaining([...rules]));
-  }
+    [entryOf("linearizability")]: { "@synod/protocol": [boundary] },
+    [entryOf("wire")]: {
+      "@synod/storage": [boundary],
+      "@synod/driver": [boundary],
+      "node:buffer": [imports],
+      effect: [imports],
+    },
+    [entryOf("storage")]: { "@synod/transports": [boundary], "@synod/driver": [boundary], effect: [imports] },
+    [entryOf("transports")]: { "@synod/machines": [boundary], "@synod/cluster": [boundary] },
+    [entryOf("machines")]: { "node:fs": [imports], "@synod/client": [boundary] },
+    [entryOf("stage")]: { "@synod/world": [boundary] },
+    [entryOf("driver")]: { effect: [imports], "effect/testing": [imports], "@effect/platform-node": [imports] },
+    [entryOf("world")]: { "node:timers": [imports], effect: [imports] },
+    [entryOf("actors")]: { effect: [imports] },
+    [entryOf("cluster")]: { "../../../apps/synod/src/main.ts": [boundary], "@synod/cli/output": [boundary] },
+  };
+  expect(brokenByImports(forbidden)).toEqual(forbidden);
 });
 
-test.each([
-  ["packages/protocol/src/index.ts", ["./ballot.ts"]],
-  ["packages/wire/src/index.ts", ["@synod/protocol"]],
-  ["packages/storage/src/index.ts", ["@synod/wire", "node:fs"]],
-  ["packages/driver/src/index.ts", ["@synod/storage"]],
-  ["packages/world/src/index.ts", ["@synod/driver"]],
-  ["packages/actors/src/index.ts", ["effect/Effect"]],
-  ["apps/synod/src/main.ts", ["@synod/cluster"]],
-])("%s may import %j", async (filePath, allowed) => {
-  expect(await brokenByImports(filePath, allowed)).toEqual(
-    Object.fromEntries(allowed.map((specifier) => [specifier, []])),
-  );
+test("packages may import the layers below them", () => {
+  const allowed: Broken = {
+    [entryOf("protocol")]: { "./ballot.ts": [] },
+    [entryOf("wire")]: { "@synod/protocol": [] },
+    [entryOf("storage")]: { "@synod/wire": [], "node:fs": [] },
+    [entryOf("driver")]: { "@synod/storage": [] },
+    [entryOf("world")]: { "@synod/driver": [] },
+    [entryOf("actors")]: { "effect/Effect": [] },
+    "apps/synod/src/main.ts": { "@synod/cluster": [] },
+  };
+  expect(brokenByImports(allowed)).toEqual(allowed);
 });
 
-test("the protocol has no clock, timer or randomness of its own", async () => {
+test("the protocol has no clock, timer or randomness of its own", () => {
   const expressions = {
     "new Date().getTime()": "no-restricted-globals",
     "setTimeout(() => undefined, 1)": "no-restricted-globals",
@@ -79,6 +112,23 @@ test("the protocol has no clock, timer or randomness of its own", async () => {
     "Math.random()": "no-restricted-properties",
   };
   const lines = Object.keys(expressions).map((expression, index) => `export const value${index} = ${expression};`);
-  const broken = await lint("packages/protocol/src/index.ts", `${lines.join("\n")}\n`);
-  expect(Object.values(expressions).map((rule, index) => broken[index]?.includes(rule))).toEqual(lines.map(() => true));
+  const broken = lint({ [entryOf("protocol")]: lines })[entryOf("protocol")];
+  expect(broken).toEqual(Object.values(expressions).map((rule) => expect.arrayContaining([`eslint(${rule})`])));
+});
+
+test("sources may not use existsSync or a global timer, and tests are linted with their types", () => {
+  const [source, aTest] = [entryOf("client"), "packages/client/test/a.test.ts"];
+  const broken = lint({
+    [source]: [
+      'export { existsSync } from "node:fs";',
+      'import fs from "node:fs";',
+      'fs.existsSync("");',
+      "setTimeout(Date.now);",
+    ],
+    [aTest]: ["Promise.withResolvers().promise.then(Date.now);"],
+  });
+  expect(broken).toEqual({
+    [source]: [[imports], [], ["eslint(no-restricted-properties)"], ["eslint(no-restricted-globals)"]],
+    [aTest]: [["typescript(no-floating-promises)"]],
+  });
 });

@@ -7,7 +7,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { format, resolveConfig } from "prettier";
+import { format } from "oxfmt";
 import { Application, Comment, ReflectionKind, type DeclarationReflection, type SignatureReflection } from "typedoc";
 import { readManifest, root } from "../workspace.ts";
 import { hiddenMembers, sections, type Section } from "./names.ts";
@@ -100,8 +100,8 @@ const introduction = `# API reference
 
 The names that a program needs. \`npm run reference\` writes this page from the sources. The guides explain
 [the store](../packages/client/README.md), [machines](machines.md), and [queues and schedules](jobs.md).`;
-const options = { ...(await resolveConfig(page)), filepath: page };
-const text = await format([introduction, ...sections.map(sectionOf)].join("\n\n"), options);
+const options = JSON.parse(readFileSync(join(root, ".oxfmtrc.json"), "utf8"));
+const { code: text } = await format(page, [introduction, ...sections.map(sectionOf)].join("\n\n"), options);
 if (!process.argv.includes("--check")) writeFileSync(page, text);
 else if (readFileSync(page, "utf8") !== text) {
   console.error("docs/api.md is outdated; run npm run reference");

@@ -77,7 +77,8 @@ export function linkOfNow(): string {
 const leastBetween = 350;
 let lastWritten = -leastBetween;
 let waiting:
-  { readonly hash: string; readonly over: string; readonly timer: ReturnType<typeof setTimeout> } | undefined;
+  | { readonly hash: string; readonly over: string; readonly timer: ReturnType<typeof setTimeout> }
+  | undefined;
 
 function writeStep(hash: string): void {
   clearTimeout(waiting?.timer);

@@ -27,7 +27,8 @@ export interface RoleFolder {
 
 /** Storage that survives the end of a thread: a folder, or memory that belongs to the process. */
 export type RoleStorage =
-  RoleFolder | { readonly kind: "memory"; readonly log: MemoryLogArea; readonly snapshots: MemoryArea };
+  | RoleFolder
+  | { readonly kind: "memory"; readonly log: MemoryLogArea; readonly snapshots: MemoryArea };
 
 /** A module with a state machine, which worker threads import. A named export creates the machine. */
 export interface MachineModule {

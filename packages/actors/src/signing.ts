@@ -17,7 +17,8 @@ export interface SigningSettings {
 
 /** What a worker thread needs to sign. */
 export type Signing =
-  { readonly place: "inline"; readonly keys: SigningKeys } | { readonly place: "pool"; readonly path: PoolPath };
+  | { readonly place: "inline"; readonly keys: SigningKeys }
+  | { readonly place: "pool"; readonly path: PoolPath };
 
 /** Gives each thread what it needs to sign. */
 export class Signers {

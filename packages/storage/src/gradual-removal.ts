@@ -5,7 +5,7 @@
  * Shortening a file would cut off those who still read it. So a reader holds it by a hard link, and a file with a link is left whole.
  */
 import { randomUUID } from "node:crypto";
-import * as fs from "node:fs";
+import fs from "node:fs";
 import { setTimeout } from "node:timers";
 import { errorCode } from "./error.ts";
 import { heldSuffix } from "./files.ts";

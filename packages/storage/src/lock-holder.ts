@@ -5,7 +5,7 @@
  * Earlier releases have only these files as a lock, and check which of the named processes are alive. So they respect
  * the files of this release, and this release respects theirs, if the processes can see each other.
  */
-import * as fs from "node:fs";
+import fs from "node:fs";
 import { hostname } from "node:os";
 import { basename, join, sep } from "node:path";
 import { errorCode, isFull } from "./error.ts";

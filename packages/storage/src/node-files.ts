@@ -2,7 +2,7 @@
  * The file layer for real files, with node:fs. Reads and writes block the thread. For an acceptor in its own thread
  * that is fine, because it has nothing else to do.
  */
-import * as fs from "node:fs";
+import fs from "node:fs";
 import { open, truncate } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { errorCode, errorMessage, isFull, StorageError } from "./error.ts";

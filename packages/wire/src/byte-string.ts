@@ -1,7 +1,8 @@
 /** Converts bytes to byte strings: each code unit of such a string is one byte (0 to 255). */
 
 declare const Buffer:
-  { readonly prototype: { latin1Slice?: (this: Uint8Array, start: number, end: number) => string } } | undefined;
+  | { readonly prototype: { latin1Slice?: (this: Uint8Array, start: number, end: number) => string } }
+  | undefined;
 
 /** How many bytes are converted to text in one call. Longer texts are joined from several pieces. */
 const chunkBytes = 1024;

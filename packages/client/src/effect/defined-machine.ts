@@ -8,7 +8,9 @@ import { streamOf } from "./stream.ts";
 
 /** Errors that the definition does not list are defects. */
 type ErrorOf<Machine extends MachineDefinition> =
-  Failure | InvalidInput | InstanceType<Machine["errors"][keyof Machine["errors"]]>;
+  | Failure
+  | InvalidInput
+  | InstanceType<Machine["errors"][keyof Machine["errors"]]>;
 
 interface QueryEffect<Input extends readonly unknown[], Answer, Failed> {
   (...parameters: [...Input, options?: Reading]): Effect.Effect<Answer, Failed>;

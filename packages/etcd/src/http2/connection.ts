@@ -98,7 +98,8 @@ export class Http2Connection implements StreamConnection {
   #streamWindow = usualWindowBytes;
   /** Headers that arrive in several frames. */
   #partial:
-    { readonly stream: number; readonly flag: number; readonly parts: Uint8Array[]; sizeBytes: number } | undefined;
+    | { readonly stream: number; readonly flag: number; readonly parts: Uint8Array[]; sizeBytes: number }
+    | undefined;
   readonly #output = new Output();
   /** The functions to call when the output has been sent. */
   #whenSent: (() => void)[] = [];

@@ -116,7 +116,8 @@ export function nested<Read, Written>(
 
 /** The elements of a repeated field that is written: an array, or an object that creates each element when it is needed. */
 export type List<Element = unknown> =
-  readonly Element[] | { readonly length: number; at(index: number): Element | undefined };
+  | readonly Element[]
+  | { readonly length: number; at(index: number): Element | undefined };
 
 export function repeated<Read, Written>(
   one: Field<Read, Written>,

@@ -145,7 +145,17 @@ export interface Delivered {
 export type PlainMessage = Publish | Published | Follow | Delivered | Redirect | Overloaded | NoQuorum;
 
 export type Message =
-  ServiceMessage | CatchUpMessage | Multicast | Row | View | Join | Held | Publish | Published | Follow | Delivered;
+  | ServiceMessage
+  | CatchUpMessage
+  | Multicast
+  | Row
+  | View
+  | Join
+  | Held
+  | Publish
+  | Published
+  | Follow
+  | Delivered;
 
 /** What goes to stable storage. */
 export type Entry = Held | Row | View | Trim;

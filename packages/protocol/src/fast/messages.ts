@@ -112,7 +112,15 @@ export interface HeartbeatAck {
 }
 
 export type Message =
-  ServiceMessage | ElectionMessage | Any | Accept | Accepted | Learned | Heartbeat | HeartbeatAck | CatchUpMessage;
+  | ServiceMessage
+  | ElectionMessage
+  | Any
+  | Accept
+  | Accepted
+  | Learned
+  | Heartbeat
+  | HeartbeatAck
+  | CatchUpMessage;
 
 /**
  * What goes to stable storage: a promise as a Prepare, as in Multi-Paxos; a vote as it is sent; chosen values that the

@@ -80,7 +80,13 @@ export interface ClockDelivery {
 }
 
 export type ReplicaDelivery =
-  ChosenDelivery | ReadDelivery | ServeDelivery | PartDelivery | SnapshotDelivery | RemovedDelivery | ClockDelivery;
+  | ChosenDelivery
+  | ReadDelivery
+  | ServeDelivery
+  | PartDelivery
+  | SnapshotDelivery
+  | RemovedDelivery
+  | ClockDelivery;
 
 /** The methods by which a host informs a learner about its state machine and snapshots. */
 export interface ReplicatedLearner<Message, Entry, Delivery> {

@@ -6,7 +6,8 @@ import { WorkloadError, type Workload } from "./workload.ts";
 
 /** A command or a query as JSON, with the part of the state that it uses. */
 export type JsonOperation<Command, Query> = (
-  { readonly command: Command; readonly query?: never } | { readonly query: Query; readonly command?: never }
+  | { readonly command: Command; readonly query?: never }
+  | { readonly query: Query; readonly command?: never }
 ) & {
   /**
    * The key of the operation. Operations with different keys must be independent. By default, all have the same key.

@@ -132,7 +132,18 @@ export interface Transferred {
 }
 
 export type Message =
-  Ping | View | AskView | Put | PutReply | Get | GetReply | NotPrimary | Forward | Forwarded | Transfer | Transferred;
+  | Ping
+  | View
+  | AskView
+  | Put
+  | PutReply
+  | Get
+  | GetReply
+  | NotPrimary
+  | Forward
+  | Forwarded
+  | Transfer
+  | Transferred;
 
 /** What goes to stable storage. */
 export type Entry = View | Forward | Transfer;

@@ -24,7 +24,13 @@ export interface Change {
 export interface Outcome {
   /** Why the command has changed nothing. */
   readonly refusal?:
-    "noRevisions" | "duplicateKey" | "noKey" | "noLease" | "leaseExists" | "compacted" | "futureRevision";
+    | "noRevisions"
+    | "duplicateKey"
+    | "noKey"
+    | "noLease"
+    | "leaseExists"
+    | "compacted"
+    | "futureRevision";
   /** For a transaction. */
   readonly succeeded?: boolean;
   /** For a transaction: one for each operation that has run. */
