@@ -341,3 +341,26 @@ test("readers cannot hold more than 96 MiB under a small quota, even if it was a
   store.putUnchecked("a", 1);
   expect(() => store.watch(2)).toThrow("compacted");
 });
+
+test("a sorted page is a part of the whole sorted range, in which equal versions are in the order of their keys", () => {
+  const store = new Store();
+  const all = Array.from({ length: 200 }, (_, at) => ({ key: `${1000 + at}`, version: 1 + ((at * at) % 11) }));
+  for (const { key, version } of all) for (let count = 0; count < version; count++) store.putUnchecked(key, 0);
+  for (const descending of [false, true]) {
+    const sorted = all.toSorted((one, other) => (one.version - other.version) * (descending ? -1 : 1));
+    const range = { key: bytes("1"), end: bytes("2"), order: { by: "version", descending } } as const;
+    for (const [skip, limit] of [
+      [0, 1],
+      [0, 30],
+      [45, 7],
+      [190, 10],
+    ] as const) {
+      const { records, more } = store.query(
+        (q) => calls.encodeRange(q, { ...range, skip, limit }),
+        calls.readRangePage,
+      );
+      expect(records.map(({ key }) => text(key))).toEqual(sorted.slice(skip, skip + limit).map(({ key }) => key));
+      expect(more).toBe(skip + limit < all.length);
+    }
+  }
+});

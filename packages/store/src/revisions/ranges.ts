@@ -163,21 +163,20 @@ export class Ranges {
 
   /** The places of a range's versions in the requested order. */
   #inOrder(request: PageRequest, unseen: number): Iterable<number> {
-    const { order } = request;
+    const { order, limit = 0, skip = 0 } = request;
     const wanted = isFiltered(request) ? this.#filtered(request, unseen) : this.#at(request, unseen);
     if (order === undefined || !isSorted(request)) return wanted;
-    const places = [...wanted];
     const { by, descending } = order;
-    if (by === "key") return places.reverse();
+    if (by === "key") return [...wanted].reverse();
     const sign = descending === true ? -1 : 1;
     const { versions } = this.#revisions.state.entries;
-    if (by === "value") return places.sort((one, other) => sign * versions.compareValue(one, versions.value(other)));
-    // Reading a stamp costs more than comparing, so each is read once.
-    const ranked = places.map((place) => {
+    if (by === "value")
+      return [...wanted].sort((one, other) => sign * versions.compareValue(one, versions.value(other)));
+    // One more than the limit shows whether the range has more.
+    return lowest(wanted, limit > 0 ? skip + limit + 1 : Infinity, (place) => {
       this.#revisions.readStamp(place, this.#other);
-      return { place, rank: sign * stamped(by, this.#other) };
+      return sign * stamped(by, this.#other);
     });
-    return ranked.sort((one, other) => one.rank - other.rank).map(({ place }) => place);
   }
 
   *#filtered(request: PageRequest, unseen: number): Generator<number, undefined> {
@@ -242,6 +241,23 @@ export class Ranges {
       return versions.compareKey(one, key, 0, key.length);
     });
   }
+}
+
+/**
+ * The `count` places with the lowest ranks, in order; equal ranks keep their order. Each waiter of a lock asks for one key
+ * of its whole queue, so the others are not sorted.
+ */
+function lowest(places: Iterable<number>, count: number, rankOf: (place: number) => number): readonly number[] {
+  let kept: { readonly place: number; readonly rank: number }[] = [];
+  const best = () => kept.sort((one, other) => one.rank - other.rank).slice(0, count);
+  let bound = Infinity;
+  for (const place of places) {
+    const rank = rankOf(place);
+    if (rank >= bound || kept.push({ place, rank }) < 2 * count) continue;
+    kept = best();
+    bound = kept.at(-1)?.rank ?? Infinity;
+  }
+  return best().map(({ place }) => place);
 }
 
 /** Whether the order differs from that of the store's index. */
