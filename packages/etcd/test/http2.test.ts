@@ -260,6 +260,17 @@ test("a large answer neither delays small ones nor refuses or resets other strea
   expect([connection.heldBytes, connection.unsentBytes]).toEqual([0, 0]);
 });
 
+test("a large answer does not delay a small one if the client enlarges the windows of its stream and connection together", () => {
+  const { feed, opened } = newConnection();
+  for (const id of [1, 3]) feed(frame(frameTypes.headers, endHeaders | flags.endStream, id, get));
+  const [large, small] = opened;
+  large?.write(Buffer.alloc(2 ** 20));
+  small?.write(Buffer.from("small"));
+  small?.end();
+  for (let turn = 0; turn < 2; turn++) feed(...[0, 1].map((id) => frame(frameTypes.window, 0, id, numbers(1000))));
+  expect([large?.isClosed, small?.isClosed]).toEqual([false, true]);
+});
+
 test("a client that leaves many large answers unread gets no new streams until it reads", () => {
   const { socket, opened } = newConnection();
   const answer = Buffer.alloc(200 * 2 ** 20);

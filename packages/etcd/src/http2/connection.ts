@@ -429,6 +429,7 @@ export class Http2Connection implements StreamConnection {
     stream.sendWindow += added;
     if (added === 0) this.reset(id, errorCodes.protocol);
     else if (stream.sendWindow > mostWindowBytes) this.reset(id, errorCodes.flowControl);
-    else stream.proceed();
+    // If this stream sent at once, it would take the connection's window from all streams that have waited longer.
+    else if (this.#blocked.has(stream)) this.#hasMoreRoom = true;
   }
 }
