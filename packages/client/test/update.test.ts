@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cancelled, Closed, KeyValueClient, LockLost, Timeout } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -12,6 +12,30 @@ test("a thousand updates of one key run once each, in the order of the calls", a
   const answers = await Promise.all(Array.from({ length: 1000 }, () => client.update("a", counted)));
   expect(answers).toEqual(Array.from({ length: 1000 }, (_, index) => `${index + 1}`));
   expect(runs).toBe(1000);
+});
+
+test("a thousand appends under a lock need one attempt each, keep their order, and make the key permanent", async () => {
+  using client = newClient();
+  const lock = await client.lock("lock");
+  await client.put("a", "", { ttlMs: 60_000 });
+  const read = vi.spyOn(client, "range");
+  const lengths = await Promise.all(Array.from({ length: 1000 }, () => client.append("a", "x", { lock })));
+  expect(lengths).toEqual(lengths.map((_, index) => index + 1));
+  expect(read).toHaveBeenCalledTimes(1000);
+  expect((await client.range({ key: "a" })).records).toMatchObject([{ lease: 0n }]);
+});
+
+test("calls of atomically that conflict pause, so that they need far fewer attempts than n²/2", async () => {
+  using client = newClient();
+  let runs = 0;
+  const count = () =>
+    client.atomically(async (attempt) => {
+      runs += 1;
+      attempt.put("a", Buffer.concat([(await attempt.get("a"))?.value ?? Buffer.of(), Buffer.of(1)]));
+    });
+  await Promise.all(Array.from({ length: 100 }, count));
+  expect(await client.getBytes("a")).toHaveLength(100);
+  expect(runs).toBeLessThan(4000);
 });
 
 test("an update runs again if the key was written meanwhile, and keeps the lease that the key has then", async () => {

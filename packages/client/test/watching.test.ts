@@ -1,4 +1,6 @@
+import { StoreError } from "@synod/machines";
 import { expect, test } from "vitest";
+import { watch, type Told } from "../src/key-value/watching.ts";
 import { ChangesMissed, KeyValueClient } from "../src/index.ts";
 import { Queries, type Asking } from "../src/session/queries.ts";
 import type { Session } from "../src/session/session.ts";
@@ -73,4 +75,31 @@ test("a watch from a revision that the store has not reached is refused, and one
   const next = client.watch("", { from }).next();
   await client.put("a", "2");
   expect(await next).toEqual({ done: false, value: { key: "a", value: "2", revision: from } });
+});
+
+test("a watch whose list is compacted while it is read does not repeat the keys that are unchanged", () => {
+  const page = (revision: number, endsEarly: boolean, ...keys: readonly string[]) => {
+    const records = keys.map((each) => ({
+      key: Buffer.from(each.charAt(0)),
+      value: Buffer.of(),
+      modRevision: Number(each[1]),
+    }));
+    return { revision, endsEarly, records };
+  };
+  const compacted = new StoreError("compacted", 9);
+  const answers = [page(5, true, "a1", "b2", "c3"), compacted, page(7, true, "a1", "b7", "c3"), page(7, false, "d4")];
+  const session = {
+    submitQuery(
+      _encode: unknown,
+      _decode: unknown,
+      resolve: (page: unknown) => void,
+      reject: (error: unknown) => void,
+    ) {
+      const answer = answers.shift();
+      (answer === compacted ? reject : resolve)(answer);
+    },
+  };
+  const changes = watch(session as Pick<Session, "submitQuery">, "");
+  const told = Array.from({ length: 5 }, () => changes.next().value as Told);
+  expect(told.map(({ key, revision }) => `${Buffer.from(key)}${revision}`)).toEqual(["a0", "b0", "b0", "c0", "d8"]);
 });

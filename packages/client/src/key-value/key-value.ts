@@ -108,7 +108,7 @@ export class KeyValueClient extends CoordinationClient {
   /** Appends to a value, or stores it if the key does not exist. Resolves with the new length in bytes. */
   async append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
     requireKnown("append", options, storeOptions);
-    if (options?.lock !== undefined) return appendLocked(this, copyOf(key), copyOf(value), options);
+    if (options?.lock !== undefined) return appendLocked(this.#updates, copyOf(key), copyOf(value), options);
     return this.#writeLarge(key, (command) => encodeAppend(command, key, value), readInteger, options);
   }
 

@@ -5,6 +5,7 @@ import { keyData, largeValueData, type Comparison } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";
+import type { Changed, Updates } from "./updates.ts";
 import { nothingToDo, type WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
@@ -14,13 +15,12 @@ export async function putLocked(store: StoreClient, key: Data, value: Data, opti
 }
 
 /** Resolves with the new length in bytes. */
-export function appendLocked(store: StoreClient, key: Data, value: Data, options: WriteOptions): Promise<number> {
-  return store.atomically(async (attempt) => {
-    const { value: present = new Uint8Array(0) } = (await attempt.get(key)) ?? {};
-    const longer = Buffer.concat([present, largeValueData(sound("value", value))]);
-    attempt.put(key, longer);
-    return longer.length;
-  }, options);
+export function appendLocked(updates: Updates, key: Data, value: Data, options: WriteOptions): Promise<number> {
+  const appended = async (present: Uint8Array = new Uint8Array(0)): Promise<Changed<number>> => {
+    const stored = Buffer.concat([present, largeValueData(sound("value", value))]);
+    return { stored, value: stored.length, leavesLease: true };
+  };
+  return updates.run(key, appended, options);
 }
 
 /** Resolves with whether there was a value. */

@@ -36,6 +36,8 @@ import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
 import { Attempt } from "./attempt.ts";
+import { backoffMs } from "./backoff.ts";
+import { passed } from "../base/pause.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
@@ -195,7 +197,7 @@ export class StoreClient {
    */
   async atomically<Result>(run: (attempt: Attempt) => Promise<Result>, options?: WriteOptions): Promise<Result> {
     requireKnown("atomically", options, storeOptions);
-    for (;;) {
+    for (let conflicts = 0; ; conflicts++) {
       const attempt = new Attempt(this, options);
       try {
         const result = await run(attempt);
@@ -204,6 +206,7 @@ export class StoreClient {
         // The revision was compacted while the client was reading it.
         if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
       }
+      await passed(backoffMs(conflicts), this.#connection.time, options?.signal);
     }
   }
 

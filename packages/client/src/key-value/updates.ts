@@ -3,8 +3,7 @@
  * meanwhile. Otherwise it tries again.
  *
  * Of n simultaneous attempts only one succeeds, so n callers would need n²/2 attempts. To avoid that, the updates of one
- * client wait in a queue for each key, and an update that lost against another client waits for a random, growing time
- * (exponential backoff with jitter).
+ * client wait in a queue for each key, and an update that lost against another client pauses.
  */
 import { byteString } from "@synod/wire";
 import { onAbort } from "../base/abort-listeners.ts";
@@ -14,6 +13,7 @@ import { passed } from "../base/pause.ts";
 import { rareTickMs } from "../base/time.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
+import { backoffMs } from "./backoff.ts";
 import type { WriteOptions } from "./write-options.ts";
 import type { StoreClient } from "./store.ts";
 
@@ -24,6 +24,8 @@ type Bytes = Uint8Array<ArrayBuffer>;
 export interface Changed<Value> {
   /** What to store; undefined to leave the key as it is. */
   readonly stored: Data | undefined;
+  /** Whether the key leaves its lease, as with a plain put. */
+  readonly leavesLease?: boolean;
   /** What the caller gets. */
   readonly value: Value;
 }
@@ -37,7 +39,7 @@ export interface UpdatedStore extends Pick<StoreClient, "range" | "transact"> {
 /** A value that was read, and a write that succeeds only if the key has not changed since. */
 interface Read {
   readonly value: Bytes | undefined;
-  readonly replace: (next: Data) => Promise<boolean>;
+  readonly replace: (next: Data, leavesLease: boolean) => Promise<boolean>;
 }
 
 /** The updates of a key that wait for the running one. */
@@ -54,10 +56,6 @@ interface Waiting {
   readonly begin: () => void;
   readonly fail: (error: Error) => void;
 }
-
-/** The longest pause after the first conflict, and after any number of them, in milliseconds. */
-const firstPauseMs = 4;
-const maxPauseMs = 2000;
 
 export class Updates {
   readonly #store: UpdatedStore;
@@ -89,10 +87,10 @@ export class Updates {
         queue.answeredAt = time.now();
         const next = await change(value);
         if (next.stored === undefined) return next.value;
-        const isStored = await replace(next.stored);
+        const isStored = await replace(next.stored, next.leavesLease === true);
         queue.answeredAt = time.now();
         if (isStored) return next.value;
-        const pauseMs = Math.random() * Math.min(maxPauseMs, firstPauseMs * 2 ** conflicts);
+        const pauseMs = backoffMs(conflicts);
         // The cluster is not late during the pause, so the pause does not count for the waiting updates.
         queue.answeredAt += pauseMs;
         await passed(pauseMs, time, options?.signal);
@@ -112,8 +110,8 @@ export class Updates {
     }
     const [record] = (await store.range({ key }, linearizable)).records;
     const compare = [{ key, target: "modRevision", is: "equal", operand: record?.modRevision ?? 0 }] as const;
-    const replace = async (value: Data): Promise<boolean> => {
-      const success = [{ kind: "put", key, value, keepLease: record !== undefined }] as const;
+    const replace = async (value: Data, leavesLease: boolean): Promise<boolean> => {
+      const success = [{ kind: "put", key, value, keepLease: record !== undefined && !leavesLease }] as const;
       return (await store.transact({ compare, success }, writing)).succeeded;
     };
     return { value: record?.value, replace };

@@ -27,6 +27,7 @@ import { tellPages } from "./whole-range.ts";
 export type { Change, Told, WatchOptions } from "./watch-types.ts";
 
 type Asked = Pick<Session, "submitQuery">;
+type Written = Omit<Told, "revision"> & { readonly modRevision: number };
 
 export function* watch(session: Asked, prefix: string | Uint8Array, options: WatchOptions = {}): Telling<Told> {
   const { from, signal } = options;
@@ -54,8 +55,11 @@ class Watching {
   readonly #signal: AbortSignal;
   /** The first revision that was not reported completely. */
   #next = 0;
-  /** The existing keys, as byte strings. A watch that began at a revision does not know all of them. */
-  #known: Set<string> | undefined;
+  /**
+   * The existing keys, as byte strings, and the revisions of their reported values. A watch that began at a revision does not
+   * know all of them.
+   */
+  #known: Map<string, number> | undefined;
 
   constructor(session: Asked, prefix: Uint8Array, signal: AbortSignal) {
     this.#session = session;
@@ -87,29 +91,36 @@ class Watching {
     }
   }
 
-  /** Reports all values, and which earlier keys are gone. Only the last report has a revision after the list. */
+  /**
+   * Reports the values, and which earlier keys are gone. Only the last report has a revision after the list. Before that one,
+   * values that were reported already are left out: a slow reader would otherwise get the first page again and again.
+   */
   *#list(): Telling<Told> {
-    const known = (this.#known ??= new Set());
-    const gone = new Set(known);
+    const known = (this.#known ??= new Map<string, number>());
+    const gone = new Set(known.keys());
     const revision = this.#next;
-    let last: Omit<Told, "revision"> | undefined;
+    let last: Written | undefined;
     let next = revision;
     const pages = tellPages(this.#range, (request) => this.#page(request));
     for (let page = yield* nextOf(pages); page !== undefined; page = yield* nextOf(pages)) {
       next = page.revision + 1;
-      for (const { key, value } of page.records) {
-        if (!this.#isWatched(key)) continue;
-        gone.delete(byteString(key));
-        if (last !== undefined) yield this.#told({ ...last, revision });
-        last = { key, value };
+      for (const record of page.records) {
+        if (!this.#isWatched(record.key)) continue;
+        gone.delete(byteString(record.key));
+        if (this.#isNew(last)) yield this.#told(last, revision);
+        last = record;
       }
     }
     for (const name of gone) {
-      if (last !== undefined) yield this.#told({ ...last, revision });
-      last = { key: Uint8Array.from(name, (character) => character.charCodeAt(0)), value: undefined };
+      if (this.#isNew(last)) yield this.#told(last, revision);
+      last = {
+        key: Uint8Array.from(name, (character) => character.charCodeAt(0)),
+        value: undefined,
+        modRevision: next,
+      };
     }
     this.#next = next;
-    if (last !== undefined) yield this.#told({ ...last, revision: next });
+    if (last !== undefined) yield this.#told(last, next);
   }
 
   *#changes(): Telling<Told> {
@@ -119,7 +130,7 @@ class Watching {
       const { revision, changes } = each;
       for (const { kind, record } of changes) {
         if (!this.#isWatched(record.key)) continue;
-        yield this.#told({ key: record.key, value: kind === "put" ? record.value : undefined, revision });
+        yield this.#told(kind === "put" ? record : { ...record, value: undefined }, revision);
       }
       this.#next = revision + 1;
     }
@@ -129,10 +140,14 @@ class Watching {
     return this.#prefix.length <= limits.keyBytes || byteString(key).startsWith(this.#prefix);
   }
 
-  #told(change: Told): Told {
-    if (change.value === undefined) this.#known?.delete(byteString(change.key));
-    else this.#known?.add(byteString(change.key));
-    return change;
+  #isNew(written: Written | undefined): written is Written {
+    return written !== undefined && this.#known?.get(byteString(written.key)) !== written.modRevision;
+  }
+
+  #told({ key, value, modRevision }: Written, revision: number): Told {
+    if (value === undefined) this.#known?.delete(byteString(key));
+    else this.#known?.set(byteString(key), modRevision);
+    return { key, value, revision };
   }
 
   #page(request: PageRequest): Routine<RangePage> {
