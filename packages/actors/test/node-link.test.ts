@@ -8,6 +8,7 @@ import { connect, createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Agreement } from "../src/network/agreement.ts";
 import { NodeLink } from "../src/network/node-link.ts";
 
 interface Own {
@@ -183,6 +184,34 @@ test("nodes find out that they have applied different values, and stop if no maj
     });
   await expect.poll(seen).toEqual([true, true]);
   expect(both[1]?.notices).toContain("different: node 1 has applied other commands in slots 1 to 1 than node 2");
+});
+
+test("two members that agree continue when the replacement of the third one connects, and forget it once it has left", async () => {
+  const ports = await freePorts(4);
+  const places = (below: number) => Object.fromEntries(ports.slice(0, below - 1).map((port, at) => [at + 1, port]));
+  const all = ports.map((port, at) => {
+    const applied = new AppliedValues();
+    if (at < 3) applied.add(1, Uint8Array.of(at === 2 ? 1 : 0));
+    return newLink(at + 1, port, places(at + 1), { applied });
+  });
+  for (const { link } of all) await open(link);
+  const [first, second, third] = all;
+  await expect.poll(() => first?.link.report().connectedNodes.length).toBe(3);
+  const hasStopped = (each: typeof first) => each?.notices.some((notice) => notice.startsWith("differs"));
+  const compared = vi.spyOn(Agreement.prototype, "compareReport");
+  onTestFinished(() => compared.mockRestore());
+  await expect.poll(() => [second, third].map((each) => each?.link.report().connectedNodes.length)).toEqual([3, 3]);
+  for (const each of [second, third]) each?.link.exchangeDigests();
+  const receiversOf = (node: number): number =>
+    new Set(
+      compared.mock.contexts.filter((_, at) => compared.mock.calls[at]?.[0] === node && compared.mock.calls[at][1]),
+    ).size;
+  await expect.poll(() => [2, 3].map(receiversOf)).toEqual([3, 3]);
+  expect(first?.link.report().differentNodes).toEqual([3]);
+  for (let round = 0; round < 3; round++) first?.link.exchangeDigests();
+  expect(hasStopped(first)).toBe(false);
+  first?.link.setMembers([1, 2, 4]);
+  expect(first?.link.report().differentNodes).toEqual([]);
 });
 
 test("a client's request must be one whole command, because a leader joins it with those of others", async () => {

@@ -28,6 +28,7 @@ import type { Endpoint } from "@synod/transports";
 import { endpointOfNode, networkEndpointOf, NetworkTransport, Refused, showPlace } from "@synod/transports/network";
 import { permissions, type Permission, type Place, type TlsKeys } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
 import { AddressBook } from "./address-book.ts";
 import { Agreement } from "./agreement.ts";
@@ -94,6 +95,8 @@ function permissionFor({ kind, command }: ClientMessage): Permission | undefined
 
 /** The pause between attempts to call a node that has probably left or moved, in milliseconds. */
 const absentPauseMs = 60_000;
+/** An event that has not happened for this long is reported again, in milliseconds. */
+const repetitionMs = 5 * absentPauseMs;
 /** How often nodes exchange digests of the applied commands, in milliseconds. */
 const roundMs = 5000;
 /** After this many rounds, a node records that it still runs. */
@@ -113,8 +116,8 @@ export class NodeLink {
   readonly #places: KnownPlaces;
   /** For each node, another address that was tried last, because other nodes reported it. */
   readonly #guesses = new Map<number, Place>();
-  /** The last event for each node or caller; a repetition is not reported. */
-  readonly #lastEvents = new Map<string, string>();
+  /** The last event for each node or caller, and when it last happened; a repetition is not reported. */
+  readonly #lastEvents = new Map<string, { readonly state: string; readonly atMs: number }>();
   readonly #agreement: Agreement | undefined;
   readonly #starts: NodeStarts;
   readonly #revocations: Revocations;
@@ -232,7 +235,7 @@ export class NodeLink {
   exchangeDigests(): void {
     const { applied, differs, folder } = this.#options;
     if (applied === undefined || this.#agreement === undefined) return;
-    const why = this.#agreement.endRound(this.#members ?? this.#book.numbers);
+    const why = this.#agreement.endRound(this.#members ?? this.#options.access.nodes);
     if (why !== undefined) differs(new StorageError("corrupt", folder, why));
     this.#sayToNodes({ applied: applied.blocks });
   }
@@ -280,7 +283,7 @@ export class NodeLink {
     return {
       connectedNodes: nodes.map(nodeOf),
       byNode: Object.fromEntries(nodes.map((endpoint) => [nodeOf(endpoint), this.transport.trafficWith(endpoint)])),
-      differentNodes: this.#agreement?.different ?? [],
+      differentNodes: this.#agreement?.different.filter((node) => this.#members?.includes(node) !== false) ?? [],
       clients: this.#gate.clientCount,
       queuedBytes: [...connected.values()].reduce((sum, bytes) => sum + bytes, 0),
       sentBytes,
@@ -398,9 +401,10 @@ export class NodeLink {
   #reportEvent(peer: string, state: string, event: NoticeEvent): void {
     // Ports are removed from the key, because callers have a new port each time.
     const name = peer.replace(/( at .+|:\d+)$/, "");
-    if (this.#lastEvents.get(name) === state) return;
+    const [last, atMs] = [this.#lastEvents.get(name), performance.now()];
     if (this.#lastEvents.size > 1000) this.#lastEvents.clear();
-    this.#lastEvents.set(name, state);
+    this.#lastEvents.set(name, { state, atMs });
+    if (last?.state === state && atMs - last.atMs < repetitionMs) return;
     this.#options.notify({ kind: "network", event, message: `${peer} ${state}` });
   }
 }
