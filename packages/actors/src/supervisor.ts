@@ -33,7 +33,7 @@ import type { ActorState, ClusterFolder, Child } from "./child.ts";
 import { Signers, type SigningSettings } from "./signing.ts";
 import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
 import { atOnce, wireParticipant, wireThread, type Participant, type PathOptions, type Wired } from "./wiring.ts";
-import { lacksFiles } from "./open-files.ts";
+import { isDiskError, lacksFiles } from "./passing-failures.ts";
 
 export interface SupervisorSettings {
   readonly plan: Plan;
@@ -71,8 +71,8 @@ export interface SupervisorSettings {
   readonly onGivenUp?: (why: string) => void;
 }
 
-/** A thread that cannot start for lack of file descriptors is tried this often, without a limit. */
-const openFilesPauseMs = 1000;
+/** A thread that cannot start for lack of file descriptors, or because its disk fails, is tried this often, without a limit. */
+const passingPauseMs = 1000;
 
 export class Supervisor {
   readonly #settings: SupervisorSettings;
@@ -442,7 +442,8 @@ export class Supervisor {
   /** @param before the reason of the attempt before */
   #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const delayMs = lacksFiles(what) ? openFilesPauseMs : restartDelayMs(child);
+      const mayPass = (why: string): boolean => lacksFiles(why) || isDiskError(why);
+      const delayMs = mayPass(what) ? passingPauseMs : restartDelayMs(child);
       if (delayMs === undefined) {
         const { onNotice, onGivenUp } = this.#settings;
         child.failed = new Map(child.plan.roles.map((role) => [role, what]));
@@ -450,8 +451,7 @@ export class Supervisor {
         onNotice(why, "threadEnded");
         return onGivenUp?.(why);
       }
-      if (!lacksFiles(what) || !lacksFiles(before))
-        this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
+      if (!mayPass(what) || !mayPass(before)) this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
       yield* pause(delayMs);
       yield* child.lock
         .withPermit(this.#spawn(child))

@@ -3,7 +3,7 @@ import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
-import { guardedLogger, lacksFiles, toStderr } from "@synod/actors/internal";
+import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -428,6 +428,8 @@ function pause(ms: number, signal: AbortSignal): Promise<void> {
 
 /** Any other failure of a round ends the peer. */
 function reasonToWait(failure: unknown): string {
-  if (!lacksFiles(errorMessage(failure))) throw failure;
-  return `it has too many open files; raise the limit (ulimit -n): ${errorMessage(failure)}`;
+  const message = errorMessage(failure);
+  if (isDiskError(message)) return `its disk does not work: ${message}`;
+  if (lacksFiles(message)) return `it has too many open files; raise the limit (ulimit -n): ${message}`;
+  throw failure;
 }

@@ -1,0 +1,11 @@
+/** Errors after which it is worth trying again, however often they have happened. */
+
+/** Whether an error says that the process or the system has too many open files. That passes when others close theirs. */
+export function lacksFiles(message: string): boolean {
+  return /\bE[MN]FILE\b|too many open files/i.test(message);
+}
+
+/** Whether an error says that a disk could not be read or written. A network volume may come back. */
+export function isDiskError(message: string): boolean {
+  return /\bEIO\b/.test(message);
+}
