@@ -30,15 +30,11 @@ export function watchKeys(
   onNotice: (notice: string) => void,
 ): Effect.Effect<void, never, Scope.Scope> {
   if (tls === "plain") return Effect.void;
-  const changed = (): void => {
-    try {
-      renewed(keysOf(tls, holder));
-    } catch (cause) {
-      onNotice(`${keysError(tls, cause).message}; the node continues with its present certificate`);
-    }
-  };
+  const read = (): void => renewed(keysOf(tls, holder));
+  const failed = (cause: unknown): void =>
+    onNotice(`${keysError(tls, cause).message}; the node continues with its present certificate`);
   return Effect.acquireRelease(
-    Effect.sync(() => watchFiles(Object.values(tls), changed)),
+    Effect.sync(() => watchFiles(Object.values(tls), read, failed)),
     (stop) => Effect.sync(stop),
   ).pipe(Effect.asVoid);
 }

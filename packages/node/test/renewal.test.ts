@@ -10,6 +10,7 @@ import { connect } from "node:tls";
 import { BroadcastChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { newAuthority, newCertificate } from "../src/certificates/authority.ts";
+import { watchFiles } from "../src/certificates/renewable-keys.ts";
 import { newFile, newFolder } from "./folders.ts";
 import { soon, startNode } from "./patience.ts";
 
@@ -92,4 +93,16 @@ test("a node uses the newest certificate, even if it was renewed while its threa
     fs.writeFileSync(path, before);
   }
   expect(await shown()).toBe(kept);
+});
+
+test("files that could not be used are read again without another change, and the failure is reported once", async () => {
+  const look = lookAtFiles();
+  const failures: unknown[] = [];
+  const read = vi.fn(() => {
+    if (read.mock.calls.length < 3) throw new Error("not valid yet");
+  });
+  onTestFinished(watchFiles([newFile("certificate.pem", "")], read, (failure) => failures.push(failure)));
+  look();
+  await vi.waitFor(() => expect(read).toHaveReturned(), soon);
+  expect(failures).toEqual([new Error("not valid yet")]);
 });

@@ -36,15 +36,10 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
   const keys = new RenewableKeys(
     yield* Effect.try({ try: () => keysOf(files), catch: (cause) => new ProgramError({ message: faultOf(cause) }) }),
   );
-  const changed = (): void => {
-    try {
-      keys.renew(requireUnexpired(keysOf(files), files));
-    } catch (cause) {
-      tell(`${faultOf(cause)}; the node continues with the present one`);
-    }
-  };
+  const read = (): void => void keys.renew(requireUnexpired(keysOf(files), files));
+  const failed = (cause: unknown): void => tell(`${faultOf(cause)}; the node continues with the present one`);
   yield* Effect.acquireRelease(
-    Effect.sync(() => watchFiles(Object.values(files), changed)),
+    Effect.sync(() => watchFiles(Object.values(files), read, failed)),
     (stop) => Effect.sync(stop),
   );
   return keys;

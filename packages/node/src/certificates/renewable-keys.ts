@@ -2,16 +2,36 @@
 import type { TlsKeys } from "@synod/transports/network";
 import { RenewableKeys, secureContextOf } from "@synod/transports/network/internal";
 import { unwatchFile, watchFile } from "node:fs";
+import { clearTimeout, setTimeout } from "node:timers";
 import { showCause } from "../config/sources.ts";
 
 /** How often files are checked for changes, in milliseconds. */
 const lookMs = 1000;
 
-/** Calls back when one of the files has changed. The result ends that. */
-export function watchFiles(paths: readonly (string | undefined)[], changed: () => void): () => void {
+/**
+ * Calls `read` when one of the files has changed. The result ends that. If `read` throws, it is repeated, because a
+ * certificate may only become valid later. `failed` is called for the first failure after each change.
+ */
+export function watchFiles(
+  paths: readonly (string | undefined)[],
+  read: () => void,
+  failed?: (failure: unknown) => void,
+): () => void {
   const given = paths.filter((path) => path !== undefined);
+  let retry: NodeJS.Timeout | undefined;
+  const attempt = (isFirst: boolean): void => {
+    clearTimeout(retry);
+    try {
+      read();
+    } catch (failure) {
+      retry = setTimeout(attempt, lookMs, false).unref();
+      if (isFirst) failed?.(failure);
+    }
+  };
+  const changed = (): void => attempt(true);
   for (const path of given) watchFile(path, { interval: lookMs, persistent: false }, changed);
   return () => {
+    clearTimeout(retry);
     for (const path of given) unwatchFile(path, changed);
   };
 }
@@ -29,20 +49,23 @@ export class FileKeys extends RenewableKeys {
   }
 
   override watch(renewed: (keys: TlsKeys) => void): () => void {
-    const reload = (): void => this.#reload();
-    // The files may have changed since the configuration was loaded.
-    reload();
-    const stops = [super.watch(renewed), watchFiles(this.#paths, reload)];
+    try {
+      // The files may have changed since the configuration was loaded.
+      this.#reload();
+    } catch (failure) {
+      warn(failure);
+    }
+    const stops = [super.watch(renewed), watchFiles(this.#paths, () => this.#reload(), warn)];
     return () => stops.forEach((stop) => stop());
   }
 
   #reload(): void {
-    try {
-      const keys = this.#read();
-      secureContextOf(keys);
-      this.renew(keys);
-    } catch (failure) {
-      process.emitWarning(`${showCause(failure)}; the client continues with its present certificate`, "SynodWarning");
-    }
+    const keys = this.#read();
+    secureContextOf(keys);
+    this.renew(keys);
   }
+}
+
+function warn(failure: unknown): void {
+  process.emitWarning(`${showCause(failure)}; the client continues with its present certificate`, "SynodWarning");
 }
