@@ -13,7 +13,7 @@ export interface SyncReport {
   readonly counts: readonly number[];
   /** The duration of all syncs together, in seconds. */
   readonly seconds: number;
-  /** The average duration of about the last 20 syncs, in seconds. */
+  /** The average duration of the last 20 syncs in seconds, without the slowest one: a single stall is no slow disk. */
   readonly recentSeconds: number;
   /** How long the oldest running sync has taken so far, in seconds; 0 when none is running. */
   readonly runningSeconds: number;
@@ -24,7 +24,9 @@ const recentSyncs = 20;
 export class SyncTimes {
   readonly #counts: number[] = Array.from({ length: syncBounds.length + 1 }, () => 0);
   #seconds = 0;
-  #recentSeconds = 0;
+  /** The durations of the last syncs, as a ring. */
+  readonly #recent = new Float64Array(recentSyncs);
+  #next = 0;
   /** The running syncs in the order of their start, each with its start time from `performance.now()`. */
   readonly #running = new Set<{ readonly since: number }>();
 
@@ -39,16 +41,18 @@ export class SyncTimes {
       const counted = index === -1 ? syncBounds.length : index;
       this.#counts[counted] = (this.#counts[counted] ?? 0) + 1;
       this.#seconds += seconds;
-      this.#recentSeconds += (seconds - this.#recentSeconds) / recentSyncs;
+      this.#recent[this.#next] = seconds;
+      this.#next = (this.#next + 1) % recentSyncs;
     };
   }
 
   report(): SyncReport {
     const [oldest] = this.#running;
+    const usual = this.#recent.toSorted().subarray(0, -1);
     return {
       counts: [...this.#counts],
       seconds: this.#seconds,
-      recentSeconds: this.#recentSeconds,
+      recentSeconds: usual.reduce((sum, seconds) => sum + seconds) / usual.length,
       runningSeconds: oldest === undefined ? 0 : secondsSince(oldest),
     };
   }

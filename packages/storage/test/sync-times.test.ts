@@ -36,6 +36,19 @@ test("the recent duration follows a disk that becomes slow after a long time", (
   expect(times.report().recentSeconds).toBeCloseTo(0.2);
 });
 
+test("a single stall does not count for the recent duration", () => {
+  let nowMs = 0;
+  const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  const times = new SyncTimes();
+  for (let count = 0; count < 100; count++) {
+    const over = times.begin();
+    nowMs += count === 99 ? 3000 : 1;
+    over();
+  }
+  now.mockRestore();
+  expect(times.report().recentSeconds).toBeCloseTo(0.001, 4);
+});
+
 test.each([
   ["blocking", 1],
   ["later", 0],

@@ -74,7 +74,7 @@ export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
       nodes: [node],
       problem: `the disk of node ${node} had no room for a snapshot`,
       remedy:
-        "Make room or enlarge the volume, because the log grows until a snapshot fits. The node tries again by itself.",
+        "Make room or enlarge the volume, because the log grows until a snapshot fits. The node tries again after further writes, and reports this until then.",
     };
   }
 }
