@@ -79,9 +79,18 @@ export function encodeHeader(into: Uint8Array, owner: string, number: number, bo
   return { number, bornBytes, checksum };
 }
 
+/** A header whose checksum is right for this version has only a damaged number. */
+function isOfOtherVersion(header: Uint8Array): boolean {
+  if (u32(header, 8) === formatVersion) return false;
+  if (header.length < headerBytes) return true;
+  const repaired = Uint8Array.from(header.subarray(0, headerBytes));
+  setU32(repaired, 8, formatVersion);
+  return headerChecksum(repaired) !== crc32c(repaired, 0, checksumAt);
+}
+
 /** @throws StorageError "version" for another version, "corrupt" when this is not the expected header */
 export function decodeHeader(bytes: Uint8Array, path: string, owner: string, number: number): SegmentHeader {
-  if (bytes.length >= 12 && magic.every((byte, i) => bytes[i] === byte) && u32(bytes, 8) !== formatVersion) {
+  if (bytes.length >= 12 && magic.every((byte, i) => bytes[i] === byte) && isOfOtherVersion(bytes)) {
     const detail = `log format version ${u32(bytes, 8)}, expected ${formatVersion}`;
     throw new StorageError("version", `${path} at byte 8`, detail);
   }

@@ -62,8 +62,7 @@ describe("damage", () => {
       files.damage(first, at);
       const { reason, where } = refusal(() => recovered(files));
       const damaged = offsets.findLast((offset) => offset <= at) ?? 0;
-      if (at >= 8 && at < 12) expect([reason, where]).toEqual(["version", `${first} at byte 8`]);
-      else expect([reason, where]).toEqual(["corrupt", `${first} at byte ${damaged}`]);
+      expect([reason, where]).toEqual(["corrupt", `${first} at byte ${damaged}`]);
     },
   );
 
