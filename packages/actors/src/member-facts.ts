@@ -19,6 +19,7 @@ export class MemberFacts {
   readonly #greeted: Map<number, Facts> | undefined;
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
+  #versions: Versions | undefined;
 
   /** The facts of a member that has not greeted this node. */
   readonly #assumed: Facts | undefined;
@@ -57,7 +58,16 @@ export class MemberFacts {
 
   /** This node has the code of these machines. */
   has(definitions: readonly MachineDefinition[]): void {
-    Object.assign(this.own, new Versions(definitions).facts);
+    this.#versions = new Versions(definitions);
+    Object.assign(this.own, this.#versions.facts);
+  }
+
+  /**
+   * What this node tells another one. A version whose migration has failed here is left out. Otherwise, a node that was
+   * restarted with the corrected code would begin it, and the replicas would differ.
+   */
+  get greeting(): Facts {
+    return { ...this.own, ...this.#versions?.factsWithout(this.store?.failedVersions ?? []) };
   }
 
   setMembers(nodes: readonly number[]): void {

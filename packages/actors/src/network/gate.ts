@@ -65,7 +65,7 @@ export class NodeGate implements Gate {
   }
 
   introduce(): Hello["about"] {
-    return { ...this.#about, starts: this.#starts.all, facts: this.#options.facts?.own };
+    return { ...this.#about, starts: this.#starts.all, facts: this.#options.facts?.greeting };
   }
 
   get #about(): Hello["about"] {

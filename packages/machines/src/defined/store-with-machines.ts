@@ -97,6 +97,11 @@ export class StoreWithMachines implements StateMachine {
     return lacking && lacksCode(lacking[0], lacking[1].version);
   }
 
+  /** The versions whose `initial` or `migrate` has failed on this node. */
+  get failedVersions(): readonly MachineDefinition[] {
+    return [...this.#trials].flatMap(([code, why]) => (why === undefined ? [] : [code]));
+  }
+
   /** Whether a node with these facts runs a release that lacks a machine that has begun. */
   needsLaterRelease(facts: NodeFacts): boolean {
     if (this.revoked !== undefined && !has(facts, revokedKeys.name, 1)) return true;

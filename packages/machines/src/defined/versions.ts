@@ -21,8 +21,12 @@ export class Versions {
 
   /** What a node tells the others in its greeting. */
   get facts(): NodeFacts {
-    const machines = [...this.#byName.values()].flat().map(({ name, version }) => factOf(name, version));
-    return { machines };
+    return this.factsWithout([]);
+  }
+
+  factsWithout(failed: readonly MachineDefinition[]): NodeFacts {
+    const usable = [...this.#byName.values()].flat().filter((each) => !failed.includes(each));
+    return { machines: usable.map(({ name, version }) => factOf(name, version)) };
   }
 
   find(name: string, version: number): MachineDefinition | undefined {
