@@ -1,3 +1,5 @@
+import { encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol";
+import { ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -7,9 +9,11 @@ import { Archive } from "../src/backup/continuous/archive.ts";
 import { CautiousClock } from "../src/backup/continuous/cautious-clock.ts";
 import { BackupKey } from "../src/backup/continuous/encryption.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
+import { lastMembership } from "../src/backup/continuous/last-membership.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
+import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
 import { newFolder } from "./folders.ts";
@@ -39,6 +43,33 @@ test("old files are removed, and all of the kept period stays restorable", async
   expect(await left(4, 7)).toEqual({ snapshots: [5, 15, 25, 35], logs: [1, 11, 21, 31], spans: [[5, 40]] });
   expect(await left(4, 2)).toEqual({ snapshots: [15, 25, 35], logs: [11, 21, 31], spans: [[15, 40]] });
   expect(await left(400, 1)).toEqual({ snapshots: [25, 35], logs: [21, 31], spans: [[25, 40]] });
+});
+
+test("the last members are those of the newest readable snapshot, or of the log after it", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const change = (number: number, ...members: number[]) =>
+    encodeMembership(membershipOf(members, majority(3), { number }));
+  const first = Memberships.first(membershipOf([1, 2, 3], majority(3)), 2);
+  const addSnapshot = (slot: number, { bytes }: Memberships) => {
+    const contents = new ByteWriter();
+    contents.bytes(bytes);
+    const file = { info: { slot, sizeBytes: contents.length }, read: () => contents.view() };
+    return uploadSnapshot(archive, file, { ...pointOf(slot), machine: "store" });
+  };
+  const members = async () => (await lastMembership(archive, await archive.catalog()))?.members;
+  await addSnapshot(1, first);
+  expect(await members()).toBeUndefined();
+  await addSnapshot(5, first.chosen(2, change(1, 1, 3, 4)));
+  expect(await members()).toEqual([1, 3, 4]);
+  const records = new ByteWriter();
+  for (const value of [body, change(2, 1, 4, 5), body]) {
+    records.integer(0);
+    records.integer(0);
+    records.bytes(value);
+  }
+  await archive.write(logName(logFolder(6), { first: 6, last: pointOf(8), since: 1 }), records.view());
+  await archive.write(manifestName(snapshotFolder(pointOf(8))), body);
+  expect(await members()).toEqual([1, 4, 5]);
 });
 
 test("any secret of the key file decrypts, and a file cannot take the place of another", async () => {

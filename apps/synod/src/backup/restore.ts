@@ -3,11 +3,13 @@ import {
   backupOf,
   BackupError,
   foldersOf,
+  lastMembership,
   openArchive,
   openArchives,
   readBackup,
   replay,
   spansOf,
+  withoutRemoved,
   writeNewCluster,
 } from "@synod/node/internal";
 import type { Archive, Span, Target } from "@synod/node/internal";
@@ -60,21 +62,25 @@ export const restoreCommand = Command.make(
       return yield* new ProgramError({ message: "expected --time or --revision, got both" });
     if (output !== undefined) yield* requireReplaceable(output);
     const tell = (lines: readonly string[]) => (given.json ? Effect.void : print(lines.join("\n")));
-    const target = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
-    const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, target));
-    const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
+    const named = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
+    const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, named));
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
-    const { latestGeneration, ...found } = yield* working(async (work) => {
+    const { latestGeneration, target, file, ...found } = yield* working(async (work) => {
       const archive = await openArchive(backup, Option.getOrUndefined(given.source));
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
+      const members =
+        named && Option.isSome(given.dir) ? await lastMembership(archive, catalog, work.signal) : undefined;
+      const target = named && members ? withoutRemoved(named, members) : named;
+      const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
       if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
       const { point, problems } = replayed;
       return {
+        ...{ target, file },
         ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
         warnings: [...doubtsAbout(archive, all, target), ...replayed.warnings],
         latestGeneration: Math.max(...all.map(({ generation }) => generation)),

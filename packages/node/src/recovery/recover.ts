@@ -4,7 +4,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { checkOptions, loadMachineIdentity } from "@synod/cluster/parts";
 import { encodeHistory, readHistory, StoreError, StoreWithMachines, type Replica } from "@synod/machines/internal";
-import { isFormer, isPhase1Quorum, membersAmong } from "@synod/protocol";
+import { isPhase1Quorum, membersAmong } from "@synod/protocol";
 import { errorMessage } from "@synod/storage";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
@@ -15,7 +15,7 @@ import type { NodeError } from "../node.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
 import { loadMachine, replay, revisionOf, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
-import { foldersOf, settingsOf, type Target } from "./target.ts";
+import { foldersOf, settingsOf, withoutRemoved, type Target } from "./target.ts";
 
 export interface RecoveryOptions {
   /** The data folders of the survivors; by default those of the target. */
@@ -132,7 +132,7 @@ const examine = Effect.fnUntraced(function* (
       state: () => replica.snapshot(),
     },
     target: {
-      ...(dropsRemoved ? without(target, (node) => isFormer(membership, node)) : target),
+      ...(dropsRemoved ? withoutRemoved(target, membership) : target),
       revoked: [target, ...folders].flatMap(({ revoked = [] }) => revoked),
     },
     former: survivors.flatMap(({ addresses }) => addresses),
@@ -150,12 +150,6 @@ const planOf = Effect.fnUntraced(function* (
   const isDefault = Object.entries(quorums).every(([name, size]) => plan.quorums[name] === size);
   return isDefault ? plan : (yield* checkOptions({ protocol, nodes, quorums })).plan;
 });
-
-function without(target: Target, isRemoved: (node: number) => boolean): Target {
-  if ("peer" in target) return target;
-  const [first, ...others] = target.nodes.filter(({ node }) => !isRemoved(node));
-  return first === undefined ? target : { nodes: [first, ...others] };
-}
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {
   if (revision === undefined) return undefined;

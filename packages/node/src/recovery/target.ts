@@ -1,6 +1,7 @@
 /** The data folders in which a recovered or restored cluster begins. */
 import { ConfigurationError } from "@synod/cluster";
 import type { RevokedKey } from "@synod/machines/internal";
+import { isFormer, type Membership } from "@synod/protocol";
 import { isThere, nodeFiles } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -105,4 +106,11 @@ export function keysOf(target: Target): TlsKeys | undefined {
 
 function refuse(message: string): ConfigurationError {
   return new ConfigurationError({ message });
+}
+
+/** A folder of `synod init` still has the folders of nodes that were removed from the cluster. */
+export function withoutRemoved(target: Target, membership: Membership): Target {
+  if ("peer" in target) return target;
+  const [first, ...others] = target.nodes.filter(({ node }) => !isFormer(membership, node));
+  return first === undefined ? target : { ...target, nodes: [first, ...others] };
 }

@@ -1,0 +1,43 @@
+/** Finds the members at the end of a backup. A restore to an earlier time needs them too, because removed nodes are gone for good. */
+import { splitMemberships } from "@synod/driver";
+import { recordsOf } from "@synod/machines/internal";
+import { majority, membershipOf, Memberships, type Membership } from "@synod/protocol";
+import type { Archive, Catalog } from "./archive.ts";
+import { BadFile } from "./backup-error.ts";
+import type { SnapshotEntry } from "./names.ts";
+import { partsOf, readManifest } from "./snapshots.ts";
+import { logsAfter } from "./spans.ts";
+
+/** The backup does not name the first members, so this stands for them. */
+const unchanged = Memberships.first(membershipOf([1], majority(1)), 1);
+
+/** Undefined if the members have never changed. Damaged files are left out: the restore reports those that it needs. */
+export async function lastMembership(
+  archive: Archive,
+  catalog: Catalog,
+  signal?: AbortSignal,
+): Promise<Membership | undefined> {
+  for (const snapshot of catalog.snapshots.filter(({ isComplete }) => isComplete).toReversed()) {
+    let history = await historyIn(archive, snapshot);
+    if (history === undefined) continue;
+    for await (const [log, file] of archive.readEach(logsAfter(catalog.logs, snapshot.slot))) {
+      signal?.throwIfAborted();
+      if (file instanceof BadFile) continue;
+      for (const { slot, value } of recordsOf(log.first, file.body)) history = history.chosen(slot, value);
+    }
+    const { membership } = history.latest;
+    return membership.number === 0 ? undefined : membership;
+  }
+  return undefined;
+}
+
+async function historyIn(archive: Archive, snapshot: SnapshotEntry): Promise<Memberships | undefined> {
+  try {
+    const first = partsOf(snapshot, await readManifest(archive, snapshot)).slice(0, 1);
+    const parts = await Promise.all(first.map(async ({ name }) => (await archive.read(name)).body));
+    return unchanged.from(splitMemberships(parts).memberships);
+  } catch (failure) {
+    if (!(failure instanceof BadFile)) throw failure;
+    return undefined;
+  }
+}
