@@ -146,6 +146,7 @@ test("the remedy for a lost disk depends on the kind of cluster", () => {
     ).problems[0]?.remedy;
   expect(remedy({})).toContain("synod members replace 3 NEW");
   expect(remedy({ isPeer: true })).toContain("empty folder");
+  expect(remedy({ all: { witnesses: "3" } })).toContain("synod recover");
   expect(remedy({ all: view })).toContain("--joining true");
 });
 

@@ -239,6 +239,8 @@ export class ChangeRefused extends Data.TaggedError("ChangeRefused")<{
 }> {
   override get message(): string {
     const { reason, reachable = 0, needed = 0 } = this;
+    if (reason.startsWith("the node is an auxiliary"))
+      return `refused: ${reason}; if a witness has lost its data, stop all nodes and run synod recover`;
     return `refused: ${reason}${needed === 0 ? "" : `: ${reachable} of ${needed} needed`}`;
   }
 }

@@ -89,8 +89,20 @@ function knowsLeader(node: AnsweringNode): boolean {
   return state === "leading" || Number(leader) > 0;
 }
 
-export function* downProblems({ answering, silent, hasViews }: Members): Generator<Problem> {
-  const canReplace = answering.some((each) => valuesOf(each, "membership").length > 0);
+/** What to do about a member whose disk is lost. */
+function replacementOf(node: number, { answering, witnesses, hasViews }: Members): string {
+  if (hasViews) return "start it with --joining true";
+  if (answering.some(({ status }) => status.isPeer === true)) return "start its peer with an empty folder";
+  if (witnesses.includes(node)) return "stop all nodes and run synod recover, because a witness cannot be replaced";
+  // Roles that have stopped report nothing, so the protocol may be unknown.
+  const reporting = answering.filter((each) => valuesOf(each, "connectedNodes").length > 0);
+  if (reporting.length > 0 && reporting.every((each) => valuesOf(each, "membership").length === 0))
+    return "start a new cluster from a backup, because this protocol cannot replace a member";
+  return `replace it: synod members replace ${node} NEW`;
+}
+
+export function* downProblems(members: Members): Generator<Problem> {
+  const { answering, silent } = members;
   for (const { node, address, why } of silent) {
     if (why !== undefined && isAboutCertificate(why)) {
       const remedy =
@@ -99,13 +111,7 @@ export function* downProblems({ answering, silent, hasViews }: Members): Generat
       continue;
     }
     const connected = answering.filter((each) => nodesIn(each, "connectedNodes").includes(node));
-    const replace = hasViews
-      ? "start it with --joining true"
-      : answering.some(({ status }) => status.isPeer === true)
-        ? "start its peer with an empty folder"
-        : canReplace
-          ? `replace it: synod members replace ${node} NEW`
-          : "start a new cluster from a backup, because this protocol cannot replace a member";
+    const replace = replacementOf(node, members);
     yield {
       kind: "down",
       severity: "critical",

@@ -10,6 +10,7 @@ const stalledSyncMs = 5000;
 
 export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;
+  const replace = status.isPeer === true ? "start the peer with an empty folder" : "replace the node";
   const failed = status.roles.filter(({ running, failure }) => !running || failure !== undefined);
   for (const [why, roles] of Map.groupBy(failed, ({ failure }) => failure ?? "it is being started again")) {
     const differs = /another state than|has applied other commands/.test(why);
@@ -20,7 +21,9 @@ export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
       problem: `node ${node} has a failed ${roles.map(({ role }) => role).join(", ")}: ${why}`,
       remedy: differs
         ? 'Read its log, and follow "Replicas that differ" in docs/machines.md.'
-        : "Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, replace the node.",
+        : why.includes("lacks its code")
+          ? "Start it with the code of that version of the machine."
+          : `Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, ${replace}.`,
     };
   }
   const different = nodesIn(seen, "differentNodes");
