@@ -89,6 +89,13 @@ test("a read is not repeated while a large answer arrives slowly", () => {
   expect(cluster.wait(10)).toHaveLength(2);
 });
 
+test("the connection learns how late a read is, so that it can limit the time for which it delays the repetition", () => {
+  const access = { ...leaderAccess([1, 2, 3]), isReceiving: (lateMs = 0) => lateMs < 200 };
+  const cluster = new ScriptedCluster({ access });
+  void cluster.get("a");
+  expect([cluster.turn(), cluster.wait(400), cluster.wait(100)].map(({ length }) => length)).toEqual([1, 0, 1]);
+});
+
 test("an unanswered request is repeated less and less often, because the cluster may only be slow", () => {
   const cluster = new ScriptedCluster();
   cluster.open();

@@ -102,8 +102,12 @@ export interface Access {
   readonly witnesses?: readonly number[];
   /** The nodes that the client can reach now, if it knows them. It sends requests only to these. */
   readonly reachable?: readonly number[];
-  /** Whether a large answer is arriving slowly. Other answers may wait behind it. */
-  readonly isReceiving?: () => boolean;
+  /**
+   * Whether a large answer is arriving slowly. Other answers may wait behind it.
+   *
+   * @param lateMs how long an answer has been late. For a short time, it is enough that a large one has begun to arrive.
+   */
+  readonly isReceiving?: (lateMs?: number) => boolean;
   /**
    * Where a client sends a request: to the leader; to every proposer; to every acceptor, and also to a proposer when
    * the answer is late; or to any one member, which also answers and has the address of a learner.

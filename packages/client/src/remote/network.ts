@@ -96,6 +96,8 @@ export class ClientNetwork {
   #changed: () => void = () => undefined;
   #taken = false;
   #isSlowUntil = 0;
+  /** When bytes of an incomplete frame last arrived. */
+  #receivedPartAt = -Infinity;
   /** Called when a node is connected or disconnected. */
   #pathChanged: (endpoint: Endpoint, isOpen: boolean) => void = () => undefined;
 
@@ -127,7 +129,8 @@ export class ClientNetwork {
           if (this.#transport.connected.size === 0) this.#dialFirst();
         },
         receiving: (_, sinceMs) => {
-          if (sinceMs >= slowFrameMs) this.#isSlowUntil = performance.now() + congestedMs;
+          this.#receivedPartAt = performance.now();
+          if (sinceMs >= slowFrameMs) this.#isSlowUntil = this.#receivedPartAt + congestedMs;
         },
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {
@@ -225,7 +228,11 @@ export class ClientNetwork {
       ...access,
       requestsUnderWay: Math.min(access.requestsUnderWay, mostUnderWay),
       readsUnderWay: mostUnderWay,
-      isReceiving: () => performance.now() < this.#isSlowUntil,
+      isReceiving: (lateMs = Infinity) => {
+        const now = performance.now();
+        // A frame that has just begun may turn out to be slow. Many fast ones must not delay a repetition for long.
+        return now < this.#isSlowUntil || (lateMs < congestedMs && now - this.#receivedPartAt < slowFrameMs);
+      },
       get nodes() {
         return nodes();
       },

@@ -323,7 +323,8 @@ export class Session implements HostedActor<ServiceMessage> {
     const registering = this.#sent.registering.filter(({ retryAt }) => retryAt <= readUntil);
     const due = this.#sent.late(readUntil);
     // A second copy of a large answer would only delay the others further.
-    const isReceiving = due.length > 0 && this.#options.access.isReceiving?.() === true;
+    const lateMs = due.reduce((most, { retryAt }) => Math.max(most, readUntil - retryAt), 0);
+    const isReceiving = due.length > 0 && this.#options.access.isReceiving?.(lateMs) === true;
     const late = isReceiving ? due.filter(({ isRefused }) => isRefused) : due;
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
     for (const each of unanswered) each.timesUnanswered += 1;
