@@ -22,6 +22,13 @@ export function lastSlot({ from, values }: Chosen): Slot {
   return from + values.length - 1;
 }
 
+const largePageBytes = 256 * 1024;
+
+/** Whether an answer to CatchUp is so large that the next one may take seconds on a slow network. */
+export function isLargePage({ values }: Chosen): boolean {
+  return values.reduce((sum, { value }) => sum + value.length, 0) >= largePageBytes;
+}
+
 export class AcceptorLog {
   readonly #limits: Bounds;
   readonly #accepted = new Proposals();

@@ -5,6 +5,7 @@
 import { addressOf, nodeOf, type Address } from "../address.ts";
 import type { Timing } from "../limits.ts";
 import type { Envelope, RoleStatus } from "../output.ts";
+import { isLargePage } from "./acceptor-log.ts";
 import { FetchedSnapshot, type FetchOutput } from "./fetched-snapshot.ts";
 import type { CatchUp, Chosen, FetchSnapshot, Slot, SnapshotPart } from "./messages.ts";
 
@@ -22,8 +23,8 @@ interface Output extends FetchOutput {
   readonly send: { push(envelope: Envelope<CatchUp | FetchSnapshot>): unknown };
 }
 
-/** The first part of a snapshot may take up to this many election times, because a network may be slow. */
-const mostPatience = 16;
+/** The first part of a snapshot, or a large page of a log, may take up to this many election times on a slow network. */
+export const mostPatience = 16;
 /** The node that helped last may take this many election times for its next answer, before a snapshot of another is fetched. */
 const helperPatience = 8;
 
@@ -45,8 +46,8 @@ export class CatchingUp {
   /** The time of the unanswered question to each node's acceptor, by node. */
   readonly #askedAt = new Map<number, number>();
   /**
-   * How long the last answer of another node took. For that time, no further node is asked, because all would send the
-   * same values.
+   * How long the last answer of another node took; twice that after a large one. For that time, no further node is asked,
+   * because all would send the same values.
    */
   #answerTicks = 0;
   /**
@@ -110,15 +111,15 @@ export class CatchingUp {
   }
 
   /** An acceptor answered. `moved` is true if the learner has made progress with the answer. */
-  answered(from: Address, { trimmedThrough }: Chosen, delivered: Slot, moved: boolean, out: Output): void {
+  answered(from: Address, page: Chosen, delivered: Slot, moved: boolean, out: Output): void {
     const node = nodeOf(from);
     if (node === this.#node) this.#starting = false;
-    else this.#measure(node);
+    else this.#measure(node, page);
     if (moved) {
       if (node !== this.#node) this.#helper = { node, slot: delivered, at: this.#ticks };
       this.#source = node;
       this.#ask(delivered, out);
-    } else if (trimmedThrough > delivered && this.#mayFetchFrom(node, delivered)) {
+    } else if (page.trimmedThrough > delivered && this.#mayFetchFrom(node, delivered)) {
       this.#fetch = new FetchedSnapshot(this.#sources.timing, addressOf("learner", node));
       this.#fetch.begin(out);
     }
@@ -148,6 +149,7 @@ export class CatchingUp {
   #lacksNothing(delivered: Slot): void {
     this.#advances(delivered);
     this.#source = this.#node;
+    this.#answerTicks = Math.min(this.#answerTicks, this.#sources.timing.electionTicks);
   }
 
   #advances(delivered: Slot): void {
@@ -162,10 +164,13 @@ export class CatchingUp {
     this.finished();
   }
 
-  #measure(node: number): void {
+  #measure(node: number, page: Chosen): void {
     const ticks = this.#ticks - (this.#askedAt.get(node) ?? this.#ticks);
     this.#askedAt.delete(node);
-    this.#answerTicks = Math.min(ticks, this.#sources.timing.electionTicks);
+    const { electionTicks } = this.#sources.timing;
+    this.#answerTicks = isLargePage(page)
+      ? Math.min(2 * ticks, mostPatience * electionTicks)
+      : Math.min(ticks, electionTicks);
   }
 
   #ask(delivered: Slot, out: Output): void {

@@ -5,7 +5,8 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Bounds, Timing } from "../limits.ts";
 import type { Envelope } from "../output.ts";
-import { lastSlot } from "./acceptor-log.ts";
+import { isLargePage, lastSlot } from "./acceptor-log.ts";
+import { mostPatience } from "./catching-up.ts";
 import type { CatchUp, Chosen, Slot, Trim } from "./messages.ts";
 
 /** The parts of the configuration that this class needs. */
@@ -56,6 +57,8 @@ export class LogKeeper<T extends Trim = Trim> {
   /** The number of ticks for which the log has lacked chosen values without making progress. */
   #stuckTicks = 0;
   #stuckAt: Slot = 0;
+  /** After a large page, the next one is under way. For this many ticks no other node is asked, because it would send a copy. */
+  #pageTicks = 0;
   /** All slots up to here are chosen, as reported by a leader. */
   #known: Slot = 0;
   /** The last node that was asked for missing values: its acceptor or, on this node, the learner. */
@@ -92,6 +95,7 @@ export class LogKeeper<T extends Trim = Trim> {
   pass(known: Slot): void {
     this.#known = known;
     this.#source = this.#node;
+    this.#pageTicks = 0;
     this.#advances();
   }
 
@@ -113,6 +117,7 @@ export class LogKeeper<T extends Trim = Trim> {
     if (message.from > this.#log.chosenThrough + 1 || lastSlot(message) <= this.#log.chosenThrough) return;
     out.persist.push(message);
     this.#log.keepChosen(message);
+    this.#pageTicks = isLargePage(message) ? mostPatience * this.#keeping.timing.electionTicks : 0;
     // The sender has more values, so the next page is requested at once. One page per turn would be too slow for an
     // acceptor that lacks many.
     if (from !== this.#ownLearner && this.#log.chosenThrough < this.#known) {
@@ -171,11 +176,11 @@ export class LogKeeper<T extends Trim = Trim> {
    */
   #mend(out: Output<T>): void {
     const { chosenThrough } = this.#log;
-    if (this.#known <= chosenThrough) this.#source = this.#node;
-    if (this.#known <= chosenThrough || chosenThrough > this.#stuckAt) return this.#advances();
+    if (this.#known <= chosenThrough) return this.pass(this.#known);
+    if (chosenThrough > this.#stuckAt) return this.#advances();
     this.#stuckTicks += 1;
     const { sources, timing } = this.#keeping;
-    if (this.#stuckTicks % timing.retryTicks !== 0) return;
+    if (this.#stuckTicks < this.#pageTicks || this.#stuckTicks % timing.retryTicks !== 0) return;
     const asked = [...sources.filter((node) => node !== this.#node), this.#node];
     this.#source = asked[(asked.indexOf(this.#source) + 1) % asked.length] ?? this.#node;
     const to = this.#source === this.#node ? this.#ownLearner : addressOf("acceptor", this.#source);

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { changed, encodeMembership, majority, membershipOf, Memberships } from "../../src/index.ts";
 import { timing, type Address, unchanged } from "../../src/index.ts";
-import { configurationOf, Learner, type Message } from "../../src/multi/index.ts";
+import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
 import { acceptor, chosen, heartbeat, learner, nothing, proposer, sent, sentKind, step, tick, turn } from "./stage.ts";
 
 describe("a learner that is behind", () => {
@@ -35,6 +35,28 @@ describe("a learner that is behind", () => {
       { to: acceptor(3), message: { kind: "CatchUp", from: 3 } },
     ]);
     expect(sent(step(role, acceptor(3), other))).toEqual([]);
+  });
+
+  const largePage = chosen(1, ["x".repeat(2 ** 20)]);
+  const ticksUntilAsked = (role: Learner | Acceptor): number =>
+    Array.from({ length: 1000 }).findIndex(() => sentKind(tick(role), "CatchUp").length > 0);
+
+  test("waits for the next large page longer than the last one took, because another node would send a copy", () => {
+    const role = new Learner(configurationOf(3), 2);
+    step(role, proposer(1), heartbeat(1, 9));
+    expect([nextSent(role), nextSent(role)].flat().map(({ to }) => to)).toEqual([acceptor(2), acceptor(3)]);
+    for (let ticks = 0; ticks < 100; ticks++) tick(role);
+    step(role, acceptor(3), largePage);
+    expect(ticksUntilAsked(role)).toBeCloseTo(200, -1);
+  });
+
+  test("its acceptor does not ask for the large pages that the learner forwards, unless they end too early", () => {
+    const role = new Acceptor(configurationOf(3), 2);
+    step(role, proposer(1), heartbeat(1, 9));
+    step(role, learner(2), largePage);
+    expect(ticksUntilAsked(role)).toBe(16 * timing.electionTicks);
+    step(role, learner(2), chosen(2, ["small"]));
+    expect(ticksUntilAsked(role)).toBe(timing.retryTicks);
   });
 
   test("also asks the new members, because all members that it knew may have left", () => {
