@@ -70,8 +70,8 @@ export const restoreCommand = Command.make(
       const archive = await openArchive(backup, Option.getOrUndefined(given.source));
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
-      const members =
-        named && Option.isSome(given.dir) ? await lastMembership(archive, catalog, work.signal) : undefined;
+      const isOwnFolder = Option.isSome(given.dir) && clusterOf(named) === archive.cluster;
+      const members = isOwnFolder ? await lastMembership(archive, catalog, work.signal) : undefined;
       const target = named && members ? withoutRemoved(named, members) : named;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
@@ -133,6 +133,11 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
   return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
 }
 
+/** Undefined for a peer, whose configuration names no cluster. */
+function clusterOf(target: Target | undefined): string | undefined {
+  return target !== undefined && "nodes" in target ? target.nodes[0].cluster : undefined;
+}
+
 /** Signs that the operator has named the wrong backup, or too little. */
 function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target | undefined): readonly string[] {
   const doubts = all
@@ -144,7 +149,7 @@ function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target |
     doubts.push(
       "without --peers, the command may not notice old peers that still run; their later writes would be lost",
     );
-  const cluster = target !== undefined && "nodes" in target ? target.nodes[0].cluster : archive.cluster;
+  const cluster = clusterOf(target) ?? archive.cluster;
   if (cluster === archive.cluster) return doubts;
   return [...doubts, `this is the backup of the cluster ${archive.cluster}, and the nodes belong to ${cluster}`];
 }

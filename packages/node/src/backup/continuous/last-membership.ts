@@ -2,6 +2,7 @@
 import { splitMemberships } from "@synod/driver";
 import { recordsOf } from "@synod/machines/internal";
 import { majority, membershipOf, Memberships, type Membership } from "@synod/protocol";
+import { DecodeError } from "@synod/wire";
 import type { Archive, Catalog } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
 import type { SnapshotEntry } from "./names.ts";
@@ -37,7 +38,7 @@ async function historyIn(archive: Archive, snapshot: SnapshotEntry): Promise<Mem
     const parts = await Promise.all(first.map(async ({ name }) => (await archive.read(name)).body));
     return unchanged.from(splitMemberships(parts).memberships);
   } catch (failure) {
-    if (!(failure instanceof BadFile)) throw failure;
+    if (!(failure instanceof BadFile || failure instanceof DecodeError)) throw failure;
     return undefined;
   }
 }
