@@ -1,7 +1,7 @@
 /** A machine that starts promises. Worker threads import this module. */
 import { defineMachine } from "@synod/machines";
 import { readFile } from "node:fs/promises";
-import { callLater } from "./unawaited-helper.ts";
+import { callLater } from "./call-later.ts";
 
 async function check(amount: number): Promise<void> {
   if (amount < 0) throw new RangeError("negative");
