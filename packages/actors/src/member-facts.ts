@@ -19,7 +19,6 @@ export class MemberFacts {
   readonly #greeted: Map<number, Facts> | undefined;
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
-  #versions: Versions | undefined;
 
   /** The facts of a member that has not greeted this node. */
   readonly #assumed: Facts | undefined;
@@ -58,16 +57,12 @@ export class MemberFacts {
 
   /** This node has the code of these machines. */
   has(definitions: readonly MachineDefinition[]): void {
-    this.#versions = new Versions(definitions);
-    Object.assign(this.own, this.#versions.facts);
+    Object.assign(this.own, new Versions(definitions).facts);
   }
 
-  /**
-   * What this node tells another one. A version whose migration has failed here is left out. Otherwise, a node that was
-   * restarted with the corrected code would begin it, and the replicas would differ.
-   */
+  /** What this node tells another one when they connect. */
   get greeting(): Facts {
-    return { ...this.own, ...this.#versions?.factsWithout(this.store?.failedVersions ?? []) };
+    return { ...this.own, ...this.store?.facts };
   }
 
   setMembers(nodes: readonly number[]): void {

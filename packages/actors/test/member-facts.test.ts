@@ -14,16 +14,26 @@ test("a node of an earlier release is too old only for a current store, and coun
   expect([facts.isTooOld({}), facts.isTooOld(facts.own)]).toEqual([true, false]);
 });
 
-test("a node does not tell the others of a version that it has failed to begin", () => {
-  const [good, bad] = [() => ({}), () => JSON.parse("{")].map((initial, at) =>
-    defineMachine(import.meta, { name: `machine${at}`, version: 1, initial, commands: {}, queries: {} }),
-  );
-  const definitions = [good, bad].filter((each) => each !== undefined);
-  const machine = new StoreWithMachines(newStore(), definitions);
-  const facts = new MemberFacts(undefined, 1);
-  facts.has(definitions);
-  facts.runs(machine, [1]);
-  expect(facts.greeting).toMatchObject({ machines: ["machine0 1", "machine1 1"] });
-  Array.from(machine.due({ nowMs: 0, members: facts.all }));
-  expect(facts.greeting).toMatchObject({ node: 1, machines: ["machine0 1"] });
+test("a node with corrected code does not begin a version while another member has failed to begin it", () => {
+  const start = (node: number, initial: () => object) => {
+    const definitions = [
+      defineMachine(import.meta, { name: "machine", version: 1, initial, commands: {}, queries: {} }),
+    ];
+    const machine = new StoreWithMachines(newStore(), definitions);
+    const facts = new MemberFacts(undefined, node);
+    facts.has(definitions);
+    facts.runs(machine, [1, 2]);
+    const dueBeside = (other: { readonly facts: MemberFacts }): readonly string[] => {
+      facts.greeted(3 - node, other.facts.greeting);
+      return Array.from(machine.due({ nowMs: 0, members: facts.all }), ({ name }) => name);
+    };
+    return { facts, dueBeside };
+  };
+  const [failing, corrected] = [() => JSON.parse("{"), () => ({})];
+  const [first, second] = [start(1, failing), start(2, failing)];
+  expect(first.dueBeside(second)).toEqual([]);
+  // This node tries the version although the other one has already failed.
+  expect(second.dueBeside(first)).toEqual([]);
+  expect(start(1, corrected).dueBeside(second)).toEqual([]);
+  expect(start(1, corrected).dueBeside(start(2, corrected))).toEqual(["version 1 of machine"]);
 });

@@ -19,7 +19,7 @@ import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
 import { TriedChange } from "./change.ts";
-import { fingerprintOf, has, Versions } from "./versions.ts";
+import { factOf, fingerprintOf, has, hasFailed, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
@@ -97,9 +97,10 @@ export class StoreWithMachines implements StateMachine {
     return lacking && lacksCode(lacking[0], lacking[1].version);
   }
 
-  /** The versions whose `initial` or `migrate` has failed on this node. */
-  get failedVersions(): readonly MachineDefinition[] {
-    return [...this.#trials].flatMap(([code, why]) => (why === undefined ? [] : [code]));
+  /** Tells other nodes of the versions whose `initial` or `migrate` has failed on this one. */
+  get facts(): NodeFacts {
+    const failed = [...this.#trials].filter(([, why]) => why !== undefined);
+    return failed.length === 0 ? {} : { failed: failed.map(([{ name, version }]) => factOf(name, version)) };
   }
 
   /** Whether a node with these facts runs a release that lacks a machine that has begun. */
@@ -182,6 +183,8 @@ export class StoreWithMachines implements StateMachine {
       const running = this.#states.get(name)?.version ?? 0;
       const next = this.#versions.next(name, running, this.#members);
       if (next === undefined || this.#whyFails(next) !== undefined) continue;
+      // This node may have the corrected code before the others, whose replicas would then differ from its own.
+      if (this.#members.some((facts) => hasFailed(facts, name, next.version))) continue;
       const write = (command: ByteWriter): void => encodeActivate(command, name, running, next.version);
       yield { name: `version ${next.version} of ${name}`, afterMs: 0, write };
     }

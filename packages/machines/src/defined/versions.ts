@@ -21,12 +21,8 @@ export class Versions {
 
   /** What a node tells the others in its greeting. */
   get facts(): NodeFacts {
-    return this.factsWithout([]);
-  }
-
-  factsWithout(failed: readonly MachineDefinition[]): NodeFacts {
-    const usable = [...this.#byName.values()].flat().filter((each) => !failed.includes(each));
-    return { machines: usable.map(({ name, version }) => factOf(name, version)) };
+    const machines = [...this.#byName.values()].flat().map(({ name, version }) => factOf(name, version));
+    return { machines };
   }
 
   find(name: string, version: number): MachineDefinition | undefined {
@@ -47,6 +43,9 @@ export class Versions {
   /** Why the cluster does not run a version yet. */
   whyNot(name: string, version: number, members: DueHost["members"]): string {
     const lacking = members.filter((facts) => !has(facts, name, version));
+    const failing = members.find((facts) => hasFailed(facts, name, version));
+    if (failing !== undefined)
+      return `it has failed to begin on node ${failing["node"]}; restart that node with the correction`;
     if (lacking.length === 0) return "it is about to begin; try again";
     if (lacking.includes(undefined))
       return "a machine begins only when all members have been connected; start them all";
@@ -55,7 +54,7 @@ export class Versions {
   }
 }
 
-function factOf(name: string, version: number): string {
+export function factOf(name: string, version: number): string {
   return `${name} ${version}`;
 }
 
@@ -63,6 +62,12 @@ function factOf(name: string, version: number): string {
 export function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
   const machines = facts?.["machines"];
   return Array.isArray(machines) && machines.includes(factOf(name, version));
+}
+
+/** Whether `initial` or `migrate` of a version has failed on a node with these facts. */
+export function hasFailed(facts: NodeFacts | undefined, name: string, version: number): boolean {
+  const failed = facts?.["failed"];
+  return Array.isArray(failed) && failed.includes(factOf(name, version));
 }
 
 /** A checksum of the source code of functions. It only helps to explain why replicas differ. */
