@@ -156,8 +156,8 @@ export class NodeActors {
 
   #tellFailure(role: NodeRole, { reason, message }: StorageError): void {
     // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
-    const { network } = this.#settings;
-    const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(network)}` : "";
+    const { node, network } = this.#settings;
+    const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(node, network)}` : "";
     const mayPass = reason === "full" || reason === "io";
     this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost: reason === "corrupt" });
   }

@@ -69,7 +69,7 @@ const advice: Readonly<Record<StorageError["reason"], string>> = {
 const nodeAdvice: typeof advice = {
   ...advice,
   corrupt:
-    "replace it by a new node (see synod certificate node --help); do not restore the folder from a copy, because the copy lacks later promises",
+    "replace it by a new node (see synod certificate node --help), or run synod recover if it is a witness; do not restore the folder from a copy, because the copy lacks later promises",
 };
 
 function explain(failure: StartError | ProgramError, advised: typeof advice): string {

@@ -73,7 +73,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       problem: `${count}, so the cluster may stop when one more fails`,
       remedy:
         missing.length > 0
-          ? `Bring back or replace ${named(missing)}. Restart no other node until then.`
+          ? `Bring back ${missing.some((node) => witnesses.includes(node)) ? "" : "or replace "}${named(missing)}. Restart no other node until then.`
           : "Add nodes with synod members add, or with a longer list of peers: three tolerate one failure, and five two.",
     };
   }

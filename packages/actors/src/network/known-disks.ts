@@ -7,7 +7,7 @@ import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";
 import { Refused } from "@synod/transports/network";
 import { createHash, randomUUID } from "node:crypto";
 import { join } from "node:path";
-import { remedyFor } from "./remedy.ts";
+import { remedyFor, type RemedySettings } from "./remedy.ts";
 import type { NodeNetwork } from "./settings.ts";
 
 const keptDisks = 16;
@@ -22,11 +22,11 @@ export function newDisk(beginsAnew = false): string {
 
 export class KnownDisks {
   readonly #path: string;
-  readonly #network: Pick<NodeNetwork, "folder" | "rejoins" | "isFixed">;
+  readonly #network: Pick<NodeNetwork, "folder"> & RemedySettings;
   /** For each node, the disks that it has had, the latest last. */
   readonly #disks: Map<number, readonly string[]>;
 
-  constructor(network: Pick<NodeNetwork, "folder" | "rejoins" | "isFixed">) {
+  constructor(network: Pick<NodeNetwork, "folder"> & RemedySettings) {
     this.#network = network;
     this.#path = join(network.folder, "disks.json");
     this.#disks = readDisks(this.#path);
@@ -48,7 +48,7 @@ export class KnownDisks {
     if (known.includes(disk)) return disk;
     if (known.length > 0 && !(this.#network.rejoins && disk.startsWith(anew))) {
       const why = `node ${node} had another disk before, and has lost its promises with it`;
-      throw new Refused(`${why}: ${remedyFor(this.#network)}`);
+      throw new Refused(`${why}: ${remedyFor(node, this.#network)}`);
     }
     const disks = [...known, disk].slice(-keptDisks);
     this.#keep(new Map([...this.#disks, [node, disks]]));
