@@ -72,7 +72,9 @@ export const restoreCommand = Command.make(
       const catalog = await archive.catalog();
       const isOwnFolder = Option.isSome(given.dir) && clusterOf(named) === archive.cluster;
       const members = isOwnFolder ? await lastMembership(archive, catalog, work.signal) : undefined;
-      const target = named && members ? withoutRemoved(named, members) : named;
+      // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
+      const target =
+        named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
@@ -136,6 +138,10 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
 /** Undefined for a peer, whose configuration names no cluster. */
 function clusterOf(target: Target | undefined): string | undefined {
   return target !== undefined && "nodes" in target ? target.nodes[0].cluster : undefined;
+}
+
+function hasNode(target: Target, wanted: number): boolean {
+  return "nodes" in target && target.nodes.some(({ node }) => node === wanted);
 }
 
 /** Signs that the operator has named the wrong backup, or too little. */
