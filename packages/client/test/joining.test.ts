@@ -33,3 +33,18 @@ test.each([
   const outcome = whileCopying(change, roles, {}, globalThis).catch(() => `failed at ${seconds()}`);
   expect(await outcome).toBe(expected);
 });
+
+test("a change of members fails with the reason if the new node stays halted, although it installs snapshots", async () => {
+  vi.useFakeTimers();
+  let count = 0;
+  const roles = async (): Promise<readonly RoleState[]> => {
+    const status = { delivered: ++count, snapshotsInstalled: count, halted: true, machineFailure: "it lacks its code" };
+    const report = { node: 4, role: "learner", thread: 1, status } as const;
+    return [{ node: 4, role: "learner", running: true, failure: undefined, report }];
+  };
+  const change = async (): Promise<void> => {
+    await vi.advanceTimersByTimeAsync(30_000);
+    if (count < 100) throw new ChangeRefused({ reason: "the new node has not caught up in time" });
+  };
+  await expect(whileCopying(change, roles, {}, globalThis)).rejects.toThrow("has halted: it lacks its code");
+});

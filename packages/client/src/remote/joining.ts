@@ -23,6 +23,9 @@ export interface JoiningOptions extends CallOptions {
 /** A node does not answer while it installs a snapshot, which is at least this fast. */
 const installedBytesPerMs = 4096;
 
+/** A halted replica fetches snapshots again and again. The first ones may help, if it lacks only the code of an old version. */
+const maxUselessSnapshots = 3;
+
 /** @param rolesOfNew asks the new node for its status */
 export async function whileCopying<Done>(
   change: (options: CallOptions) => Promise<Done>,
@@ -33,6 +36,8 @@ export async function whileCopying<Done>(
   let last = "";
   /** The copy counts as advancing until this time. */
   let advancesUntil = 0;
+  /** Why the replica of the new node cannot run, although snapshots have arrived. */
+  let halt: string | undefined;
   const look = async (): Promise<void> => {
     const status = (await rolesOfNew()).find(({ role }) => role === "learner")?.report?.status;
     if (status === undefined) return;
@@ -42,6 +47,8 @@ export async function whileCopying<Done>(
       "fetchedBytes",
       "incomingBytes",
     ].map((name) => Number(status[name] ?? 0));
+    const isHalted = status["halted"] === true && Number(status["snapshotsInstalled"]) >= maxUselessSnapshots;
+    halt = isHalted ? String(status["machineFailure"]) : undefined;
     if (last !== "" && last !== `${slot} ${fetchedBytes}`)
       advancesUntil = time.performance.now() + sizeBytes / installedBytesPerMs;
     last = `${slot} ${fetchedBytes}`;
@@ -57,6 +64,7 @@ export async function whileCopying<Done>(
         const isAboutCopy =
           failure instanceof Timeout ||
           (failure instanceof ChangeRefused && /new node|does not answer/.test(failure.reason));
+        if (isAboutCopy && halt !== undefined) throw new ChangeRefused({ reason: `the new node has halted: ${halt}` });
         if (!isAboutCopy || options.deadlineMs !== undefined || advancesUntil < since) throw failure;
       }
     }
