@@ -56,7 +56,7 @@ test("the last members are those of the newest readable snapshot, or of the log 
     const file = { info: { slot, sizeBytes: contents.length }, read: () => contents.view() };
     return uploadSnapshot(archive, file, { ...pointOf(slot), machine: "store" });
   };
-  const members = async () => (await lastMembership(archive, await archive.catalog()))?.members;
+  const members = async () => (await lastMembership(archive))?.members;
   await addSnapshot(1, first);
   expect(await members()).toBeUndefined();
   await addSnapshot(5, first.chosen(2, change(1, 1, 3, 4)));

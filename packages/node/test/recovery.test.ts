@@ -226,6 +226,15 @@ test("a restored peer is refused while the other peers run a cluster that they h
   expect(await restore()).toMatchObject({ cluster });
 });
 
+test("a recovered cluster still knows which nodes were removed, so a second recovery leaves them out too", async () => {
+  const nodes = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2), await nodeWith(3)] as const;
+  const { backup } = await plan(...nodes);
+  await Effect.runPromise(writeNewCluster(backup, { nodes, highest: 4 }));
+  const removed = { ...nodes[0], node: 4, data: join(newFolder(), "data") };
+  const { target } = await Effect.runPromise(planRecovery({ nodes: [...nodes, removed] }, { dropsRemoved: true }));
+  expect(target).toMatchObject({ nodes, highest: 4 });
+});
+
 test("a recovery that was interrupted between two nodes can be repeated, and each generation is later", async () => {
   const nodes = [await nodeWith(1), await nodeWith(2, [accept(1, 1, "a")]), await nodeWith(3)] as const;
   const recover = async () => {

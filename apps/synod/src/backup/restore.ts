@@ -71,7 +71,7 @@ export const restoreCommand = Command.make(
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
       const isOwnFolder = Option.isSome(given.dir) && clusterOf(named) === archive.cluster;
-      const members = isOwnFolder ? await lastMembership(archive, catalog, work.signal) : undefined;
+      const members = isOwnFolder ? await lastMembership(newestOf(archive, all), work.signal) : undefined;
       // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
       const target =
         named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
@@ -138,6 +138,12 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
 /** Undefined for a peer, whose configuration names no cluster. */
 function clusterOf(target: Target | undefined): string | undefined {
   return target !== undefined && "nodes" in target ? target.nodes[0].cluster : undefined;
+}
+
+/** The members may have changed after the cluster was restored or recovered. */
+function newestOf(archive: Archive, all: readonly Archive[]): Archive {
+  const own = all.filter(({ cluster }) => cluster === archive.cluster);
+  return own.reduce((newest, each) => (each.generation > newest.generation ? each : newest), archive);
 }
 
 function hasNode(target: Target, wanted: number): boolean {

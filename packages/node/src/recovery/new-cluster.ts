@@ -64,6 +64,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   const memberships = yield* membershipsOf(
     plan,
     nodes.map(({ node }) => node),
+    target.highest,
   );
   const old = (yield* Effect.forEach(foldersOf(target), lockAndRead)).flat();
   const cluster = isPeer ? (old[0]?.marker.cluster ?? backup.about.cluster) : target.nodes[0].cluster;
@@ -166,10 +167,14 @@ const requireNoOtherCluster = Effect.fnUntraced(function* (target: { readonly pe
 });
 
 /** The history of memberships that makes exactly these nodes the members. */
-function membershipsOf(plan: Plan, members: readonly number[]): Effect.Effect<Uint8Array, ConfigurationError> {
+function membershipsOf(
+  plan: Plan,
+  members: readonly number[],
+  highestBefore = 0,
+): Effect.Effect<Uint8Array, ConfigurationError> {
   const firstNodes = plan.nodes.map(({ node }) => node);
-  if (members.length === firstNodes.length && firstNodes.every((node) => members.includes(node)))
-    return Effect.succeed(unchanged);
+  const areFirst = members.length === firstNodes.length && firstNodes.every((node) => members.includes(node));
+  if (areFirst && highestBefore <= Math.max(...firstNodes)) return Effect.succeed(unchanged);
   const refuse = (why: string) =>
     Effect.fail(
       new ConfigurationError({ message: `a cluster of ${plan.protocol} needs ${why}; got ${members.join(", ")}` }),
@@ -184,7 +189,7 @@ function membershipsOf(plan: Plan, members: readonly number[]): Effect.Effect<Ui
   const next = membershipOf(ordered, isSameSize ? quorums : majority(members.length), {
     number: 1,
     auxiliaries,
-    highest,
+    highest: Math.max(highest, highestBefore),
   });
   return Effect.succeed(first.chosen(1, encodeMembership(next)).bytes);
 }

@@ -23,6 +23,8 @@ export type PeerTarget = Pick<PeerConfig, "data" | "machine" | "machines"> & Par
 export type Target = Folders & {
   /** Keys that the new cluster must refuse, even if its state is from before they were revoked. */
   readonly revoked?: readonly RevokedKey[];
+  /** The highest number that a member of the old cluster has had. By it, the new one knows which nodes were removed. */
+  readonly highest?: number;
 };
 
 type Folders =
@@ -112,5 +114,5 @@ function refuse(message: string): ConfigurationError {
 export function withoutRemoved(target: Target, membership: Membership): Target {
   if ("peer" in target) return target;
   const [first, ...others] = target.nodes.filter(({ node }) => !isFormer(membership, node));
-  return first === undefined ? target : { ...target, nodes: [first, ...others] };
+  return first === undefined ? target : { ...target, nodes: [first, ...others], highest: membership.highest };
 }

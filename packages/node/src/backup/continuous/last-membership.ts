@@ -3,7 +3,7 @@ import { splitMemberships } from "@synod/driver";
 import { recordsOf } from "@synod/machines/internal";
 import { majority, membershipOf, Memberships, type Membership } from "@synod/protocol";
 import { DecodeError } from "@synod/wire";
-import type { Archive, Catalog } from "./archive.ts";
+import type { Archive } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
 import type { SnapshotEntry } from "./names.ts";
 import { partsOf, readManifest } from "./snapshots.ts";
@@ -13,11 +13,8 @@ import { logsAfter } from "./spans.ts";
 const unchanged = Memberships.first(membershipOf([1], majority(1)), 1);
 
 /** Undefined if the members have never changed. Damaged files are left out: the restore reports those that it needs. */
-export async function lastMembership(
-  archive: Archive,
-  catalog: Catalog,
-  signal?: AbortSignal,
-): Promise<Membership | undefined> {
+export async function lastMembership(archive: Archive, signal?: AbortSignal): Promise<Membership | undefined> {
+  const catalog = await archive.catalog();
   for (const snapshot of catalog.snapshots.filter(({ isComplete }) => isComplete).toReversed()) {
     let history = await historyIn(archive, snapshot);
     if (history === undefined) continue;
