@@ -60,8 +60,12 @@ export const loadTarget = Effect.fnUntraced(function* ({
       return yield* refuse(`${data} does not belong to a peer; name nodes from synod init with --dir or --config`);
     return { peer: { data: data ?? "", machine, machines, ...(tls && { tls }) } };
   }
-  const first = yield* loadNodeConfig(sources);
-  const others = yield* Effect.forEach(files.slice(1), (file) => loadNodeConfig({ ...given, file }));
+  const advice =
+    dir === undefined ? "" : "\nif that node was removed, name each member with --config in place of --dir";
+  const load = (file: string | undefined) =>
+    Effect.catch(loadNodeConfig({ ...given, file }), ({ message }) => refuse(message + advice));
+  const first = yield* load(files[0]);
+  const others = yield* Effect.forEach(files.slice(1), load);
   for (const [index, { cluster, node, data }] of others.entries()) {
     const earlier = [first, ...others.slice(0, index)];
     const file = files[index + 1];
