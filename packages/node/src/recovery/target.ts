@@ -61,7 +61,7 @@ export const loadTarget = Effect.fnUntraced(function* ({
     return { peer: { data: data ?? "", machine, machines, ...(tls && { tls }) } };
   }
   const advice =
-    dir === undefined ? "" : "\nif that node was removed, name each member with --config in place of --dir";
+    dir === undefined ? "" : "; if that node was removed, name each member with --config in place of --dir";
   const load = (file: string | undefined) =>
     Effect.catch(loadNodeConfig({ ...given, file }), ({ message }) => refuse(message + advice));
   const first = yield* load(files[0]);
