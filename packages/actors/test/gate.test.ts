@@ -3,7 +3,8 @@ import type { Hello } from "@synod/transports/network";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { MemberFacts } from "../src/member-facts.ts";
 import { AddressBook } from "../src/network/address-book.ts";
 import { NodeGate } from "../src/network/gate.ts";
 import { KnownDisks, newDisk } from "../src/network/known-disks.ts";
@@ -18,7 +19,9 @@ test("a node accepts nodes and clients of the first wire version, and understand
   const folder = mkdtempSync(join(tmpdir(), "synod-gate-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const book = new AddressBook({});
+  const facts = new MemberFacts(undefined, 1);
   const gate = new NodeGate({
+    facts,
     node: 1,
     protocol: "multi",
     cluster: "orders",
@@ -51,6 +54,18 @@ test("a node accepts nodes and clients of the first wire version, and understand
   expect(() => gate.admit(copy, peer, hello.instance)).toThrow("node 2 is connected from another process");
   gate.admit(hello, peer, hello.instance);
   gate.admit(copy, peer, undefined);
+  // Its own greeting has the facts of this moment, which include failed migrations.
+  vi.spyOn(facts, "greeting", "get").mockReturnValue({ failed: ["machine 2"] });
+  expect(gate.introduce()).toMatchObject({ facts: { failed: ["machine 2"] } });
+});
+
+test("a witness with another disk is sent to synod recover, and another node to a replacement", () => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-gate-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const disks = new KnownDisks({ folder, rejoins: false, access: { ...leaderAccess([1, 2]), witnesses: [3] } });
+  for (const node of [2, 3]) disks.check(node, newDisk());
+  expect(() => disks.check(2, newDisk())).toThrow("synod members replace");
+  expect(() => disks.check(3, newDisk())).toThrow("synod recover");
 });
 
 test("if lost nodes may join again, a node may return with a declared new disk or an earlier one, but with no other", () => {
