@@ -33,7 +33,8 @@ const noNode = {
 };
 const noEffect = {
   regex: "^(effect|@effect/.*)(/|$)",
-  message: "Effect stays out of what runs per message. It belongs to actors, client, cluster and the apps.",
+  message:
+    "This package may not import Effect, because its code runs for each message. Use Effect in actors, client, cluster or an app.",
 };
 const partsOfEffect = {
   regex: "^effect(/cli)?$",

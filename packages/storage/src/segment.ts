@@ -79,7 +79,7 @@ export function encodeHeader(into: Uint8Array, owner: string, number: number, bo
   return { number, bornBytes, checksum };
 }
 
-/** A header whose checksum is right for this version has only a damaged number. */
+/** If the checksum fits once this version's number is put back, the number is damaged, and the header is of no other version. */
 function isOfOtherVersion(header: Uint8Array): boolean {
   if (u32(header, 8) === formatVersion) return false;
   if (header.length < headerBytes) return true;

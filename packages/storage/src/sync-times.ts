@@ -13,7 +13,7 @@ export interface SyncReport {
   readonly counts: readonly number[];
   /** The duration of all syncs together, in seconds. */
   readonly seconds: number;
-  /** The average duration of the last 20 syncs in seconds, without the slowest one: a single stall is no slow disk. */
+  /** The average duration of the last 20 syncs in seconds, without the slowest one, because a good disk may stall once. */
   readonly recentSeconds: number;
   /** How long the oldest running sync has taken so far, in seconds; 0 when none is running. */
   readonly runningSeconds: number;
