@@ -2,6 +2,7 @@
  * Starts the threads of tests from a few files. Finding, compiling and loading modules takes most of a thread's start,
  * and a cluster of three nodes has up to nine threads. Each test run bundles these files from the sources.
  */
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -30,9 +31,18 @@ export async function setup(): Promise<void> {
       resolve: { conditionNames: ["@synod/source", "node", "import"] },
     });
     const dir = dirname(asBuilt(path));
-    await graph.write({ dir, entryFileNames: "[name].js", chunkFileNames: "bundled/[name].js" });
+    const { output } = await graph.generate({ dir, entryFileNames: "[name].js", chunkFileNames: "bundled/[name].js" });
     await graph.close();
+    for (const file of output) replace(join(dir, file.fileName), file.type === "chunk" ? file.code : file.source);
   }
+}
+
+/** Another test run may start a thread from the file at the same time, and must not read a part of it. */
+function replace(path: string, content: string | Uint8Array): void {
+  const temporary = `${path}.${process.pid}`;
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(temporary, content);
+  renameSync(temporary, path);
 }
 
 const builtUrls = new Map(
