@@ -28,6 +28,13 @@ async function chain(): Promise<(name: string) => string> {
   return (name) => join(cwd, name);
 }
 
+async function startNode(dir: string, node: number): Promise<Node> {
+  const sources = { file: join(dir, `node${node}`, "node.yaml"), flags: { observe: "127.0.0.1:0" } };
+  const started = await Node.start(await loadNodeConfigPromise(sources), { onNotice: () => undefined });
+  onTestFinished(() => started.close());
+  return started;
+}
+
 test("a certificate may be followed by its intermediate authority", async () => {
   const path = await chain();
   writeFileSync(path("both.crt"), `${readFileSync(path("valid.crt"))}${readFileSync(path("team.crt"))}`);
@@ -79,13 +86,7 @@ test.each([
   const ports = await freePorts(3);
   const hosts = ports.flatMap((port, index) => ["--host", `${index + 1}=127.0.0.1:${port}`]);
   await runHere(["init", "--dir", dir, "--protocol", protocol, ...hosts]);
-  const start = async (node: number): Promise<Node> => {
-    const sources = { file: join(dir, `node${node}`, "node.yaml"), flags: { observe: "127.0.0.1:0" } };
-    const started = await Node.start(await loadNodeConfigPromise(sources), { onNotice: () => undefined });
-    onTestFinished(() => started.close());
-    return started;
-  };
-  const nodes = await Promise.all([1, 2, 3].map(start));
+  const nodes = await Promise.all([1, 2, 3].map((node) => startNode(dir, node)));
   const ask = (...words: string[]) => runHere([...words, "--config", join(dir, "client", "synod.yaml")]);
   await expect.poll(async () => (await ask("put", "a", "1")).code).toBe(0);
   await nodes[1]?.close();
@@ -100,4 +101,19 @@ test.each([
   await runHere(["certificate", "client", "billing", "--may", "read", "--dir", dir]);
   const revoked = await ask("certificate", "revoke", join(dir, "client-billing"), "--dir", dir);
   expect(revoked.stdout).toContain("no majority of the members has the list yet");
+});
+
+test("the commands find a node that the configuration of the first client does not name", async () => {
+  const dir = join(newFolder(), "D");
+  const [first, second] = await freePorts(2);
+  await runHere(["init", "--dir", dir, "--host", `1=127.0.0.1:${first}`]);
+  await runHere(["certificate", "node", "2", "--host", `127.0.0.1:${second}`, "--dir", dir]);
+  const [replaced] = await Promise.all([1, 2].map((node) => startNode(dir, node)));
+  const replace = ["members", "replace", "1", "2", "--config", join(dir, "client", "synod.yaml")];
+  await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
+  await replaced?.close();
+  expect(await runHere(["certificate", "list", "--dir", dir])).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("node 2"),
+  });
 });

@@ -3,6 +3,7 @@ export { checkCertificateFiles } from "./certificates/certificate-files.ts";
 export { readCrlFile } from "./certificates/crl-file.ts";
 export { watchFiles } from "./certificates/renewable-keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
+export { readEndpoints } from "./init/certificates.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";
 export { observationOf, revokedOf, serviceOf, setAwaitsEtcd } from "./node.ts";
 export { clusterOf } from "./peers/peer-state.ts";

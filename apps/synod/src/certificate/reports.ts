@@ -5,14 +5,14 @@ import { membersIn } from "@synod/client/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
 import { certificatesIn } from "@synod/transports/network/internal";
-import { identityOf, nameSaid } from "@synod/transports/network";
+import { identityOf, nameSaid, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { ProgramError } from "@synod/cli/failure";
 import { expectedMembers } from "../remote/expected-members.ts";
-import { attempt, reach, type Place } from "../remote/reach.ts";
+import { attempt, connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
 
 export interface NodeReport {
   readonly node: number;
@@ -40,8 +40,18 @@ export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) 
   const first = join(dir, "client", "synod.yaml");
   const isGiven =
     Object.values(place).some(Option.isSome) || Boolean(process.env["SYNOD_CONFIG"] || process.env["SYNOD_ENDPOINTS"]);
-  const cluster = yield* reach(isGiven || !isThere(first) ? place : { ...place, config: Option.some(first) });
-  return yield* reportsOf(cluster);
+  if (isGiven || !isThere(first)) return yield* reportsOf(yield* reach(place));
+  const settings = yield* settingsOf({ ...place, config: Option.some(first) });
+  const endpoints = [...new Set([...settings.endpoints, ...(yield* endpointsOfAuthority(dir))])];
+  return yield* reportsOf(yield* connectWith({ ...settings, endpoints }));
+});
+
+/** The first client knows only the first nodes, and all of these may have been replaced. */
+const endpointsOfAuthority = Effect.fnUntraced(function* (dir: string) {
+  if (!isThere(join(dir, "authority", "key.pem"))) return [];
+  const { readEndpoints } = yield* Effect.promise(() => import("@synod/node/internal"));
+  const places = yield* Effect.mapError(readEndpoints(dir), ({ message }) => new ProgramError({ message }));
+  return places.map(showPlace);
 });
 
 export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {

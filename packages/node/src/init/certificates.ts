@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { loadNodeConfig } from "../config/load-node-config.ts";
 import { makeNodeFolder, type NodeError } from "../node.ts";
 import { keepJoined, readAuthority } from "./authority-folder.ts";
+import type { ClusterSettings } from "./config-text.ts";
 import { removeFolders, writeNewFolder } from "./folders.ts";
 import { clientFiles, nodeFile, nodeFiles } from "./holder-files.ts";
 import { placesOf } from "./places.ts";
@@ -24,12 +25,19 @@ export const addClient = Effect.fnUntraced(function* (
   }
   const { settings, authority } = yield* readAuthority(resolve(dir));
   const folder = join(resolve(dir), `client-${client}`);
-  const endpoints = [...settings.nodes.values(), ...settings.joined.values()].filter(
-    ({ host }) => !host.endsWith(".invalid"),
-  );
-  yield* writeNewFolder(folder, clientFiles(authority, { cluster: settings.cluster, client, may }, endpoints));
+  const identity = { cluster: settings.cluster, client, may };
+  yield* writeNewFolder(folder, clientFiles(authority, identity, endpointsIn(settings)));
   return folder;
 });
+
+/** The addresses of the first nodes, and of all that have got a certificate since. */
+export function readEndpoints(dir: string): Effect.Effect<readonly Place[], ConfigurationError> {
+  return Effect.map(readAuthority(resolve(dir)), ({ settings }) => endpointsIn(settings));
+}
+
+function endpointsIn({ nodes, joined }: ClusterSettings): readonly Place[] {
+  return [...nodes.values(), ...joined.values()].filter(({ host }) => !host.endsWith(".invalid"));
+}
 
 /** Creates a folder for a joining node. */
 export const addNode = Effect.fnUntraced(function* (
