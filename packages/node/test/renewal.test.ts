@@ -10,7 +10,7 @@ import { connect } from "node:tls";
 import { BroadcastChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { newAuthority, newCertificate } from "../src/certificates/authority.ts";
-import { watchFiles } from "../src/certificates/renewable-keys.ts";
+import { FileKeys, watchFiles } from "../src/certificates/renewable-keys.ts";
 import { newFile, newFolder } from "./folders.ts";
 import { soon, startNode } from "./patience.ts";
 
@@ -105,4 +105,16 @@ test("files that could not be used are read again without another change, and th
   look();
   await vi.waitFor(() => expect(read).toHaveReturned(), soon);
   expect(failures).toEqual([new Error("not valid yet")]);
+});
+
+test("a client repeats the reading with which it begins to follow its files", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const newKeys = () => ({ ...newCertificate(authority, { cluster, node: 1 }), authority: authority.certificate });
+  const later = newKeys();
+  const read = vi.fn(() => later).mockThrowOnce(new Error("not valid yet"));
+  const renewed = vi.fn();
+  onTestFinished(new FileKeys(newKeys(), [], read).watch(renewed));
+  await vi.waitFor(() => expect(renewed).toHaveBeenCalledWith(expect.objectContaining(later)), soon);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("not valid yet"), "SynodWarning"]]);
 });

@@ -11,11 +11,14 @@ const lookMs = 1000;
 /**
  * Calls `read` when one of the files has changed. The result ends that. If `read` throws, it is repeated, because a
  * certificate may only become valid later. `failed` is called for the first failure after each change.
+ *
+ * @param mayHaveChanged whether to call `read` at once, too
  */
 export function watchFiles(
   paths: readonly (string | undefined)[],
   read: () => void,
   failed?: (failure: unknown) => void,
+  mayHaveChanged = false,
 ): () => void {
   const given = paths.filter((path) => path !== undefined);
   let retry: NodeJS.Timeout | undefined;
@@ -30,6 +33,7 @@ export function watchFiles(
   };
   const changed = (): void => attempt(true);
   for (const path of given) watchFile(path, { interval: lookMs, persistent: false }, changed);
+  if (mayHaveChanged) changed();
   return () => {
     clearTimeout(retry);
     for (const path of given) unwatchFile(path, changed);
@@ -49,13 +53,8 @@ export class FileKeys extends RenewableKeys {
   }
 
   override watch(renewed: (keys: TlsKeys) => void): () => void {
-    try {
-      // The files may have changed since the configuration was loaded.
-      this.#reload();
-    } catch (failure) {
-      warn(failure);
-    }
-    const stops = [super.watch(renewed), watchFiles(this.#paths, () => this.#reload(), warn)];
+    // The files may have changed since the configuration was loaded.
+    const stops = [watchFiles(this.#paths, () => this.#reload(), warn, true), super.watch(renewed)];
     return () => stops.forEach((stop) => stop());
   }
 
