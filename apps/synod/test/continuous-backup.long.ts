@@ -1,4 +1,6 @@
 import { internalsOf } from "@synod/client/internal";
+import { loadNodeConfigPromise, Node } from "@synod/node";
+import { freePorts } from "@synod/transports/network";
 import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -208,4 +210,23 @@ test("a revision inside a batch of an import is refused, with the nearest ones",
   expect(await world.backedUp()).toBe(4);
   await expect(world.restored({ revision: 3 })).rejects.toThrow("as an import does: choose 1 or 4");
   expect(await world.restored({ revision: 4 }, "key")).toEqual(["4"]);
+});
+
+test("a restore leaves a replaced node out, unless the folder lacks its replacement", { timeout }, async () => {
+  const backup = join(newFolder(), "backup");
+  const { dir, node, client, words, backedUp } = await backedUpNode({ backup });
+  await runHere(["certificate", "node", "2", "--host", `127.0.0.1:${(await freePorts(1))[0]}`, "--dir", dir]);
+  const sources = { file: join(dir, "node2", "node.yaml"), flags: { observe: "127.0.0.1:0", backup } };
+  const second = await Node.start(await loadNodeConfigPromise(sources), { onNotice: () => undefined });
+  onTestFinished(() => second.close());
+  const replace = ["members", "replace", "1", "2", "--config", join(dir, "client", "synod.yaml")];
+  await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
+  await client.put("city", "Vienna");
+  await backedUp();
+  await Promise.all([node.close(), second.close()]);
+  const members = async () =>
+    (await runHere(["backup", "restore", "--dry-run", "--dir", dir, ...words])).stdout.match(/node \d(?= at)/g);
+  expect(await members()).toEqual(["node 2"]);
+  rmSync(join(dir, "node2"), { recursive: true });
+  expect(await members()).toEqual(["node 1"]);
 });

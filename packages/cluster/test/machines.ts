@@ -1,6 +1,6 @@
 // State machines for the tests of clusters. Worker threads import this module.
 import { jsonMachine, type StateMachine } from "@synod/machines";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 
 export type CounterCommand = number | "add half" | "recurse" | "exit" | "keep an instance";
 export type CounterQuery = null | "exit" | { readonly hangsAfterWriting: string };
@@ -57,6 +57,15 @@ export const newCounter = (): StateMachine =>
       return sum;
     },
   });
+
+/** Fails as often as the file `BAD_DISK_FAILURES` says. */
+export const newCounterOnBadDisk = (): StateMachine => {
+  const path = String(process.env["BAD_DISK_FAILURES"]);
+  const failures = Number(readFileSync(path, "utf8"));
+  if (failures === 0) return newCounter();
+  writeFileSync(path, String(failures - 1));
+  throw new Error("EIO: i/o error, read");
+};
 
 export const throwing = (): StateMachine => {
   throw new Error("no machine today");

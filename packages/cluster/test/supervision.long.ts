@@ -41,6 +41,25 @@ test("a machine that always ends its thread is not restarted for ever, and the s
   expect(await exited).toHaveProperty("_tag", "Closed");
 });
 
+test("a thread whose disk cannot be read is started until it works, and the error is reported once", async () => {
+  const failures = join(newFolder(), "failures");
+  vi.stubEnv("BAD_DISK_FAILURES", failures);
+  writeFileSync(failures, "0");
+  const notices: string[] = [];
+  const machine = { ...counter, factory: "newCounterOnBadDisk" };
+  await using cluster = await Cluster.start({ nodes: 1, machine, onNotice: (notice) => notices.push(notice) });
+  const client = counterOf(cluster);
+  expect(await client.command(1, patient)).toBe(1);
+  // After five failures for any other reason, the thread would stay down.
+  writeFileSync(failures, "6");
+  const exited = client.query("exit", patient).catch((failure: unknown) => failure);
+  await vi.waitFor(() => expect(notices).not.toEqual([]), soon);
+  client.close();
+  await exited;
+  expect(await counterOf(cluster).query(null, patient)).toBe(1);
+  expect(notices.filter((notice) => notice.includes("EIO"))).toHaveLength(1);
+});
+
 test("a role whose storage fails stops with a report, and runs again after a restart", async () => {
   const data = newFolder();
   const notices: string[] = [];
