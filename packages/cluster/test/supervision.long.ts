@@ -5,10 +5,10 @@ import { afterEach, expect, test, vi } from "vitest";
 import { Cluster, type RoleState } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 import { patient, soon } from "./load.ts";
-import type { CounterCommand } from "./machines.ts";
+import type { CounterCommand, CounterQuery } from "./machines.ts";
 
 const counter = { url: new URL("./machines.ts", import.meta.url).href, factory: "newCounter" };
-type Counter = MachineClient<CounterCommand, number, null, number>;
+type Counter = MachineClient<CounterCommand, number, CounterQuery, number>;
 const counterOf = (cluster: Cluster): Counter => cluster.machineClient(jsonCodec());
 
 afterEach(() => vi.unstubAllEnvs());

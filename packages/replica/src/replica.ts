@@ -14,7 +14,7 @@ import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
-import { WaitingReads, type WaitingRead } from "./waiting-reads.ts";
+import { maxRuns, WaitingReads, type WaitingRead } from "./waiting-reads.ts";
 import { messageOf } from "./error-message.ts";
 
 /** Sends a reply to a client, for example to a read that `hasWaited` for a write. The replica keeps the bytes, so never change them. */
@@ -304,8 +304,10 @@ export class Replica {
     replies.beginRead(this.#replies, sequence, count);
     this.#run(queryStartBytes, count, true);
     const { awaited: parts } = this.#recent;
-    if (count === 0 || parts.length < count || isUrgent) return this.#reasons.tell(this.#replies.copy());
-    this.#waiting.add({ client, sequence, query: new Uint8Array(query), parts });
+    const runs = (due?.runs ?? 0) + 1;
+    const mayWait = count > 0 && parts.length >= count && !isUrgent && runs < maxRuns;
+    if (!mayWait) return this.#reasons.tell(this.#replies.copy());
+    this.#waiting.add({ client, sequence, query: new Uint8Array(query), parts, runs });
     return undefined;
   }
 

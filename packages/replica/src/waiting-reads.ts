@@ -11,7 +11,15 @@ export interface WaitingRead {
   readonly query: Uint8Array;
   /** The read waits for writes to parts of the state whose names begin with one of these. */
   readonly parts: readonly string[];
+  /** How often the read has run without anything new. */
+  readonly runs: number;
 }
+
+/**
+ * A read that has run this often is answered, although it has nothing new. A client that still needs it asks again. Without this
+ * limit, the read of a client that has gone would run after every write for ever.
+ */
+export const maxRuns = 16;
 
 /**
  * Follows the name of a part if a read waits only for this part. The names of parts consist of bytes, so they do not

@@ -263,7 +263,7 @@ test("a replica that has halted reports no changes that it has not applied", () 
 test("the waiting reads are limited in bytes, and the oldest are dropped", () => {
   const reads = new WaitingReads();
   for (let sequence = 1; sequence <= 40; sequence++) {
-    reads.add({ client, sequence, query: new Uint8Array(limits.valueBytes), parts: ["x/"] });
+    reads.add({ client, sequence, query: new Uint8Array(limits.valueBytes), parts: ["x/"], runs: 1 });
   }
   expect(reads.size).toBe(16);
   expect([24, 25].map((sequence) => reads.take({ client, sequence }) !== undefined)).toEqual([false, true]);

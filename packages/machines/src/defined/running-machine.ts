@@ -2,6 +2,7 @@
 import { isExhaustion, messageOf, partBytes, partsOf, type PartsReader } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { checkInput } from "../standard-schema.ts";
+import { AnswerChecksums } from "./answer-checksums.ts";
 import { outcomeKind } from "./calls.ts";
 import { Change } from "./change.ts";
 import type { CommandContext, MachineDefinition } from "./definition.ts";
@@ -21,6 +22,8 @@ export class MachineState {
   state: object;
   readonly timers = new Timers();
   lastTimer = 0;
+  /** Not replicated. */
+  readonly checksums = new AnswerChecksums();
   /** The snapshots that are being written. */
   readonly #writers = new Set<ValueWriter>();
 
@@ -30,6 +33,7 @@ export class MachineState {
   }
 
   commit(change: Change): void {
+    this.checksums.clear();
     change.commit((object) => this.#writers.forEach((writer) => writer.preserve(object)));
   }
 
@@ -90,6 +94,10 @@ export class RunningMachine {
     this.#code = code;
     this.#kept = kept;
     this.#time = time;
+  }
+
+  get checksums(): AnswerChecksums {
+    return this.#kept.checksums;
   }
 
   /** Runs a command, and writes its outcome. Returns what it has thrown, if anything. */

@@ -13,6 +13,7 @@ import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/in
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { markAfterMs, revisionTimes, type TimeMark } from "../revision-times.ts";
 import { maxRevokedKeys, revokedKeys, type RevokedKey } from "../revoked-keys.ts";
+import { keyOfQuery } from "./answer-checksums.ts";
 import { callKind, encodeActivate, encodeMachineCommand, type RunningVersion } from "./calls.ts";
 import type { MachineDefinition } from "./definition.ts";
 import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
@@ -304,9 +305,14 @@ export class StoreWithMachines implements StateMachine {
     const slot = recent?.slot ?? 0;
     reply.integer(Math.max(slot, minSlot));
     const at = reply.reserve(4) + 4;
+    const key = mayWait ? keyOfQuery(name, query) : undefined;
+    let checksum = known;
     // A replica that is behind the subscriber must not answer with an older state.
-    if (slot >= minSlot) machine.query(name, inputOf(query), reply);
-    const checksum = slot >= minSlot ? crc32c(reply.memory, at, reply.length) : known;
+    if (slot >= minSlot && (key === undefined || machine.checksums.get(key) !== known)) {
+      machine.query(name, inputOf(query), reply);
+      checksum = crc32c(reply.memory, at, reply.length);
+      if (key !== undefined) machine.checksums.set(key, checksum);
+    }
     reply.setU32(at - 4, checksum);
     if (!mayWait || checksum !== known) return;
     reply.truncate(at);

@@ -1,0 +1,81 @@
+/** Tests how often a replica runs the query of a subscriber. */
+import { addressOf } from "@synod/protocol";
+import { newStore } from "@synod/store/internal";
+import type { ByteWriter } from "@synod/wire";
+import { expect, test } from "vitest";
+import { encodeActivate, encodeMachineCommand, encodeMachineQuery, readQueryReply } from "../src/defined/calls.ts";
+import type { SeenAnswer } from "../src/defined/calls.ts";
+import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
+import { defineMachine, encodeBegin, encodeOpen, numberRead, QueryWriter } from "../src/index.ts";
+import { Replica, ReplyReader, RequestWriter } from "../src/index.ts";
+
+const client = addressOf("client", 7);
+let runs = 0;
+
+const tallies = defineMachine(import.meta, {
+  name: "tallies",
+  version: 1,
+  initial: () => new Map<string, number>(),
+  commands: { add: (state, name: string) => void state.set(name, (state.get(name) ?? 0) + 1) },
+  queries: { tally: (state, name: string) => ((runs += 1), state.get(name) ?? 0) },
+});
+
+function newReplica() {
+  const replica = new Replica({ machine: new StoreWithMachines(newStore(), [tallies]), node: 1 });
+  const answers: ReturnType<typeof readQueryReply>[] = [];
+  let sequence = 0;
+  const respond = (_: unknown, bytes: Uint8Array): void => {
+    const reader = new ReplyReader();
+    if (reader.read(bytes).kind !== "read") return;
+    reader.visit({ reply: (_, reply) => answers.push(readQueryReply(reply)), refused: () => expect.unreachable() });
+  };
+  const command = (write: (command: ByteWriter) => void): void => {
+    const request = new RequestWriter();
+    sequence += 1;
+    request.begin({ client, replyTo: 1, session: 1, sequence, acknowledged: sequence });
+    request.add(write);
+    replica.apply(replica.appliedSlot + 1, request.take(), respond);
+  };
+  replica.apply(1, encodeOpen({ client, replyTo: 1 }, 1), respond);
+  command(encodeBegin);
+  command((writer) => encodeActivate(writer, "tallies", 0, 1));
+  runs = 0;
+  return {
+    answers,
+    add: (input: string) =>
+      command((writer) => encodeMachineCommand(writer, { machine: "tallies", name: "add", input })),
+    /** Returns the answer, unless the read waits. */
+    ask(input: string, seen?: SeenAnswer, isRepeated = false) {
+      const queries = new QueryWriter();
+      queries.begin(1);
+      queries.add((writer) => encodeMachineQuery(writer, { machine: "tallies", name: "tally", input }, seen));
+      const read = queries.take();
+      numberRead(read, 1, isRepeated);
+      replica.query(client, read, respond);
+      return answers.pop();
+    },
+  };
+}
+
+test("the repeated questions of a subscriber run no query until the machine changes", () => {
+  const { ask, add } = newReplica();
+  add("a");
+  const [a, b] = [ask("a"), ask("b")];
+  const poll = () => [ask("a", a, true)?.outcome, ask("b", b, true)?.outcome];
+  poll();
+  runs = 0;
+  expect([poll(), runs]).toEqual([[undefined, undefined], 0]);
+  expect(ask("b", a, true)?.outcome).toEqual({ answer: 0 });
+  add("b");
+  expect(poll()).toEqual([undefined, { answer: 1 }]);
+  // Another subscriber of the same query still lacks the change.
+  expect(poll()).toEqual([undefined, { answer: 1 }]);
+});
+
+test("a read whose subscriber has gone stops running", () => {
+  const { ask, add, answers } = newReplica();
+  expect(ask("a", ask("a"))).toBeUndefined();
+  for (let count = 0; count < 100; count++) add("b");
+  expect(answers.map(({ outcome }) => outcome)).toEqual([undefined]);
+  expect(runs).toBeLessThan(20);
+});
