@@ -4,18 +4,24 @@
  */
 import { readPlace, type Place } from "@synod/transports/network";
 
-/** The largest number of addresses: more than any cluster has nodes, including those that have left. */
+/** The largest number of addresses: more than any cluster has nodes. */
 const manyNodes = 1024;
+/** Nodes that have left are still called, so that they learn of it. But only this many, because every replacement adds one. */
+const maxLeft = 16;
 
 export class AddressBook {
   readonly #known: Map<number, string>;
   /** Addresses reported by other nodes that differ from the known ones. */
   readonly #hints = new Map<number, string>();
   readonly #changed: (before: Place | undefined) => void;
+  /** These are never forgotten. */
+  readonly #configured: ReadonlySet<number>;
+  #members: readonly number[] = [];
 
   /** @param changed called when an address changes, with the previous address, or undefined for a new node */
   constructor(nodes: Readonly<Record<number, string>>, changed: (before: Place | undefined) => void = () => undefined) {
     this.#known = new Map(Object.entries(nodes).map(([node, address]) => [Number(node), address]));
+    this.#configured = new Set(this.#known.keys());
     this.#changed = changed;
   }
 
@@ -29,6 +35,21 @@ export class AddressBook {
 
   placeOf(node: number): Place | undefined {
     return readPlace(this.#known.get(node));
+  }
+
+  /** Whether a node has left. It has if a member has a higher number, because joining nodes always get the highest number. */
+  hasLeft(node: number): boolean {
+    return !this.#members.includes(node) && this.#members.some((member) => member > node);
+  }
+
+  /** Forgets the nodes that left long ago. Returns the addresses that no other node has. */
+  setMembers(members: readonly number[]): readonly Place[] {
+    this.#members = members;
+    const forgotten = this.#left.slice(0, -maxLeft);
+    const addresses = forgotten.map((node) => this.#known.get(node));
+    for (const node of forgotten) for (const map of [this.#known, this.#hints]) map.delete(node);
+    const used = new Set<string | undefined>(this.#known.values());
+    return addresses.flatMap((address) => (used.has(address) ? [] : (readPlace(address) ?? [])));
   }
 
   /** Takes the address that a node reports for itself. */
@@ -46,12 +67,14 @@ export class AddressBook {
    */
   addHints(nodes: unknown): void {
     if (typeof nodes !== "object" || nodes === null) return;
-    for (const [name, address] of Object.entries(nodes)) {
+    // The newest come first, so that those which left long ago are not added.
+    for (const [name, address] of Object.entries(nodes).toReversed()) {
       const node = Number(name);
       if (!Number.isSafeInteger(node) || node <= 0) continue;
       const known = this.#known.get(node);
-      if (known === undefined) this.setReported(node, address);
-      else if (known !== address && readPlace(address) !== undefined) this.#hints.set(node, String(address));
+      if (known === undefined && !this.#leftLongAgo(node)) this.setReported(node, address);
+      else if (known !== undefined && known !== address && readPlace(address) !== undefined)
+        this.#hints.set(node, String(address));
     }
   }
 
@@ -63,5 +86,13 @@ export class AddressBook {
     const heard = this.#hints.get(node);
     this.#hints.delete(node);
     return readPlace(heard);
+  }
+
+  get #left(): readonly number[] {
+    return this.numbers.filter((node) => this.hasLeft(node) && !this.#configured.has(node));
+  }
+
+  #leftLongAgo(node: number): boolean {
+    return this.hasLeft(node) && node < (this.#left.at(-maxLeft) ?? 0);
   }
 }

@@ -243,6 +243,7 @@ export class NodeLink {
   /** Sets the current members. Nodes that are about to join may still connect. */
   setMembers(nodes: readonly number[]): void {
     this.#members = nodes;
+    for (const place of this.#book.setMembers(nodes)) this.transport.giveUp(place);
     this.#reachAll();
   }
 
@@ -359,17 +360,8 @@ export class NodeLink {
   #reach(node: number): void {
     const place = this.#book.placeOf(node);
     if (node >= this.#options.node || place === undefined) return;
-    if (this.#hasLeft(node)) this.transport.dial(place, absentPauseMs);
+    if (this.#book.hasLeft(node)) this.transport.dial(place, absentPauseMs);
     else this.transport.dial(place);
-  }
-
-  /**
-   * Whether a node has left. It has if a member has a higher number, because joining nodes always get the highest
-   * number.
-   */
-  #hasLeft(node: number): boolean {
-    const members = this.#members ?? [];
-    return !members.includes(node) && members.some((member) => member > node);
   }
 
   /** Called when a node could not be reached, or refused the connection. */
@@ -377,7 +369,8 @@ export class NodeLink {
     // Another node answers at this address. The expected node may return there, but probably not soon.
     if (isElsewhere(why)) this.transport.dial(dialled, absentPauseMs);
     const place = showPlace(dialled);
-    const node = this.#book.numbers.findLast((each) => each < this.#options.node && this.#book.nodes[each] === place);
+    const { numbers, nodes } = this.#book;
+    const node = numbers.findLast((each) => each < this.#options.node && nodes[each] === place);
     // The address belongs to no known node, because the node has moved or was only suspected there.
     if (node === undefined) return;
     if (why instanceof Refused)

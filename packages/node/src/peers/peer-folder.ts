@@ -96,7 +96,7 @@ export class PeerFolder {
   beginRecovered(founder: Founder, name: string, addresses: readonly string[]): void {
     const { cluster, generation: first } = lineageOf([founder]);
     const [folder, generation] = [this.folderOf(1), first + randomInt(generationsOfCopies)];
-    const former = formerAddresses([...this.formerAddresses, ...addresses]);
+    const former = formerAddresses([...addresses, ...this.formerAddresses]);
     if (isThere(folder)) writeGeneration(folder, { generation, former });
     this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }], replaceable: undefined });
   }

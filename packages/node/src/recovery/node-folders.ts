@@ -37,7 +37,8 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
   return yield* attempt(path, (): NodeFolder => {
     const { generation = 0, former = [], isReplaced = false } = readGeneration(path) ?? {};
     const places = Object.values<unknown>(Object(readJson(readIfThere(join(path, "places.json")))));
-    const addresses = [...places, ...former].filter((each) => readPlace(each) !== undefined).map(String);
+    // Only the first addresses are called, and the nodes with the highest numbers are the most likely to run.
+    const addresses = [...places.toReversed(), ...former].filter((each) => readPlace(each) !== undefined).map(String);
     const revoked = readRevokedKeys(readJson(readIfThere(join(path, revokedFile))));
     return { path, marker, node, generation: generation === "open" ? 0 : generation, isReplaced, addresses, revoked };
   });
