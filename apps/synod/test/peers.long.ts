@@ -104,6 +104,25 @@ test(
   },
 );
 
+test("a copy from the time of a single member does not run beside the cluster that has replaced its node", async () => {
+  const peers = await Peers.of(3);
+  const copy = join(peers.folder, "copy");
+  peers.start(0, [0]);
+  await peers.settled([0]);
+  await peers.stop(0, "SIGTERM");
+  cpSync(peers.dataOf(0), copy, { recursive: true });
+  for (const peer of [0, 1, 2]) peers.start(peer);
+  await peers.settled();
+  await using cluster = await peers.connect([1, 2]);
+  await peers.wipe(0);
+  await cluster.replace(1, 0);
+  cpSync(copy, peers.dataOf(0), { recursive: true });
+  peers.logs[0] = "";
+  peers.start(0);
+  await peers.settled();
+  expect(peers.logs[0]).not.toContain("runs node 1 ");
+});
+
 test("a peer is ready only once it serves clients of etcd", async () => {
   const peers = await Peers.of(1);
   const [port] = await freePorts(1);

@@ -1,4 +1,4 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export type * from "./peers/messages.ts";
-export { PeerRole, type PeerRules } from "./peers/peer-role.ts";
+export { PeerRole, worksWithout, type PeerRules } from "./peers/peer-role.ts";
 export { SurvivingLog, survivingValue } from "./multi/survivors.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { PeerRole, type NodeView, type PeerState, type PeerStep, type Round } from "../src/internal.ts";
+import { PeerRole, worksWithout, type NodeView, type PeerState, type PeerStep, type Round } from "../src/internal.ts";
 
 /** `a0` is the peer a with its first folder, and `a1` is a after a wipe. */
 const identity = (token: string) => ({ name: token.slice(0, 1), token });
@@ -107,6 +107,10 @@ describe("a peer without a node beside a cluster", () => {
       roundOf(fresh("c1"), [member("a0", 1), fresh("b1")]),
       waits("only 1 of its 3"),
     ],
+    "does not advise a recovery if its list lacks most members of a cluster that works": [
+      roundOf(fresh("d0"), [member("a0", 1, { view: { ...view, lacksLeader: false } })]),
+      waits("the cluster works, but only 1 of its 3 members are in the list"),
+    ],
     "waits beside a survivor whose node does not run": [
       roundOf(fresh("c1"), [member("a0", 1, { view: undefined }), fresh("b1")]),
       waits("none of its members runs"),
@@ -197,4 +201,13 @@ describe("after a restart of all nodes, whose views begin with the founders", ()
     expect(stepOf(member("a0", 1, later(1, 2, 4)), [])).toEqual(rest);
     expect(stepOf(member("a0", 1, later(1, 2, 5)), [])).toEqual(rest);
   });
+});
+
+test("a node may start unless its own cluster has removed it, and has a leader", () => {
+  const later = { membership: 1, members: [2, 3, 4], highest: 4, met: [], lacksLeader: false };
+  const mayStart = (node: number, more: Partial<PeerState> = {}) =>
+    !worksWithout(node, founders, [member("b0", 2, { view: later, ...more })]);
+  expect([1, 3, 5].map((node) => mayStart(node))).toEqual([false, true, true]);
+  expect(mayStart(1, { view: { ...later, lacksLeader: true } })).toBe(true);
+  expect(mayStart(1, { founders: list("x0") })).toBe(true);
 });

@@ -2,7 +2,7 @@
 import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
-import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
+import { PeerRole, worksWithout, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
@@ -188,8 +188,10 @@ export class Peer implements AsyncDisposable {
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
     await this.#followRecovery(answers, this.#own.name, [...listed, ...asked.map(({ place }) => place)]);
     const { founders, node } = this.#folder.record;
-    if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost)
-      await this.#host.start(this.#own, founders, node);
+    if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost) {
+      if (worksWithout(node, founders, answers)) this.#host.lose("it is not a member any more");
+      else await this.#host.start(this.#own, founders, node);
+    }
     const running = answers.filter((each) => each.view !== undefined && each.instance !== this.#instance);
     const own = await this.#state();
     const ofCluster = (cluster: readonly Founder[] = []) =>

@@ -110,14 +110,27 @@ export class PeerRole {
     const { own, nowMs } = round;
     const cluster = own.founders && seenIn(round, own.founders);
     if (cluster === undefined) return wait("its node is starting");
-    const { members, highest } = cluster.view;
-    const isFormer = !members.includes(node) && node <= highest;
-    this.formerSinceMs = isFormer ? (this.formerSinceMs ?? nowMs) : undefined;
+    const { members } = cluster.view;
+    this.formerSinceMs = isFormer(cluster.view, node) ? (this.formerSinceMs ?? nowMs) : undefined;
     if (this.formerSinceMs !== undefined)
       return nowMs - this.formerSinceMs < leavingMs ? wait("its node is no member") : { kind: "retire" };
     if (this.#rules.isAnnounced === true) return followAnnouncements(round, cluster, node);
     return members.includes(node) ? shrink(round, cluster) : enter(round, cluster, node);
   }
+}
+
+/**
+ * Whether the cluster has removed a node, and has a leader without it. Such a node must not start. Its folder may be an old copy
+ * from a time when it was the only member, and it would then serve as a second cluster.
+ */
+export function worksWithout(node: number, founders: readonly Founder[], answers: readonly PeerState[]): boolean {
+  return answers.some(
+    (each) => isSameCluster(each.founders, founders) && each.view?.lacksLeader === false && isFormer(each.view, node),
+  );
+}
+
+function isFormer({ members, highest }: NodeView, node: number): boolean {
+  return !members.includes(node) && node <= highest;
 }
 
 /** Why the answers are not those of all listed peers; undefined if they are. */
@@ -178,6 +191,8 @@ function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boole
 }
 
 function noMajority({ answers }: Round, cluster: Seen | undefined): string {
+  if (cluster?.running.some(({ view }) => view?.lacksLeader === false))
+    return `the cluster works, but only ${cluster.members.length} of its ${cluster.view.members.length} members are in the list of this peer, and answer; list most of them until this peer has joined`;
   const survivors = answers
     .filter(({ founders, hasOldData, isSetAside }) => founders !== undefined || (hasOldData && isSetAside !== true))
     .map(({ name }) => name);
@@ -187,7 +202,7 @@ function noMajority({ answers }: Round, cluster: Seen | undefined): string {
       : `only ${cluster.members.length} of its ${cluster.view.members.length} members run`;
   return (
     `a cluster exists, of which ${survivors.join(" and ") || "this peer"} has data, but ${running}, so it cannot accept this peer; ` +
-    "start the other members with their data folders; if most of these are lost for good, stop a peer that has data, and run `synod recover` there"
+    "start the other members with their data folders, or correct the list of peers; if most of these are lost for good, stop a peer that has data, and run `synod recover` there"
   );
 }
 
