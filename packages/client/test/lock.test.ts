@@ -62,6 +62,16 @@ test("a silent holder loses the lock after its `ttlMs`, and not earlier", async 
   expect(heldTime.now() - before).toBeGreaterThan(ttlMs);
 });
 
+test("the times of many dead waiters run out together", async () => {
+  using store = newStore();
+  const placeOf = (call: number): string => placeIn(queueOf("jobs"), 0, 0, call, "gone");
+  const record = JSON.stringify({ token: 0, id: "gone", ttlMs });
+  await answerTo(Promise.all(Array.from({ length: 400 }, (_, call) => store.put(placeOf(call), record))));
+  const before = heldTime.now();
+  await answerTo(store.lock("jobs", { ttlMs }));
+  expect(heldTime.now() - before).toSatisfy((ms: number) => ms > ttlMs && ms < 4 * ttlMs);
+});
+
 test("a holder that cannot reach the cluster learns that it has lost the lock before another client can get it", async () => {
   const { connection, closeNode } = connectToOneNode(heldTime);
   using store = new KeyValueClient(connection);

@@ -51,6 +51,8 @@ export function* takeLock(
 
 /** The number of clients at the front of the queue to read. */
 const mostSeen = 64;
+/** If all of those were dead, the later ones may be dead too. They are read once, so that their times run out together. */
+const mostSeenOnce = 10_000;
 
 /** A client that wants a lock. */
 class Contender {
@@ -69,6 +71,7 @@ class Contender {
   #place: string | undefined;
   #beat = firstBeat;
   #nextBeat = 0;
+  #limit = mostSeen;
 
   constructor(store: LockStore, time: Time, key: string, options: LockOptions, random: Random) {
     const { ttlMs = usualTtlMs, holder, signal } = options;
@@ -108,8 +111,9 @@ class Contender {
     yield* this.#sayThatItWaits();
     const [{ slot, text }, queue] = yield* both(
       textAt(store, this.#key, this.#asking),
-      store.entries(this.#queue, mostSeen, this.#asking),
+      store.entries(this.#queue, this.#limit, this.#asking),
     );
+    this.#limit = mostSeen;
     const now = this.#time.now();
     const record = readRecord(this.#key, text);
     // An earlier write of this client has taken the lock, but its answer was lost.
@@ -122,6 +126,7 @@ class Contender {
     const next = before.findLast((entry) => entry.restMs > 0);
     if (next === undefined && before.length > 0) {
       for (const { place } of before) yield* store.delete(place, this.#asking);
+      if (before.length === mostSeen) this.#limit = mostSeenOnce;
       return undefined;
     }
     if (next === undefined && restMs === 0) return yield* this.#take(slot, text, record, now);
