@@ -164,8 +164,13 @@ export class Versions {
 
   /** A copy of the value. */
   value(place: number): Uint8Array {
+    return this.valueView(place).slice();
+  }
+
+  /** Valid only until the next write. */
+  valueView(place: number): Uint8Array {
     const { chunk, value, valueBytes } = versionAt(this.#arena.chunks, place);
-    return chunk.bytes.slice(value, value + valueBytes);
+    return chunk.bytes.subarray(value, value + valueBytes);
   }
 
   writeKey(place: number, writer: ByteWriter): void {
@@ -191,7 +196,7 @@ export class Versions {
 
   /** Compares the value in the same way. */
   compareValue(place: number, bytes: Uint8Array): number {
-    return compareBytes(this.value(place), bytes, 0, bytes.length);
+    return compareBytes(this.valueView(place), bytes, 0, bytes.length);
   }
 }
 

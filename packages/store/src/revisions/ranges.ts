@@ -88,7 +88,7 @@ export class Ranges {
     }
     const count = this.#count(request, unseen);
     reply.integer(count);
-    this.examined += log.next - unseen + (isFiltered(request) || isSorted(request) ? count : 0);
+    this.examined += log.next - unseen + (examinesAll(request) ? count : 0);
     const flagsAt = reply.length;
     reply.u8(0);
     reply.u8(0);
@@ -170,13 +170,17 @@ export class Ranges {
     if (by === "key") return [...wanted].reverse();
     const sign = descending === true ? -1 : 1;
     const { versions } = this.#revisions.state.entries;
-    if (by === "value")
-      return [...wanted].sort((one, other) => sign * versions.compareValue(one, versions.value(other)));
     // One more than the limit shows whether the range has more.
-    return lowest(wanted, limit > 0 ? skip + limit + 1 : Infinity, (place) => {
+    const count = limit > 0 ? skip + limit + 1 : Infinity;
+    if (by === "value") {
+      const valueOf = (place: number): Uint8Array => versions.valueView(place);
+      return lowest(wanted, count, valueOf, (one, other) => sign * compareBytes(one, other, 0, other.length));
+    }
+    const stampOf = (place: number): number => {
       this.#revisions.readStamp(place, this.#other);
-      return sign * stamped(by, this.#other);
-    });
+      return stamped(by, this.#other);
+    };
+    return lowest(wanted, count, stampOf, (one, other) => sign * (one - other));
   }
 
   *#filtered(request: PageRequest, unseen: number): Generator<number, undefined> {
@@ -247,17 +251,27 @@ export class Ranges {
  * The `count` places with the lowest ranks, in order; equal ranks keep their order. Each waiter of a lock asks for one key
  * of its whole queue, so the others are not sorted.
  */
-function lowest(places: Iterable<number>, count: number, rankOf: (place: number) => number): readonly number[] {
-  let kept: { readonly place: number; readonly rank: number }[] = [];
-  const best = () => kept.sort((one, other) => one.rank - other.rank).slice(0, count);
-  let bound = Infinity;
+function lowest<Rank>(
+  places: Iterable<number>,
+  count: number,
+  rankOf: (place: number) => Rank,
+  compare: (one: Rank, other: Rank) => number,
+): readonly number[] {
+  let kept: { readonly place: number; readonly rank: Rank }[] = [];
+  const best = () => kept.sort((one, other) => compare(one.rank, other.rank)).slice(0, count);
+  let bound: Rank | undefined;
   for (const place of places) {
     const rank = rankOf(place);
-    if (rank >= bound || kept.push({ place, rank }) < 2 * count) continue;
+    if ((bound !== undefined && compare(rank, bound) >= 0) || kept.push({ place, rank }) < 2 * count) continue;
     kept = best();
-    bound = kept.at(-1)?.rank ?? Infinity;
+    bound = kept.at(-1)?.rank;
   }
   return best().map(({ place }) => place);
+}
+
+/** Whether a page may take as long as the whole range. */
+export function examinesAll(request: PageRequest): boolean {
+  return isFiltered(request) || isSorted(request);
 }
 
 /** Whether the order differs from that of the store's index. */
