@@ -102,6 +102,24 @@ test("only a read that accepts any age skips the session", async () => {
   expect((await Promise.all(reads)).map(({ revision }) => revision)).toEqual([99, 99, 99, 6]);
 });
 
+test("a sorted range goes through the session, and a first page waits if other lists do", async () => {
+  const { query } = listed();
+  const steps: string[] = [];
+  const submitQuery = (_encode: unknown, _decode: unknown, resolve: (page: unknown) => void): void => {
+    steps.push("session");
+    resolve({ revision: 6, records: [] });
+  };
+  const localReplica = { query: (bytes: Uint8Array) => (steps.push("replica"), query(bytes)) };
+  const store = new StoreClient({ hasRevisions: true, localReplica, session: { submitQuery } } as never);
+  const ignore = (): void => undefined;
+  const taker = { begin: ignore, take: ignore, mustPause: () => true, pause: async () => void steps.push("pause") };
+  const range = { key: Buffer.from("a"), end: Buffer.from("z"), limit: 1 };
+  await store.range(range, forwarded({}, taker));
+  expect(steps.splice(0)).toEqual(["session", "pause", "replica"]);
+  await store.range({ ...range, order: { by: "value" } }, forwarded({}, taker));
+  expect(steps).toEqual(["session"]);
+});
+
 test("a replica that is behind does not answer", async () => {
   const { state, put, list } = listed();
   state.isLocalUp = false;

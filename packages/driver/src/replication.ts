@@ -17,7 +17,7 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol";
-import { encodeHalted, SnapshotMismatch } from "@synod/machines/internal";
+import { encodeHalted, ReadQueue, SnapshotMismatch } from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
@@ -54,6 +54,8 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
+  /** A clock in milliseconds. With it, other work gets a turn between slow reads. */
+  readonly nowMs?: () => number;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -76,6 +78,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #snapshots: OwnSnapshots;
   readonly #writing: SnapshotWriting<Message, Entry>;
   readonly #comparisons: Comparisons | undefined;
+  readonly #reads: ReadQueue;
   /** The number of the machine's migrations for which a snapshot was requested. */
   #migrations = 0;
   readonly #partBytes: number;
@@ -96,6 +99,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.#writing = new SnapshotWriting(options, this.#snapshots, {
       memberships: () => this.#memberships,
       isInDoubt: () => this.#comparisons?.doubt !== undefined,
+    });
+    this.#reads = new ReadQueue({
+      answer: (client, query, isLate) => options.replica.query(client, query, this.#respond, isLate),
+      nowMs: options.nowMs ?? (() => 0),
+      later: options.later,
     });
     this.#partBytes = options.snapshotPartBytes ?? limits.snapshotPartBytes;
   }
@@ -122,6 +130,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** Abandons a snapshot that is being written, and closes the store. Nothing must be delivered afterwards. */
   close(): void {
     this.#isClosed = true;
+    this.#reads.clear();
     this.#writing.giveUp();
     this.#comparisons?.close();
     this.#snapshots.close();
@@ -151,7 +160,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         return;
       }
       case "read":
-        this.#options.replica.query(delivery.client, delivery.query, this.#respond);
+        this.#reads.add(delivery.client, delivery.query);
         return;
       case "serve":
         this.#serve(delivery);
@@ -285,7 +294,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         return;
       }
       this.#comparisons?.installed(slot, appliedSlot);
-      if (slot <= appliedSlot) learner.rewind?.(slot);
+      if (slot <= appliedSlot) {
+        learner.rewind?.(slot);
+        // The state is now too old for them.
+        this.#reads.clear();
+      }
       this.#snapshotsInstalled += 1;
       this.#writing.installed();
     }

@@ -38,6 +38,7 @@ export interface LearnerStageOptions {
   readonly snapshotBytes?: number;
   readonly snapshotSlots?: number;
   readonly snapshotPartBytes?: number;
+  readonly nowMs?: () => number;
 }
 
 /** The value of slot 1: it opens session 1. */
@@ -111,6 +112,7 @@ export class LearnerStage {
       machineFailed: (failure) => this.machineFailures.push(failure),
       snapshotBytes,
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),
+      ...(options.nowMs && { nowMs: options.nowMs }),
       snapshotPartBytes: options.snapshotPartBytes ?? partBytes,
     });
   }

@@ -1,5 +1,5 @@
 /** Large answers are encoded in parts, whose memory is freed when they are sent. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts, free } from "../src/protobuf/answer-parts.ts";
 import { encode, encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
@@ -8,6 +8,7 @@ import { Gateway } from "../src/server/gateway.ts";
 import { unary, type Call, type UnaryMethod } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { kvMethods } from "../src/services/kv.ts";
+import { PageQueue } from "../src/services/page-queue.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -63,9 +64,25 @@ test("a list whose call was cancelled reads no further page", async () => {
   const backing = { withStore: (_: Call, use: (store: unknown) => unknown) => use(server.store), header: () => ({}) };
   const [range] = kvMethods(backing as unknown as Backing) as [UnaryMethod];
   const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
-  const call = { signal: AbortSignal.abort() } as Call;
-  const outcome = new Promise((answered, failed) => range.callBinary(request, call, { answered, failed }));
-  await expect(outcome).rejects.toMatchObject({ code: 1 });
+  const list = (signal: AbortSignal) =>
+    new Promise((answered, failed) => range.callBinary(request, { signal } as Call, { answered, failed }));
+  await expect(list(AbortSignal.abort())).rejects.toMatchObject({ code: 1 });
+  const later = new AbortController();
+  const wait = vi.spyOn(PageQueue.prototype, "wait").mockImplementation(async () => later.abort());
+  onTestFinished(() => wait.mockRestore());
+  await expect(list(later.signal)).rejects.toMatchObject({ code: 1 });
+});
+
+test("lists that wait for their next page continue in order, one in each turn of the event loop", async () => {
+  const pages = new PageQueue();
+  let [turns, isDone] = [0, false];
+  const count = (): void => void (isDone || (turns++, setImmediate(count)));
+  count();
+  const waiting = [1, 2, 3].map(() => pages.wait().then(() => turns));
+  expect(pages.isEmpty).toBe(false);
+  expect(await Promise.all(waiting)).toEqual([2, 3, 4]);
+  isDone = true;
+  expect(pages.isEmpty).toBe(true);
 });
 
 test("many short records are encoded in parts, and are the same in JSON", async () => {

@@ -23,6 +23,8 @@ import { LimitError } from "./limit-error.ts";
 const entryKind = { open: 0, request: 1, read: 2, close: 3, due: 4, check: 5 } as const;
 /** The size of a read before its first query. */
 export const queryStartBytes = 12;
+/** A read begins with its number. */
+export const readNumberBytes = 8;
 /** The size of the beginning that all kinds of entries have in common. */
 const entryStartBytes = 13;
 /** The size of a request before its first command. */

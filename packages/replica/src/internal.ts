@@ -7,6 +7,7 @@ export { messageOf } from "./error-message.ts";
 export { LastWrites } from "./last-writes.ts";
 export { tooLargeToStore } from "./limit-error.ts";
 export * from "./parts.ts";
+export { ReadQueue } from "./read-queue.ts";
 export { readSnapshotStart, replicaParts, restOf, startParts } from "./replica-snapshot.ts";
 export { Sessions } from "./sessions.ts";
 export * from "./utf8.ts";

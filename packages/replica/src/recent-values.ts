@@ -85,6 +85,11 @@ export class RecentValues implements Recent {
     this.budget -= examined;
   }
 
+  /** The remaining queries of this read are not run, unless it has waited. */
+  endEarly(): void {
+    if (this.knownThrough === undefined) this.budget = 0;
+  }
+
   /** @param notRun the places of the commands in the value that were not run */
   add(slot: number, value: Value, notRun: readonly number[]): void {
     this.#last = slot;

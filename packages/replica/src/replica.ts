@@ -128,12 +128,16 @@ export class Replica {
     if (this.#waiting.size > 0 && this.#halted === undefined) this.#answerWaiting(slot, value, respond);
   }
 
-  /** Answers a read, which a `QueryWriter` has written, from the present state. */
-  query(client: Address, query: Uint8Array, respond: Respond): void {
+  /**
+   * Answers a read, which a `QueryWriter` has written, from the present state.
+   *
+   * @param isLate is called between queries. If it returns true, the remaining ones are not run, and the client asks for them again
+   */
+  query(client: Address, query: Uint8Array, respond: Respond, isLate?: () => boolean): void {
     if (this.#halted !== undefined) return respond(client, replies.encodeHalted(this.#halted.message));
     let reply: Uint8Array | undefined;
     try {
-      reply = this.#answer(client, query, this.#appliedSlot);
+      reply = this.#answer(client, query, this.#appliedSlot, undefined, isLate);
     } catch (failure) {
       if (!(failure instanceof DecodeError)) throw failure;
       this.#counters.malformed += 1;
@@ -293,7 +297,13 @@ export class Replica {
    * @param due the waiting read, if a command has written something that it waits for
    * @throws DecodeError
    */
-  #answer(client: Address, query: Uint8Array, through: number, due?: WaitingRead): Uint8Array | undefined {
+  #answer(
+    client: Address,
+    query: Uint8Array,
+    through: number,
+    due?: WaitingRead,
+    isLate?: () => boolean,
+  ): Uint8Array | undefined {
     const reader = this.#entry;
     reader.reset(query);
     const sequence = reader.integer("sequence");
@@ -302,7 +312,7 @@ export class Replica {
     const before = due ?? (this.#waiting.size === 0 ? undefined : this.#waiting.take({ client, sequence }));
     this.#recent.begin(before && through);
     replies.beginRead(this.#replies, sequence, count);
-    this.#run(queryStartBytes, count, true);
+    this.#run(queryStartBytes, count, true, isLate);
     const { awaited: parts } = this.#recent;
     const runs = (due?.runs ?? 0) + 1;
     const mayWait = count > 0 && parts.length >= count && !isUrgent && runs < maxRuns;
@@ -385,7 +395,7 @@ export class Replica {
   }
 
   /** Runs the commands or queries of the present entry from `from` on. `skipAll` has checked that they are complete. */
-  #run(from: number, count: number, asQueries: boolean): void {
+  #run(from: number, count: number, asQueries: boolean, isLate?: () => boolean): void {
     const machine = this.#machine;
     const command = this.#command;
     const writer = this.#replies;
@@ -394,6 +404,7 @@ export class Replica {
     for (let i = 0, end = from; i < count; i++) {
       const start = end + 4;
       end = start + entry.numbers.getUint32(end, true);
+      if (isLate !== undefined && looksAtClock(i) && isLate()) this.#recent.endEarly();
       const at = replies.beginReply(writer);
       if (at >= replyBytes || (asQueries && this.#recent.budget <= 0)) {
         if (!asQueries) this.#notRun.push(this.#commandsBefore + i);
@@ -433,6 +444,11 @@ export class Replica {
       : `${hasRun ? "it ran, but " : ""}${messageOf(failure)}`;
     this.#reasons.refuse(this.#replies, at, hasRun ? "unanswered" : "refused", words);
   }
+}
+
+/** Reading the clock takes as long as a simple query. So it is read after 1, 2, 4, ... queries, and then after every 64. */
+function looksAtClock(queries: number): boolean {
+  return queries < 64 ? queries > 0 && (queries & (queries - 1)) === 0 : queries % 64 === 0;
 }
 
 /** Whether other replicas may run a command that has failed on this one. */

@@ -11,3 +11,4 @@ export { encodeLeaseKeys } from "./format/lease-keys.ts";
 export { viewRangePage } from "./format/replies.ts";
 export { sharedStart } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
+export { examinesAll } from "./revisions/ranges.ts";

@@ -43,12 +43,13 @@ export function replicationOf<Message, Entry>(
     const replica = new Replica({ machine, node, ...(unordered && { unordered }) });
     const propose = (request: Request): void => front.send(addressOf("proposer", node), request);
     const due = proposes && new DueProposals(replica, { propose, clock, hearsLeader: true, members: () => facts?.all });
+    const nowMs = (): number => clock() * tickMilliseconds;
     let sequence = 0;
     const comparisons = proposes &&
       comparing && {
         ...comparing,
         node,
-        nowMs: () => clock() * tickMilliseconds,
+        nowMs,
         propose: (to: number, command: Uint8Array) =>
           front.send(addressOf("proposer", to), { kind: "Request", sequence: ++sequence, command }),
       };
@@ -58,6 +59,7 @@ export function replicationOf<Message, Entry>(
       replica,
       snapshots: openSnapshots(),
       later,
+      nowMs,
       refused,
       lacksRoom,
       ...(damaged && !needsOwnSnapshot && { damaged }),

@@ -11,6 +11,8 @@ export interface PageTaker {
   begin(): void;
   /** The records are valid only during the call. */
   take(records: readonly KeyRecord[]): void;
+  /** Whether even the first page must wait for `pause`. */
+  mustPause?(): boolean;
   /** The next page is read when the promise resolves. */
   pause(): Promise<void>;
 }

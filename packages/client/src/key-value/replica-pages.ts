@@ -3,8 +3,10 @@
  * the garbage of a few long lists makes V8 collect the whole heap.
  */
 import { encodeRange, readRangePage, StoreError, type PageRequest, type RangePage } from "@synod/machines";
-import { viewRangePage } from "@synod/store/internal";
+import { examinesAll, viewRangePage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
+import type { PageTaker } from "../base/forwarded.ts";
+import { resultOf } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
 import type { ReadPage } from "./whole-range.ts";
 
@@ -16,10 +18,12 @@ export const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const
  *
  * @param ask reads through the session. It finds out which revision the first page must include, and reads the pages that the replica cannot.
  */
-export function replicaPages(replica: LocalReplica, ask: ReadPage): ReadPage {
+export function replicaPages(replica: LocalReplica, ask: ReadPage, taker?: PageTaker): ReadPage {
   return function* (request, mayBeBehind) {
-    if (!mayBeBehind) return yield* ask(request, false);
+    // Slow reads must wait in the replica's queue, which lets other work through.
+    if (!mayBeBehind || examinesAll(request)) return yield* ask(request, mayBeBehind);
     const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
+    if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
     const page = readNow(replica, request);
     return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
   };

@@ -128,7 +128,7 @@ export class StoreClient {
   #list(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
     const [ask, taker] = [this.#pagesFor(options), pageTakerOf(options)];
     const { localReplica } = this.#connection;
-    return promiseOf(readRange(request, taker && localReplica ? replicaPages(localReplica, ask) : ask, taker));
+    return promiseOf(readRange(request, taker && localReplica ? replicaPages(localReplica, ask, taker) : ask, taker));
   }
 
   /**

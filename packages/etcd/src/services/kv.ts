@@ -3,7 +3,6 @@
  */
 import type { RangeQuery } from "@synod/client";
 import { forwarded, type PageTaker } from "@synod/client/internal";
-import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -28,6 +27,7 @@ import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, Tra
 import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
+import { PageQueue } from "./page-queue.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -54,11 +54,15 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
+  const pages = new PageQueue();
   const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>> | undefined) => {
     const isList = parts !== undefined && range.end !== undefined;
-    const options = isList ? forwarded(optionsOf(call), encodingTo(parts, call)) : forwardingOf(call);
+    const options = isList
+      ? forwarded({ ...optionsOf(call), signal: call.signal }, encodingTo(parts, call, pages))
+      : forwardingOf(call);
     const answer = range.staleMs === undefined ? rangeAnswer : staleAnswer;
-    return backing.withStore(call, (store) => store.range(range, options)).then(answer, throwGrpcError);
+    const fail = isList ? (failure: unknown) => (requireOpen(call), throwGrpcError(failure)) : throwGrpcError;
+    return backing.withStore(call, (store) => store.range(range, options)).then(answer, fail);
   };
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
@@ -118,15 +122,20 @@ function alone(operation: Operation): Transaction {
 }
 
 /** Encodes each page of a list when it arrives, so that the pages need not stay in memory. Other calls run between them. */
-function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call): PageTaker {
+function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call, pages: PageQueue): PageTaker {
   return {
     begin: () => parts.clear(),
     take: (records) => parts.add({ kvs: records.map(keyValueOf) }),
+    mustPause: () => !pages.isEmpty,
     async pause() {
-      await setImmediate();
-      if (call.signal.aborted) throw new GrpcError(codes.cancelled, "the request was cancelled");
+      await pages.wait();
+      requireOpen(call);
     },
   };
+}
+
+function requireOpen({ signal }: Call): void {
+  if (signal.aborted) throw new GrpcError(codes.cancelled, "the request was cancelled");
 }
 
 function rangeResponse({ records, more, count }: RangeReply, header: Header): Draft<typeof RangeResponse> {

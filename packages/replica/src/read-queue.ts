@@ -1,0 +1,70 @@
+/**
+ * Runs reads in slices of time. A replica may share its thread with the other roles of its node, so a burst of slow queries would
+ * otherwise delay writes and heartbeats until the node loses its leadership. Reads that must wait are answered from a later state,
+ * which is still correct.
+ */
+import { limits, type Address } from "@synod/protocol";
+import { byteString } from "@synod/wire";
+import { readNumberBytes } from "./entries.ts";
+
+/** After reads have taken this long, other work gets a turn. */
+const sliceMs = 20;
+const maxBytes = 16 * 1024 * 1024;
+
+export interface ReadQueueOptions {
+  /** @param isLate whether the read should end before its remaining queries */
+  readonly answer: (client: Address, query: Uint8Array, isLate: () => boolean) => void;
+  readonly nowMs: () => number;
+  /** Continues after other work. */
+  readonly later: (job: () => void) => void;
+}
+
+export class ReadQueue {
+  readonly #options: ReadQueueOptions;
+  /** By client and number, beginning with the oldest. */
+  readonly #reads = new Map<string, { readonly client: Address; readonly query: Uint8Array }>();
+  #sizeBytes = 0;
+  /** The time that reads have taken in this slice, and when the present read began. */
+  #spentMs = 0;
+  #startMs = 0;
+
+  constructor(options: ReadQueueOptions) {
+    this.#options = options;
+  }
+
+  /** Runs a read now or later. A copy takes the place of a read that waits. Above the limits it is dropped, and its client repeats it. */
+  add(client: Address, query: Uint8Array): void {
+    if (this.#spentMs < sliceMs) return this.#run(client, query);
+    const key = `${client} ${byteString(query.subarray(0, readNumberBytes))}`;
+    const sizeBytes = this.#sizeBytes + query.length - (this.#reads.get(key)?.query.length ?? 0);
+    if (sizeBytes > maxBytes || this.#reads.size >= limits.pendingReads) return;
+    this.#sizeBytes = sizeBytes;
+    this.#reads.set(key, { client, query: new Uint8Array(query) });
+  }
+
+  /** Drops the reads that wait. Their clients repeat them. */
+  clear(): void {
+    this.#reads.clear();
+    this.#sizeBytes = 0;
+  }
+
+  #run(client: Address, query: Uint8Array): void {
+    const { answer, nowMs, later } = this.#options;
+    this.#startMs = nowMs();
+    answer(client, query, this.#isLate);
+    this.#spentMs += nowMs() - this.#startMs;
+    if (this.#spentMs >= sliceMs) later(this.#nextSlice);
+  }
+
+  readonly #isLate = (): boolean => this.#options.nowMs() - this.#startMs >= sliceMs;
+
+  readonly #nextSlice = (): void => {
+    this.#spentMs = 0;
+    for (const [key, { client, query }] of this.#reads) {
+      if (this.#spentMs >= sliceMs) return;
+      this.#reads.delete(key);
+      this.#sizeBytes -= query.length;
+      this.#run(client, query);
+    }
+  };
+}
