@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { followEtcdKeys, keysOf } from "../src/etcd/certificates.ts";
 import { run } from "./etcd-members.ts";
-import { newFolder } from "./program.ts";
+import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 /** The authority `root` signs the authority `team`, which signs two certificates of one key: `valid` and `expired`. */
@@ -116,4 +116,15 @@ test("the commands find a node that the configuration of the first client does n
     code: 0,
     stdout: expect.stringContaining("node 2"),
   });
+});
+
+test("commands that run at the same time each record their node", async () => {
+  const dir = join(newFolder(), "D");
+  await runHere(["init", "--dir", dir]);
+  const hosts = [4, 5, 6].map((node) => `10.0.0.${node}`);
+  const add = (host: string, index: number) =>
+    new Program("certificate", "node", String(4 + index), "--host", host, "--dir", dir).ended;
+  expect(await Promise.all(hosts.map(add))).toMatchObject(hosts.map(() => ({ code: 0 })));
+  const recorded = readFileSync(join(dir, "authority", "cluster.yaml"), "utf8");
+  expect(hosts.filter((host) => recorded.includes(host))).toEqual(hosts);
 });

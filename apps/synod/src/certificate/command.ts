@@ -12,6 +12,7 @@ import { failWith, ProgramError } from "@synod/cli/failure";
 import { shellWord } from "@synod/cli/output";
 import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
+import { lockAuthority } from "./authority-lock.ts";
 import { listCommand } from "./list.ts";
 import { revokeCommand } from "./revoke.ts";
 import { rotateCommand } from "./rotate.ts";
@@ -47,16 +48,21 @@ const node = Command.make(
     ),
     dir: folderOfCluster,
   },
-  Effect.fnUntraced(function* ({ node: number, host, dir }) {
-    const { addNode } = yield* load;
-    const { folder, place } = yield* addNode(dir, number, host);
-    yield* Console.log(`wrote ${shown(folder)}: node ${number}, at ${showPlace(place)}, which can now join
+  Effect.fnUntraced(
+    function* ({ node: number, host, dir }) {
+      const { addNode } = yield* load;
+      yield* lockAuthority(dir);
+      const { folder, place } = yield* addNode(dir, number, host);
+      yield* Console.log(`wrote ${shown(folder)}: node ${number}, at ${showPlace(place)}, which can now join
 next: copy the folder to its machine, and start it there
   npx synod node --config ${shellWord(shown(join(folder, "node.yaml")))}
 and have the members take it in
   npx synod members add ${number} --config ${shellWord(shown(join(dir, "client", "synod.yaml")))}
 add ${showPlace(place)} to the endpoints of your clients, because they need at least one node that still exists`);
-  }, failWith),
+    },
+    Effect.scoped,
+    failWith,
+  ),
 ).pipe(Command.withDescription("Make the configuration and the certificate of a node that will join the cluster"));
 
 const renew = Command.make(
@@ -72,29 +78,34 @@ const renew = Command.make(
     ),
     dir: folderOfCluster,
   },
-  Effect.fnUntraced(function* ({ folders, newKey, dir }) {
-    if (newKey && folders.length === 0)
-      return yield* new ProgramError({ message: "--new-key: name the folders whose keys are to be replaced" });
-    const { renewCertificates } = yield* load;
-    const renewed = yield* renewCertificates(dir, folders, { newKey });
-    for (const { file, until, isRevoked, authorityFile } of renewed) {
-      if (authorityFile !== undefined)
-        yield* Console.log(`${shown(authorityFile)}: has the present authorities now, so copy it too`);
+  Effect.fnUntraced(
+    function* ({ folders, newKey, dir }) {
+      if (newKey && folders.length === 0)
+        return yield* new ProgramError({ message: "--new-key: name the folders whose keys are to be replaced" });
+      const { renewCertificates } = yield* load;
+      yield* lockAuthority(dir);
+      const renewed = yield* renewCertificates(dir, folders, { newKey });
+      for (const { file, until, isRevoked, authorityFile } of renewed) {
+        if (authorityFile !== undefined)
+          yield* Console.log(`${shown(authorityFile)}: has the present authorities now, so copy it too`);
+        yield* Console.log(
+          `${shown(file)}: ${isRevoked ? "not renewed, because its key is revoked" : `valid until ${until}`}`,
+        );
+      }
       yield* Console.log(
-        `${shown(file)}: ${isRevoked ? "not renewed, because its key is revoked" : `valid until ${until}`}`,
+        newKey
+          ? "next: copy each certificate.pem and key.pem to its machine, and replace the old ones"
+          : "next: copy each file to its machine, and replace the old one; the keys have not changed",
       );
-    }
-    yield* Console.log(
-      newKey
-        ? "next: copy each certificate.pem and key.pem to its machine, and replace the old ones"
-        : "next: copy each file to its machine, and replace the old one; the keys have not changed",
-    );
-    const formers = renewed.flatMap(({ former, earlier = [] }) => earlier.concat(former ?? [])).map(shown);
-    if (formers.length > 0)
-      yield* Console.log(
-        `an old key works until you revoke it\n  npx synod certificate revoke ${formers.map(shellWord).join(" ")} --dir ${shellWord(dir)}`,
-      );
-  }, failWith),
+      const formers = renewed.flatMap(({ former, earlier = [] }) => earlier.concat(former ?? [])).map(shown);
+      if (formers.length > 0)
+        yield* Console.log(
+          `an old key works until you revoke it\n  npx synod certificate revoke ${formers.map(shellWord).join(" ")} --dir ${shellWord(dir)}`,
+        );
+    },
+    Effect.scoped,
+    failWith,
+  ),
 ).pipe(Command.withDescription("Renew certificates for two more years, by default with the same keys"));
 
 export const certificateCommand = Command.make("certificate").pipe(

@@ -15,6 +15,7 @@ import { failWith, ProgramError, readInput } from "@synod/cli/failure";
 import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster } from "../node/cluster-folder.ts";
 import { place } from "../remote/reach.ts";
+import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, holderOf, isOfEarlierRelease, unionOf, type Reports } from "./reports.ts";
 
 interface Named extends RevokedKey {
@@ -40,6 +41,7 @@ export const revokeCommand = Command.make(
   Effect.fnUntraced(
     function* ({ files, dir, ...flags }) {
       const given = yield* Effect.forEach(files, (file) => readInput(file, () => readNamed(file)));
+      yield* lockAuthority(dir);
       const asked = yield* askNodes(dir, flags);
       const named = given.map((each) => withHolder(each, asked));
       const { keepRevoked, readRevoked } = yield* Effect.promise(() => import("@synod/node/init"));

@@ -10,6 +10,7 @@ import { failWith, ProgramError } from "@synod/cli/failure";
 import { shellWord } from "@synod/cli/output";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
 import { place, type Place } from "../remote/reach.ts";
+import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, reportsOf, type Reports } from "./reports.ts";
 
 /** Nodes and services check their files once a second, so files that were just copied need a moment. */
@@ -36,23 +37,28 @@ export const rotateCommand = Command.make(
     dir: folderOfCluster,
     ...place,
   },
-  Effect.fnUntraced(function* ({ step, force, dir, ...flags }) {
-    const init = yield* Effect.promise(() => import("@synod/node/init"));
-    const next = yield* init.rotationOf(dir);
-    if (next !== undefined && !force) {
-      const authority = new X509Certificate(next.certificate);
-      if (step === "sign") yield* requireNone((asked) => notTrusting(authority, asked), dir, flags);
-      if (step === "finish" && next.signs) yield* requireNone((asked) => notSignedBy(authority, asked), dir, flags);
-    }
-    const run = { trust: init.trustNewAuthority, sign: init.signWithNewAuthority, finish: init.removeOldAuthority };
-    for (const file of yield* run[step](dir)) yield* Console.log(`wrote ${shown(file)}`);
-    yield* Console.log(`${outcomes[step]}\nnext: copy each file to its machine, and replace the old one`);
-    yield* Console.log(
-      step === "finish"
-        ? "from then on the old authority is refused, and its connections close; make a new copy of the authority's folder"
-        : `when all nodes and clients have it\n  npx synod certificate rotate ${step === "trust" ? "sign" : "finish"} --dir ${shellWord(dir)}`,
-    );
-  }, failWith),
+  Effect.fnUntraced(
+    function* ({ step, force, dir, ...flags }) {
+      const init = yield* Effect.promise(() => import("@synod/node/init"));
+      yield* lockAuthority(dir);
+      const next = yield* init.rotationOf(dir);
+      if (next !== undefined && !force) {
+        const authority = new X509Certificate(next.certificate);
+        if (step === "sign") yield* requireNone((asked) => notTrusting(authority, asked), dir, flags);
+        if (step === "finish" && next.signs) yield* requireNone((asked) => notSignedBy(authority, asked), dir, flags);
+      }
+      const run = { trust: init.trustNewAuthority, sign: init.signWithNewAuthority, finish: init.removeOldAuthority };
+      for (const file of yield* run[step](dir)) yield* Console.log(`wrote ${shown(file)}`);
+      yield* Console.log(`${outcomes[step]}\nnext: copy each file to its machine, and replace the old one`);
+      yield* Console.log(
+        step === "finish"
+          ? "from then on the old authority is refused, and its connections close; make a new copy of the authority's folder"
+          : `when all nodes and clients have it\n  npx synod certificate rotate ${step === "trust" ? "sign" : "finish"} --dir ${shellWord(dir)}`,
+      );
+    },
+    Effect.scoped,
+    failWith,
+  ),
 ).pipe(Command.withDescription("Change the authority in three steps, while the cluster serves"));
 
 const requireNone = Effect.fnUntraced(
