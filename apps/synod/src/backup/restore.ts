@@ -18,6 +18,7 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
+import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -75,7 +76,9 @@ export const restoreCommand = Command.make(
       // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
       const target =
         named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
-      const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), "restored-state"));
+      // The data folder is not locked yet, so another restore may write there too.
+      const own = `restored-state-${randomUUID()}`;
+      const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
