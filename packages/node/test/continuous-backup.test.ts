@@ -1,7 +1,7 @@
 import { encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol";
 import { ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -15,6 +15,7 @@ import { openArchive } from "../src/backup/continuous/open.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
+import { checkFiles } from "../src/backup/continuous/verify.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
 import { newFolder } from "./folders.ts";
 
@@ -43,6 +44,22 @@ test("old files are removed, and all of the kept period stays restorable", async
   expect(await left(4, 7)).toEqual({ snapshots: [5, 15, 25, 35], logs: [1, 11, 21, 31], spans: [[5, 40]] });
   expect(await left(4, 2)).toEqual({ snapshots: [15, 25, 35], logs: [11, 21, 31], spans: [[15, 40]] });
   expect(await left(400, 1)).toEqual({ snapshots: [25, 35], logs: [21, 31], spans: [[25, 40]] });
+});
+
+test("files that are removed as old during a check are no problem, and other missing files are", async () => {
+  const folder = newFolder();
+  const archive = new Archive(new FolderTarget(folder), cluster, []);
+  for (const slot of [5, 15, 25, 35]) {
+    const file = { info: { slot, sizeBytes: body.length }, read: () => body };
+    await uploadSnapshot(archive, file, { ...pointOf(slot), machine: "store" });
+  }
+  for (const first of [1, 11, 21, 31])
+    await archive.write(logName(logFolder(first), { first, last: pointOf(first + 9), since: 1 }), body);
+  const catalog = await archive.catalog();
+  await removeOldFiles(archive, 400 * dayMs, dayMs);
+  expect((await checkFiles(archive, catalog, {})).problems).toEqual([]);
+  for (const path of globSync(join(folder, "**", "*.{log,part}"))) rmSync(path);
+  expect((await checkFiles(archive, catalog, {})).problems).toHaveLength(4);
 });
 
 test("the last members are those of the newest readable snapshot, or of the log after it", async () => {

@@ -68,8 +68,10 @@ export async function verify(archive: Archive, options: VerifyOptions = {}): Pro
 }
 
 /** Reads all files, also those that only a restore to an earlier time needs. */
-async function checkFiles(archive: Archive, catalog: Catalog, { onProgress, signal }: VerifyOptions) {
+export async function checkFiles(archive: Archive, catalog: Catalog, { onProgress, signal }: VerifyOptions) {
   const problems: string[] = [];
+  /** Each bad file, with the latest slot from which on a restore needs it. */
+  const bad: { readonly message: string; readonly slot: number }[] = [];
   const snapshots = catalog.snapshots.filter(({ isComplete }) => isComplete);
   let through = snapshots[0]?.slot ?? 0;
   const logs = catalog.logs.filter(({ last }) => last.slot > through);
@@ -78,21 +80,28 @@ async function checkFiles(archive: Archive, catalog: Catalog, { onProgress, sign
     if (log.first > through + 1 && log.since < log.first) problems.push(await explainGap(archive, through, log));
     through = Math.max(through, log.last.slot);
   }
-  let entries: readonly { readonly name: string }[] = logs;
+  let entries = logs.map(({ name, last }) => ({ name, slot: last.slot - 1 }));
   for (const snapshot of snapshots) {
+    const { slot } = snapshot;
     try {
-      entries = entries.concat(partsOf(snapshot, await readManifest(archive, snapshot)));
+      entries = entries.concat(
+        partsOf(snapshot, await readManifest(archive, snapshot)).map(({ name }) => ({ name, slot })),
+      );
     } catch (failure) {
       if (!(failure instanceof BadFile)) throw failure;
-      problems.push(failure.message);
+      bad.push({ message: failure.message, slot });
     }
   }
   let count = 0;
-  for await (const [, file] of archive.readEach(entries)) {
+  for await (const [{ slot }, file] of archive.readEach(entries)) {
     signal?.throwIfAborted();
-    if (file instanceof BadFile) problems.push(file.message);
+    if (file instanceof BadFile) bad.push({ message: file.message, slot });
     onProgress?.(`checking the files: ${++count} of ${entries.length}`);
   }
+  // The cluster may have removed its old files meanwhile.
+  const kept = bad.length === 0 ? catalog : await archive.catalog();
+  const oldest = kept.snapshots.find(({ isComplete }) => isComplete)?.slot ?? 0;
+  for (const { message, slot } of bad) if (slot >= oldest) problems.push(message);
   return { files: count + snapshots.length, problems };
 }
 
