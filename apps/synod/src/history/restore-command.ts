@@ -25,7 +25,7 @@ import { patiently } from "./past.ts";
 import { readPlan, targetOf, writePlan, type SavedPlan } from "./plan-file.ts";
 import { makePlan, type Records, type RestorePlan } from "./restore-plan.ts";
 import { dataOf, showOutcome, showPlan } from "./restore-report.ts";
-import { fromHistory, recordsAt, type Point } from "./restore-source.ts";
+import { fromHistory, presentRecords, type Point } from "./restore-source.ts";
 import { base64, counted, readKey } from "./typed-key.ts";
 
 interface Asked extends Place, AskedBackup {
@@ -129,7 +129,7 @@ async function newPlan(
   };
   const earlier = backedUp ?? (await fromHistory(cluster, client, range, point));
   const revision = Option.getOrUndefined(asked.plannedAt) ?? (await client.revision(patiently)) - 1;
-  const present = { revision, records: counting(recordsAt(client, range, revision), "present") };
+  const present = { revision, records: counting(presentRecords(client, range, revision), "present") };
   const rules = { onlyMissing: asked.onlyMissing, hasLease: (id: bigint) => hasLease(client, id) };
   return makePlan({ ...earlier, records: counting(earlier.records, "earlier") }, present, rules);
 }

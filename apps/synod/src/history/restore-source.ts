@@ -8,8 +8,23 @@ import type { Records } from "./restore-plan.ts";
 
 export type Point = { readonly atMs: number } | { readonly revision: number };
 
-export async function* recordsAt(client: KeyValueClient, range: KeyRange, revision: number): AsyncGenerator<KeyRecord> {
+async function* recordsAt(client: KeyValueClient, range: KeyRange, revision: number): AsyncGenerator<KeyRecord> {
   for await (const { records } of storeOf(client).pages({ ...range, revision }, patiently)) yield* records;
+}
+
+/** The keys with which the earlier ones are compared. */
+export async function* presentRecords(
+  client: KeyValueClient,
+  range: KeyRange,
+  revision: number,
+): AsyncGenerator<KeyRecord> {
+  try {
+    yield* recordsAt(client, range, revision);
+  } catch (cause) {
+    if (!(cause instanceof StoreError && cause.reason === "compacted")) throw cause;
+    const advice = "run the command again, without --planned-at";
+    throw new Error(`revision ${revision}, for which the plan is made, has been compacted; ${advice}`, { cause });
+  }
 }
 
 export async function fromHistory(
