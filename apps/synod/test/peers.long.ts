@@ -4,6 +4,7 @@ import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { patiently, Peers } from "./peers.ts";
+import { runHere } from "./run-here.ts";
 
 const rounds = Number(process.env["SYNOD_TEST_ROUNDS"] ?? 1);
 const timeout = 300_000 * rounds;
@@ -121,6 +122,22 @@ test("a copy from the time of a single member does not run beside the cluster th
   peers.start(0);
   await peers.settled();
   expect(peers.logs[0]).not.toContain("runs node 1 ");
+});
+
+test("a recovered peer does not begin while a listed peer has another secret", async () => {
+  const peers = await Peers.of(2);
+  peers.start(0, [0]);
+  await peers.settled([0]);
+  await peers.stop(0, "SIGTERM");
+  expect(await runHere(["recover", "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+  const otherSecret = join(peers.folder, "other secret");
+  writeFileSync(otherSecret, "the secret that the other peers have by now");
+  peers.start(1, [1], ["--secret-file", otherSecret]);
+  await vi.waitFor(() => peers.readiness(1), patiently);
+  peers.start(0, [0, 1]);
+  await vi.waitFor(async () => expect(await peers.readiness(0)).toContain("the old cluster may still run"), patiently);
+  await peers.stop(1);
+  await peers.settled([0]);
 });
 
 test("a peer is ready only once it serves clients of etcd", async () => {

@@ -46,7 +46,9 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       severity: "critical",
       nodes: missing,
       problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
-      remedy: `Start ${named(missing)}. Only if they are lost for good, ${hasViews ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
+      remedy: members.silent.some(({ why = "" }) => isAboutCertificate(why))
+        ? "Correct the certificates first. Nodes whose certificates are refused still run, and may form a majority of their own."
+        : `Start ${named(missing)}. Only if they are lost for good, ${hasViews ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
     };
   } else if (!isServing && voting.length - damaged.length < needed) {
     yield {
@@ -105,8 +107,9 @@ export function* downProblems(members: Members): Generator<Problem> {
   const { answering, silent } = members;
   for (const { node, address, why } of silent) {
     if (why !== undefined && isAboutCertificate(why)) {
-      const remedy =
-        "Give it a valid certificate with synod certificate renew, and a new key if its key was revoked. Its log says more.";
+      const remedy = answering.some(({ status }) => status.isPeer === true)
+        ? "Give all peers and this command the same secret, or valid certificates of one authority. Its log says more."
+        : "Give it a valid certificate with synod certificate renew, and a new key if its key was revoked. Its log says more.";
       yield { kind: "down", severity: "critical", nodes: [node], problem: `${why} (at ${address})`, remedy };
       continue;
     }

@@ -6,6 +6,7 @@ import { PeerRole, worksWithout, type Founder, type PeerStep, type Round } from 
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { hasOtherAuthority } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
@@ -186,6 +187,9 @@ export class Peer implements AsyncDisposable {
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
+    const stranger = asked.find(({ answer }) => typeof answer === "string" && hasOtherAuthority(answer));
+    if (stranger !== undefined && this.#folder.pendingFounder !== undefined)
+      return `the old cluster may still run at ${show(stranger)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
     await this.#followRecovery(answers, this.#own.name, [...listed, ...asked.map(({ place }) => place)]);
     const { founders, node } = this.#folder.record;
     if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost) {

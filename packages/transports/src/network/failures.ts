@@ -26,12 +26,18 @@ const certificates: Words = {
   CERT_NOT_YET_VALID: "a certificate that is not valid yet (CERT_NOT_YET_VALID): do the clocks agree?",
 };
 
+const ofOtherAuthority = "a certificate signed by another authority";
+
 /** @param code Node's code for the problem */
 export function describeCertificate(code: string): string {
   return (
-    certificates[code] ??
-    `a certificate signed by another authority (${code}): does it belong to another cluster, or have another secret?`
+    certificates[code] ?? `${ofOtherAuthority} (${code}): does it belong to another cluster, or have another secret?`
   );
+}
+
+/** Whether this reason for a failed connection says that the other end has another authority, or another secret. */
+export function hasOtherAuthority(why: string): boolean {
+  return why.includes(ofOtherAuthority);
 }
 
 export function explainDialled(failure: Error): Error {

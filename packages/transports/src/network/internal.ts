@@ -6,3 +6,4 @@ export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";
 export { RenewableKeys } from "./renewable-keys.ts";
+export { hasOtherAuthority } from "./failures.ts";
