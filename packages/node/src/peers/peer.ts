@@ -187,10 +187,8 @@ export class Peer implements AsyncDisposable {
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
-    const stranger = asked.find(({ answer }) => typeof answer === "string" && hasOtherAuthority(answer));
-    if (stranger !== undefined && this.#folder.pendingFounder !== undefined)
-      return `the old cluster may still run at ${show(stranger)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
-    await this.#followRecovery(answers, this.#own.name, [...listed, ...asked.map(({ place }) => place)]);
+    const obstacle = await this.#followRecovery(asked, answers, this.#own.name);
+    if (obstacle !== undefined) return obstacle;
     const { founders, node } = this.#folder.record;
     if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost) {
       if (worksWithout(node, founders, answers)) this.#host.lose("it is not a member any more");
@@ -237,38 +235,53 @@ export class Peer implements AsyncDisposable {
 
   /**
    * The founder of a recovered cluster begins it, unless it finds a cluster that may have newer writes. Any other peer leaves the old
-   * cluster, and then joins the new one.
+   * cluster, and then joins the new one. Returns why the founder must wait, if it must.
    */
-  async #followRecovery(answers: readonly PeerAnswer[], name: string, places: readonly Place[]): Promise<void> {
+  async #followRecovery(
+    asked: readonly Asked[],
+    answers: readonly PeerAnswer[],
+    name: string,
+  ): Promise<string | undefined> {
     const [{ founders }, { pendingFounder }] = [this.#folder.record, this.#folder];
-    if (founders === undefined) return;
+    if (founders === undefined) return undefined;
     if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced)
-      return pendingFounder && this.#beginOrGiveWay(pendingFounder, answers, name, places.map(showPlace));
+      return pendingFounder && this.#beginOrGiveWay(pendingFounder, asked, answers, name);
     await this.#host.listen();
     this.#announcements?.lose();
     this.#tell(
       `the cluster was recovered without this peer, which now joins it anew; its old data stays in ${this.#folder.setAside()}, and may have writes that the new cluster lacks`,
       "members",
     );
+    return undefined;
   }
 
   async #beginOrGiveWay(
     founder: Founder,
+    listed: readonly Asked[],
     answers: readonly PeerAnswer[],
     name: string,
-    addresses: readonly string[],
-  ): Promise<void> {
+  ): Promise<string | undefined> {
+    const addresses = [...listed.map(({ entry }) => entry), ...listed.map(({ place }) => place)].map(showPlace);
     // Its node would also stop a cluster at the addresses that the list lacks.
     const unlisted = this.#folder.formerAddresses.filter((each) => !addresses.includes(each));
     const asked = await this.#ask(unlisted.flatMap((each) => readPlace(each) ?? []));
     const all = [...answers, ...asked.flatMap(({ answer }) => (typeof answer === "string" ? [] : [answer]))];
     const other = all.find((each) => givesWay(founder, this.#folder.record.replaceable, each));
-    if (other === undefined) return this.#folder.beginRecovered(founder, name, addresses);
+    if (other === undefined) {
+      const hidden = [...listed, ...asked].find(
+        ({ answer }) => typeof answer === "string" && hasOtherAuthority(answer),
+      );
+      if (hidden !== undefined)
+        return `the old cluster may still run at ${show(hidden)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
+      this.#folder.beginRecovered(founder, name, addresses);
+      return undefined;
+    }
     this.#tell(
       `the cluster runs at ${other.address}, and may have writes that this recovered folder lacks, so this peer joins it; the recovered data stays in ${this.#folder.setAside()}; ` +
         "to replace that cluster, stop all its peers, recover or restore again, and start this peer first",
       "members",
     );
+    return undefined;
   }
 
   /** A cluster of announced members may have grown from one member, whose list still names only itself. */
