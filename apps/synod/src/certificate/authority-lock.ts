@@ -1,6 +1,7 @@
 /** Commands that read and then rewrite the files of an authority run one after the other. Otherwise one would undo the other. */
-import { errorCode, isThere, lockFolder, StorageError, type FolderLock } from "@synod/storage";
+import { errorCode, lockFolder, StorageError, type FolderLock } from "@synod/storage";
 import * as Effect from "effect/Effect";
+import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { ProgramError } from "@synod/cli/failure";
 
@@ -10,22 +11,31 @@ const maxAttempts = 600;
 /** Waits for the lock, and holds it until the scope closes. @param dir the folder of `synod init` */
 export const lockAuthority = Effect.fnUntraced(function* (dir: string) {
   const folder = join(dir, "authority");
-  // The command itself says what it lacks.
-  if (!isThere(folder)) return;
+  // A command needs no lock for a folder that it cannot change. It says itself if the folder is missing.
+  if (!isWritable(folder)) return;
   for (let attempt = 1; ; attempt++) {
     const lock = tryLock(folder);
-    if (!(lock instanceof StorageError)) return yield* Effect.addFinalizer(() => Effect.sync(() => lock?.release()));
+    if (!(lock instanceof StorageError)) return yield* Effect.addFinalizer(() => Effect.sync(() => lock.release()));
     if (lock.reason !== "in-use" || attempt === maxAttempts) return yield* new ProgramError({ message: lock.message });
     yield* Effect.sleep(pause);
   }
 });
 
-/** Undefined for a folder that is read-only, because the command cannot change it. */
-function tryLock(folder: string): FolderLock | StorageError | undefined {
+function isWritable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK);
+    return true;
+  } catch (failure) {
+    if (errorCode(failure) === undefined) throw failure;
+    return false;
+  }
+}
+
+function tryLock(folder: string): FolderLock | StorageError {
   try {
     return lockFolder(folder);
   } catch (failure) {
     if (!(failure instanceof StorageError)) throw failure;
-    return ["EROFS", "EACCES"].includes(errorCode(failure.cause) ?? "") ? undefined : failure;
+    return failure;
   }
 }
