@@ -1,4 +1,5 @@
 /** Large answers are encoded in parts, whose memory is freed when they are sent. */
+import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts, free } from "../src/protobuf/answer-parts.ts";
@@ -73,14 +74,23 @@ test("a list whose call was cancelled reads no further page", async () => {
   await expect(list(later.signal)).rejects.toMatchObject({ code: 1 });
 });
 
-test("lists that wait for their next page continue in order, one in each turn of the event loop", async () => {
+test("lists that wait for their next page continue in order, and other work gets a turn after a slow page", async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
   const pages = new PageQueue();
   let [turns, isDone] = [0, false];
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
   count();
-  const waiting = [1, 2, 3].map(() => pages.wait().then(() => turns));
+  const read = async (ms: number): Promise<number> => {
+    await pages.wait();
+    await Promise.resolve();
+    nowMs += ms;
+    return turns;
+  };
+  const waiting = [30, 1, 1, 30, 30].map(read);
   expect(pages.isEmpty).toBe(false);
-  expect(await Promise.all(waiting)).toEqual([2, 3, 4]);
+  expect(await Promise.all(waiting)).toEqual([2, 3, 3, 3, 4]);
   isDone = true;
   expect(pages.isEmpty).toBe(true);
 });
