@@ -4,12 +4,15 @@ import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { LearnerStage } from "./learner-stage.ts";
 
-function newNode() {
+function newNode(spends = false) {
   let nowMs = 0;
   const machine: StateMachine = {
     name: "slow/1",
     apply: () => undefined,
-    query: (query) => void (nowMs += query.u32("milliseconds")),
+    query(query, _reply, recent) {
+      nowMs += query.u32("milliseconds");
+      if (spends) recent?.spend?.(1);
+    },
     snapshot: () => [],
     restore: () => undefined,
   };
@@ -46,6 +49,12 @@ test("a read ends early after slow queries, and not after many fast ones", () =>
     [2, 2],
     [3, 128],
   ]);
+});
+
+test("the time is checked after each query that spends some of the budget", () => {
+  const { read, answers } = newNode(true);
+  read(1, 1, [...Array(100).fill(0), ...Array(900).fill(15)]);
+  expect(answers()).toEqual([[1, 102]]);
 });
 
 test("reads wait in order behind a slow one, and their copies are not run", () => {

@@ -401,10 +401,12 @@ export class Replica {
     const writer = this.#replies;
     const entry = this.#entry;
     this.#counters.commands += count;
-    for (let i = 0, end = from; i < count; i++) {
+    for (let i = 0, end = from, { budget } = this.#recent; i < count; i++) {
       const start = end + 4;
       end = start + entry.numbers.getUint32(end, true);
-      if (isLate !== undefined && looksAtClock(i) && isLate()) this.#recent.endEarly();
+      if (isLate !== undefined && (this.#recent.budget < budget || looksAtClock(i)) && isLate())
+        this.#recent.endEarly();
+      budget = this.#recent.budget;
       const at = replies.beginReply(writer);
       if (at >= replyBytes || (asQueries && this.#recent.budget <= 0)) {
         if (!asQueries) this.#notRun.push(this.#commandsBefore + i);
@@ -446,7 +448,10 @@ export class Replica {
   }
 }
 
-/** Reading the clock takes as long as a simple query. So it is read after 1, 2, 4, ... queries, and then after every 64. */
+/**
+ * Reading the clock takes as long as a simple query. So after queries that have spent nothing of their budget, it is read only after
+ * 1, 2, 4, ... of them, and then after every 64.
+ */
 function looksAtClock(queries: number): boolean {
   return queries < 64 ? queries > 0 && (queries & (queries - 1)) === 0 : queries % 64 === 0;
 }

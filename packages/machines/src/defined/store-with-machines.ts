@@ -310,6 +310,8 @@ export class StoreWithMachines implements StateMachine {
     // A replica that is behind the subscriber must not answer with an older state.
     if (slot >= minSlot && (key === undefined || machine.checksums.get(key) !== known)) {
       machine.query(name, inputOf(query), reply);
+      // The user's code may be slow, so the replica should check its time.
+      recent?.spend?.(1);
       checksum = crc32c(reply.memory, at, reply.length);
       if (key !== undefined) machine.checksums.set(key, checksum);
     }
