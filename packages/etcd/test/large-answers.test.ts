@@ -9,7 +9,7 @@ import { Gateway } from "../src/server/gateway.ts";
 import { unary, type Call, type UnaryMethod } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { kvMethods } from "../src/services/kv.ts";
-import { PageQueue } from "../src/services/page-queue.ts";
+import { StepQueue } from "../src/step-queue.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -69,7 +69,7 @@ test("a list whose call was cancelled reads no further page", async () => {
     new Promise((answered, failed) => range.callBinary(request, { signal } as Call, { answered, failed }));
   await expect(list(AbortSignal.abort())).rejects.toMatchObject({ code: 1 });
   const later = new AbortController();
-  const wait = vi.spyOn(PageQueue.prototype, "wait").mockImplementation(async () => later.abort());
+  const wait = vi.spyOn(StepQueue.prototype, "wait").mockImplementation(async () => later.abort());
   onTestFinished(() => wait.mockRestore());
   await expect(list(later.signal)).rejects.toMatchObject({ code: 1 });
 });
@@ -78,7 +78,7 @@ test("lists that wait for their next page continue in order, and other work gets
   let nowMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
-  const pages = new PageQueue();
+  const pages = new StepQueue();
   let [turns, isDone] = [0, false];
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
   count();

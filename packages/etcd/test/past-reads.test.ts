@@ -4,7 +4,7 @@ import { encodeFrame } from "../src/protobuf/encode.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
-test("many watches that are behind read from the store 256 at a time, and all get their change", async () => {
+test("many watches that are behind read from the store 32 at a time, and all get their change", async () => {
   await using server = await startSynod();
   await server.store.put("key", "value");
   const changes = server.store.changes.bind(server.store);
@@ -27,7 +27,7 @@ test("many watches that are behind read from the store 256 at a time, and all ge
   let [created, events] = [0, 0];
   for await (const answer of messagesOf(stream, WatchResponse)) {
     if (answer.created && ++created === 600) {
-      expect(reads).toHaveBeenCalledTimes(256);
+      expect(reads).toHaveBeenCalledTimes(32);
       opened.resolve();
     }
     if ((events += answer.events.length) === 600) break;

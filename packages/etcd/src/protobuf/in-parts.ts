@@ -1,6 +1,6 @@
 /** Encodes a message of any size part by part, and lets other work run in between. */
-import { setImmediate } from "node:timers/promises";
 import { stepBytes, stepCount } from "../in-steps.ts";
+import { steps } from "../step-queue.ts";
 import { encodeField, encodeFieldHead, encodeIfShort } from "./encode.ts";
 import type { List, MessageType, NamedField } from "./message.ts";
 
@@ -44,7 +44,7 @@ async function encodeList(field: NamedField, list: List, into: Encoded): Promise
       if (shortBytes < stepBytes && short.length < stepCount) continue;
     }
     join();
-    await (bytes === undefined ? encodeValue(field, value, into) : setImmediate());
+    await (bytes === undefined ? encodeValue(field, value, into) : steps.wait());
   }
   join();
 }

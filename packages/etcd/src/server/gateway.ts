@@ -2,9 +2,9 @@
  * The JSON gateway: each method can be called with a POST request, for `curl` and languages without gRPC. A stream is a
  * sequence of JSON documents in both directions.
  */
-import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
 import { stepBytes, stepCount } from "../in-steps.ts";
+import { steps } from "../step-queue.ts";
 import { maxRequestValues, type Call, type Method, type StreamMethod } from "./method.ts";
 import { Received } from "./received.ts";
 import { requestsOf } from "./requests.ts";
@@ -109,7 +109,7 @@ async function writeInSteps(pieces: Iterable<string>, answer: HttpAnswer, call: 
     part += piece;
     if (part.length < stepBytes && ++count < stepCount) continue;
     await answer.write(part);
-    await setImmediate();
+    await steps.wait();
     if (call.signal.aborted) return;
     [part, count] = ["", 0];
   }

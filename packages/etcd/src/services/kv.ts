@@ -23,11 +23,11 @@ import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
+import { steps } from "../step-queue.ts";
 import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, TransactionReply } from "../store.ts";
 import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
-import { PageQueue } from "./page-queue.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -54,11 +54,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
-  const pages = new PageQueue();
   const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>> | undefined) => {
     const isList = parts !== undefined && range.end !== undefined;
     const options = isList
-      ? forwarded({ ...optionsOf(call), signal: call.signal }, encodingTo(parts, call, pages))
+      ? forwarded({ ...optionsOf(call), signal: call.signal }, encodingTo(parts, call))
       : forwardingOf(call);
     const answer = range.staleMs === undefined ? rangeAnswer : staleAnswer;
     const fail = isList ? (failure: unknown) => (requireOpen(call), throwGrpcError(failure)) : throwGrpcError;
@@ -122,13 +121,13 @@ function alone(operation: Operation): Transaction {
 }
 
 /** Encodes each page of a list when it arrives, so that the pages need not stay in memory. Other calls run between them. */
-function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call, pages: PageQueue): PageTaker {
+function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call): PageTaker {
   return {
     begin: () => parts.clear(),
     take: (records) => parts.add({ kvs: records.map(keyValueOf) }),
-    mustPause: () => !pages.isEmpty,
+    mustPause: () => !steps.isEmpty,
     async pause() {
-      await pages.wait();
+      await steps.wait();
       requireOpen(call);
     },
   };

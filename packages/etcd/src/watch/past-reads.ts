@@ -2,7 +2,7 @@
  * Limits how many watches begin to read earlier changes at a time. One full socket makes all its watches do so, and they would overload
  * the client of the store, which also serves all other calls.
  */
-const maxReads = 256;
+const maxReads = 32;
 
 export class PastReads {
   /** At most one for each watch. They wait in two stacks, because taking the first of a long list is slow. */

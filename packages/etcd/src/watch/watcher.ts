@@ -7,6 +7,7 @@ import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
+import { steps } from "../step-queue.ts";
 import type { Backing } from "../services/backing.ts";
 import type { RevisionChanges } from "../store.ts";
 import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
@@ -27,6 +28,8 @@ export interface WatcherEnds {
 
 /** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
 const pastBytes = 1024 * 1024;
+/** A watch that catches up lets other work run after this many revisions. */
+const stepRevisions = 500;
 
 export class Watcher implements Follower {
   readonly id: WatchId;
@@ -130,12 +133,14 @@ export class Watcher implements Follower {
       let events: Draft<typeof Event>[] = [];
       let sizeBytes = 0;
       const flush = async (revision: number): Promise<void> => {
+        // From here on, it may wait for a slow client.
+        endRead?.();
         await this.#send(events, Math.max(revision, this.#feed.position));
         [events, sizeBytes] = [[], 0];
       };
+      let count = 0;
       for await (const changes of all) {
-        // From here on, it may wait for a slow client.
-        endRead();
+        if (count++ % stepRevisions === 0) await steps.wait();
         const added = this.#pass(changes, eventOf);
         const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
         if (sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
