@@ -101,7 +101,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       isInDoubt: () => this.#comparisons?.doubt !== undefined,
     });
     this.#reads = new ReadQueue({
-      answer: (client, query, isLate) => options.replica.query(client, query, this.#respond, isLate),
+      answer: (client, query) => options.replica.query(client, query, this.#respond),
       nowMs: options.nowMs ?? (() => 0),
       later: options.later,
     });

@@ -76,7 +76,7 @@ export class LearnerStage {
   constructor(options: LearnerStageOptions) {
     const { node = 1, machine = newKeyValueMachine(), snapshots, snapshotBytes = 1_000_000 } = options;
     this.#address = addressOf("learner", node);
-    this.replica = new Replica({ machine, node });
+    this.replica = new Replica({ machine, node, ...(options.nowMs && { nowMs: options.nowMs }) });
     this.learner = new multi.Learner(configuration, node);
     this.snapshots = snapshots ?? new MemorySnapshots(newMemorySnapshotArea(1_000_000));
     const send = (to: Address, message: multi.Message): void => void this.sent.push({ to, message });

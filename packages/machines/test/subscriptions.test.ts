@@ -20,8 +20,13 @@ const tallies = defineMachine(import.meta, {
   queries: { tally: (state, name: string) => ((runs += 1), state.get(name) ?? 0) },
 });
 
-function newReplica() {
-  const replica = new Replica({ machine: new StoreWithMachines(newStore(), [tallies]), node: 1 });
+/** @param queryMs the time that each query takes */
+function newReplica(queryMs = 0) {
+  const replica = new Replica({
+    machine: new StoreWithMachines(newStore(), [tallies]),
+    node: 1,
+    nowMs: () => runs * queryMs,
+  });
   const answers: ReturnType<typeof readQueryReply>[] = [];
   let sequence = 0;
   const respond = (_: unknown, bytes: Uint8Array): void => {
@@ -45,12 +50,12 @@ function newReplica() {
     add: (input: string) =>
       command((writer) => encodeMachineCommand(writer, { machine: "tallies", name: "add", input })),
     /** Returns the answer, unless the read waits. */
-    ask(input: string, seen?: SeenAnswer, isRepeated = false) {
+    ask(input: string, seen?: SeenAnswer, isRepeated = false, number = 1) {
       const queries = new QueryWriter();
       queries.begin(1);
       queries.add((writer) => encodeMachineQuery(writer, { machine: "tallies", name: "tally", input }, seen));
       const read = queries.take();
-      numberRead(read, 1, isRepeated);
+      numberRead(read, number, isRepeated);
       replica.query(client, read, respond);
       return answers.pop();
     },
@@ -78,4 +83,15 @@ test("a read whose subscriber has gone stops running", () => {
   for (let count = 0; count < 100; count++) add("b");
   expect(answers.map(({ outcome }) => outcome)).toEqual([undefined]);
   expect(runs).toBeLessThan(20);
+});
+
+test("a write that wakes many slow subscribers runs only some queries, and the others get the change when they ask again", () => {
+  const { ask, add, answers } = newReplica(15);
+  const first = ask("a");
+  for (let number = 1; number <= 5; number++) ask("a", first, false, number);
+  add("a");
+  const woken = answers.splice(0);
+  const changed = { answer: 1 };
+  expect(woken.map(({ outcome }) => outcome)).toEqual([changed, changed, undefined, undefined, undefined]);
+  expect(ask("a", woken.at(-1))?.outcome).toEqual(changed);
 });

@@ -112,6 +112,8 @@ export interface Recent {
    * run, and their client asks again, so that other work gets a turn.
    */
   spend?(examined: number): void;
+  /** Whether queries have kept other work waiting for too long. A query that may wait should then make its client ask again. */
+  isLate?(): boolean;
   /** The time since this replica first saw a command of `due`, by its name. It differs between replicas. */
   ageMs?(name: string): number;
 }

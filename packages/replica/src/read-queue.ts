@@ -8,12 +8,11 @@ import { byteString } from "@synod/wire";
 import { readNumberBytes } from "./entries.ts";
 
 /** After reads have taken this long, other work gets a turn. */
-const sliceMs = 20;
+export const sliceMs = 20;
 const maxBytes = 16 * 1024 * 1024;
 
 export interface ReadQueueOptions {
-  /** @param isLate whether the read should end before its remaining queries */
-  readonly answer: (client: Address, query: Uint8Array, isLate: () => boolean) => void;
+  readonly answer: (client: Address, query: Uint8Array) => void;
   readonly nowMs: () => number;
   /** Continues after other work. */
   readonly later: (job: () => void) => void;
@@ -24,9 +23,8 @@ export class ReadQueue {
   /** By client and number, beginning with the oldest. */
   readonly #reads = new Map<string, { readonly client: Address; readonly query: Uint8Array }>();
   #sizeBytes = 0;
-  /** The time that reads have taken in this slice, and when the present read began. */
+  /** The time that reads have taken in this slice. */
   #spentMs = 0;
-  #startMs = 0;
 
   constructor(options: ReadQueueOptions) {
     this.#options = options;
@@ -50,13 +48,11 @@ export class ReadQueue {
 
   #run(client: Address, query: Uint8Array): void {
     const { answer, nowMs, later } = this.#options;
-    this.#startMs = nowMs();
-    answer(client, query, this.#isLate);
-    this.#spentMs += nowMs() - this.#startMs;
+    const startMs = nowMs();
+    answer(client, query);
+    this.#spentMs += nowMs() - startMs;
     if (this.#spentMs >= sliceMs) later(this.#nextSlice);
   }
-
-  readonly #isLate = (): boolean => this.#options.nowMs() - this.#startMs >= sliceMs;
 
   readonly #nextSlice = (): void => {
     this.#spentMs = 0;

@@ -28,6 +28,8 @@ export interface ReplicaOptions {
   readonly unordered?: boolean;
   /** How many sessions the replica remembers. It must be the same for all replicas. The default is in `limits`. */
   readonly mostSessions?: number;
+  /** A clock in milliseconds. With it, a slow read ends early, and its client asks again for the rest. */
+  readonly nowMs?: () => number;
 }
 
 /**
@@ -64,10 +66,10 @@ export class Replica {
   checks: readonly Check[] = noChecks;
   commandSlot = 0;
 
-  constructor({ machine, node, unordered = false, mostSessions = limits.sessions }: ReplicaOptions) {
+  constructor({ machine, node, unordered = false, mostSessions = limits.sessions, nowMs }: ReplicaOptions) {
     this.#mostSessions = mostSessions;
     this.#machine = machine;
-    this.#recent = new RecentValues(machine.touches);
+    this.#recent = new RecentValues(machine.touches, nowMs);
     this.#node = node;
     this.#unordered = unordered;
   }
@@ -128,16 +130,13 @@ export class Replica {
     if (this.#waiting.size > 0 && this.#halted === undefined) this.#answerWaiting(slot, value, respond);
   }
 
-  /**
-   * Answers a read, which a `QueryWriter` has written, from the present state.
-   *
-   * @param isLate is called between queries. If it returns true, the remaining ones are not run, and the client asks for them again
-   */
-  query(client: Address, query: Uint8Array, respond: Respond, isLate?: () => boolean): void {
+  /** Answers a read, which a `QueryWriter` has written, from the present state. */
+  query(client: Address, query: Uint8Array, respond: Respond): void {
     if (this.#halted !== undefined) return respond(client, replies.encodeHalted(this.#halted.message));
     let reply: Uint8Array | undefined;
+    this.#recent.beginSlice();
     try {
-      reply = this.#answer(client, query, this.#appliedSlot, undefined, isLate);
+      reply = this.#answer(client, query, this.#appliedSlot);
     } catch (failure) {
       if (!(failure instanceof DecodeError)) throw failure;
       this.#counters.malformed += 1;
@@ -149,6 +148,7 @@ export class Replica {
   answerNow(query: Uint8Array): Uint8Array | undefined {
     if (this.#halted !== undefined) return undefined;
     this.#recent.begin(undefined);
+    this.#recent.dropSlice();
     this.#replies.clear();
     this.#command.reset(query);
     try {
@@ -274,6 +274,8 @@ export class Replica {
       case "request":
         return this.#request();
       case "read":
+        // Replicas may have to give equal answers.
+        this.#recent.dropSlice();
         return this.#answer(
           client,
           value.subarray(commandsStart - queryStartBytes, commandsEnd),
@@ -297,13 +299,7 @@ export class Replica {
    * @param due the waiting read, if a command has written something that it waits for
    * @throws DecodeError
    */
-  #answer(
-    client: Address,
-    query: Uint8Array,
-    through: number,
-    due?: WaitingRead,
-    isLate?: () => boolean,
-  ): Uint8Array | undefined {
+  #answer(client: Address, query: Uint8Array, through: number, due?: WaitingRead): Uint8Array | undefined {
     const reader = this.#entry;
     reader.reset(query);
     const sequence = reader.integer("sequence");
@@ -312,7 +308,7 @@ export class Replica {
     const before = due ?? (this.#waiting.size === 0 ? undefined : this.#waiting.take({ client, sequence }));
     this.#recent.begin(before && through);
     replies.beginRead(this.#replies, sequence, count);
-    this.#run(queryStartBytes, count, true, isLate);
+    this.#run(queryStartBytes, count, true);
     const { awaited: parts } = this.#recent;
     const runs = (due?.runs ?? 0) + 1;
     const mayWait = count > 0 && parts.length >= count && !isUrgent && runs < maxRuns;
@@ -326,6 +322,7 @@ export class Replica {
     if (!this.#waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
     const due = new Set<WaitingRead>();
     this.#recent.visitWrites(slot, value, (part) => this.#waiting.find(part, due));
+    this.#recent.beginSlice();
     for (const read of due) {
       this.#waiting.take(read);
       const reply = this.#answer(read.client, read.query, slot - 1, read);
@@ -395,7 +392,7 @@ export class Replica {
   }
 
   /** Runs the commands or queries of the present entry from `from` on. `skipAll` has checked that they are complete. */
-  #run(from: number, count: number, asQueries: boolean, isLate?: () => boolean): void {
+  #run(from: number, count: number, asQueries: boolean): void {
     const machine = this.#machine;
     const command = this.#command;
     const writer = this.#replies;
@@ -404,8 +401,7 @@ export class Replica {
     for (let i = 0, end = from, { budget } = this.#recent; i < count; i++) {
       const start = end + 4;
       end = start + entry.numbers.getUint32(end, true);
-      if (isLate !== undefined && (this.#recent.budget < budget || looksAtClock(i)) && isLate())
-        this.#recent.endEarly();
+      if (asQueries && (this.#recent.budget < budget || looksAtClock(i))) this.#recent.endIfLate();
       budget = this.#recent.budget;
       const at = replies.beginReply(writer);
       if (at >= replyBytes || (asQueries && this.#recent.budget <= 0)) {

@@ -40,10 +40,10 @@ export function replicationOf<Message, Entry>(
   return (front) => {
     const machine = newMachine();
     facts?.runs(machine, memberships?.latest.membership.members);
-    const replica = new Replica({ machine, node, ...(unordered && { unordered }) });
+    const nowMs = (): number => clock() * tickMilliseconds;
+    const replica = new Replica({ machine, node, nowMs, ...(unordered && { unordered }) });
     const propose = (request: Request): void => front.send(addressOf("proposer", node), request);
     const due = proposes && new DueProposals(replica, { propose, clock, hearsLeader: true, members: () => facts?.all });
-    const nowMs = (): number => clock() * tickMilliseconds;
     let sequence = 0;
     const comparisons = proposes &&
       comparing && {

@@ -309,6 +309,8 @@ export class StoreWithMachines implements StateMachine {
     let checksum = known;
     // A replica that is behind the subscriber must not answer with an older state.
     if (slot >= minSlot && (key === undefined || machine.checksums.get(key) !== known)) {
+      // One write may wake thousands of subscribers. The later ones get their known answer at once, and ask again.
+      if (mayWait && recent?.isLate?.() === true) return reply.setU32(at - 4, known);
       machine.query(name, inputOf(query), reply);
       // The user's code may be slow, so the replica should check its time.
       recent?.spend?.(1);
