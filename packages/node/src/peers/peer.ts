@@ -5,8 +5,7 @@ import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "
 import { PeerRole, worksWithout, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, lockFolder, StorageError } from "@synod/storage";
-import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
-import { hasOtherAuthority } from "@synod/transports/network/internal";
+import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
@@ -17,13 +16,14 @@ import { locate, observationOf, revokedOf, type Node, type NodeOptions } from ".
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
+import { beginOrGiveWay } from "./first-start.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
 import { PeerHost } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { clusterOf, givesWay, replaces, type PeerAnswer } from "./peer-state.ts";
-import { askAll, type Asked } from "./questions.ts";
+import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
+import { askAll, showAsked, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
   /** Runs beside each node of the peer, until that node stops. */
@@ -182,7 +182,7 @@ export class Peer implements AsyncDisposable {
     this.#toCall = this.#host.node !== undefined && asked.some(isMissing) ? listed : [];
     if (this.#host.node === undefined)
       this.#own = ownPlaceOf(this.#config, this.#folder.record, this.#instance, asked, this.#host.isLost);
-    if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(show).join("; ")}`;
+    if (this.#own === undefined) return `it has not found itself among the peers: ${asked.map(showAsked).join("; ")}`;
     const answered = asked.flatMap(({ answer, place }) =>
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
@@ -203,7 +203,7 @@ export class Peer implements AsyncDisposable {
     if (own.founders === undefined && needsSize(this.#config))
       return "its one name may not lead to all peers; set size to the number of peers";
     if (own.founders === undefined && this.#mayBeCalled(listed)) return "it waits for calls of an earlier cluster";
-    const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(show);
+    const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(showAsked);
     const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
     const round: Round = { own, answers, silent, isLost: this.#host.isLost, nowMs: performance.now() };
     const isJoining = own.view?.members.includes(own.node ?? 0) === false;
@@ -244,41 +244,18 @@ export class Peer implements AsyncDisposable {
   ): Promise<string | undefined> {
     const [{ founders }, { pendingFounder }] = [this.#folder.record, this.#folder];
     if (founders === undefined) return undefined;
-    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced)
-      return pendingFounder && this.#beginOrGiveWay(pendingFounder, asked, answers, name);
+    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced) {
+      if (pendingFounder === undefined) return undefined;
+      return beginOrGiveWay({
+        ...{ folder: this.#folder, founder: pendingFounder, name, listed: asked, answers },
+        ask: (places) => this.#ask(places),
+        tell: (notice) => this.#tell(notice, "members"),
+      });
+    }
     await this.#host.listen();
     this.#announcements?.lose();
     this.#tell(
       `the cluster was recovered without this peer, which now joins it anew; its old data stays in ${this.#folder.setAside()}, and may have writes that the new cluster lacks`,
-      "members",
-    );
-    return undefined;
-  }
-
-  async #beginOrGiveWay(
-    founder: Founder,
-    listed: readonly Asked[],
-    answers: readonly PeerAnswer[],
-    name: string,
-  ): Promise<string | undefined> {
-    const addresses = [...listed.map(({ entry }) => entry), ...listed.map(({ place }) => place)].map(showPlace);
-    // Its node would also stop a cluster at the addresses that the list lacks.
-    const unlisted = this.#folder.formerAddresses.filter((each) => !addresses.includes(each));
-    const asked = await this.#ask(unlisted.flatMap((each) => readPlace(each) ?? []));
-    const all = [...answers, ...asked.flatMap(({ answer }) => (typeof answer === "string" ? [] : [answer]))];
-    const other = all.find((each) => givesWay(founder, this.#folder.record.replaceable, each));
-    if (other === undefined) {
-      const hidden = [...listed, ...asked].find(
-        ({ answer }) => typeof answer === "string" && hasOtherAuthority(answer),
-      );
-      if (hidden !== undefined)
-        return `the old cluster may still run at ${show(hidden)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
-      this.#folder.beginRecovered(founder, name, addresses);
-      return undefined;
-    }
-    this.#tell(
-      `the cluster runs at ${other.address}, and may have writes that this recovered folder lacks, so this peer joins it; the recovered data stays in ${this.#folder.setAside()}; ` +
-        "to replace that cluster, stop all its peers, recover or restore again, and start this peer first",
       "members",
     );
     return undefined;
@@ -434,10 +411,6 @@ export class Peer implements AsyncDisposable {
   #tell(notice: string, event: NoticeEvent): void {
     guardedLogger(this.#options.onNotice ?? toStderr)(notice, event);
   }
-}
-
-function show({ place, answer }: Asked): string {
-  return `${showPlace(place)} (${typeof answer === "string" ? answer : answer.name || "it has not found itself in its list"})`;
 }
 
 /** Ends early when the signal aborts. */

@@ -29,6 +29,10 @@ export interface Asked {
   readonly answer: PeerAnswer | string;
 }
 
+export function showAsked({ place, answer }: Asked): string {
+  return `${showPlace(place)} (${typeof answer === "string" ? answer : answer.name || "it has not found itself in its list"})`;
+}
+
 export interface Question {
   /** False asks the other peer for a round of its own, because this one needs to be in its list. */
   readonly isSettled: boolean;
