@@ -48,7 +48,7 @@ export const askNodes = Effect.fnUntraced(function* (dir: string, place: Place) 
 
 /** The first client knows only the first nodes, and all of these may have been replaced. */
 const endpointsOfAuthority = Effect.fnUntraced(function* (dir: string) {
-  if (!isThere(join(dir, "authority", "key.pem"))) return [];
+  if (!isThere(join(dir, "authority", "cluster.yaml"))) return [];
   const { readEndpoints } = yield* Effect.promise(() => import("@synod/node/internal"));
   const places = yield* Effect.mapError(readEndpoints(dir), ({ message }) => new ProgramError({ message }));
   return places.map(showPlace);

@@ -76,13 +76,7 @@ export const readAuthority = Effect.fnUntraced(function* (
   dir: string,
 ): Effect.fn.Return<AuthorityFolder, ConfigurationError> {
   const folder = join(dir, "authority");
-  const { cluster, protocol, nodes, joined, quorums, machines, machine } = nodeFields;
-  const { settings, unread } = readSources({ file: join(folder, settingsName), environment: {} }, []);
-  yield* failWithAll(unread);
-  const { whole, faults } = check({ cluster, protocol, nodes, joined, quorums, machines, machine }, settings);
-  yield* failWithAll(faults);
-  if (whole === undefined)
-    return yield* Effect.die(new Error("the settings are incomplete, but no fault was reported"));
+  const settings = yield* readSettings(dir);
   const read = (name: string) =>
     Effect.try({
       try: () => readTextFile(join(folder, name)),
@@ -117,13 +111,23 @@ export const readAuthority = Effect.fnUntraced(function* (
     return yield* new ConfigurationError({ message });
   }
   const former = (yield* readIfThere(changeNames.former)) ?? "";
+  return { settings, authority, next, former };
+});
+
+/** Needs no key. */
+export const readSettings = Effect.fnUntraced(function* (
+  dir: string,
+): Effect.fn.Return<ClusterSettings, ConfigurationError> {
+  const folder = join(dir, "authority");
+  const { cluster, protocol, nodes, joined, quorums, machines, machine } = nodeFields;
+  const { settings, unread } = readSources({ file: join(folder, settingsName), environment: {} }, []);
+  yield* failWithAll(unread);
+  const { whole, faults } = check({ cluster, protocol, nodes, joined, quorums, machines, machine }, settings);
+  yield* failWithAll(faults);
+  if (whole === undefined)
+    return yield* Effect.die(new Error("the settings are incomplete, but no fault was reported"));
   const placesIn = (named: Readonly<Record<string, Place>> = {}): ReadonlyMap<number, Place> =>
     new Map(Object.entries(named).map(([node, place]) => [Number(node), place]));
   const shared = { ...whole, quorums: whole.quorums, machine: whole.machine };
-  return {
-    settings: { ...shared, nodes: placesIn(whole.nodes), joined: placesIn(whole.joined) },
-    authority,
-    next,
-    former,
-  };
+  return { ...shared, nodes: placesIn(whole.nodes), joined: placesIn(whole.joined) };
 });

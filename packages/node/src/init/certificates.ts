@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import { join, resolve } from "node:path";
 import { loadNodeConfig } from "../config/load-node-config.ts";
 import { makeNodeFolder, type NodeError } from "../node.ts";
-import { keepJoined, readAuthority } from "./authority-folder.ts";
+import { keepJoined, readAuthority, readSettings } from "./authority-folder.ts";
 import type { ClusterSettings } from "./config-text.ts";
 import { removeFolders, writeNewFolder } from "./folders.ts";
 import { clientFiles, nodeFile, nodeFiles } from "./holder-files.ts";
@@ -32,7 +32,7 @@ export const addClient = Effect.fnUntraced(function* (
 
 /** The addresses of the first nodes, and of all that have got a certificate since. */
 export function readEndpoints(dir: string): Effect.Effect<readonly Place[], ConfigurationError> {
-  return Effect.map(readAuthority(resolve(dir)), ({ settings }) => endpointsIn(settings));
+  return Effect.map(readSettings(resolve(dir)), endpointsIn);
 }
 
 function endpointsIn({ nodes, joined }: ClusterSettings): readonly Place[] {
