@@ -128,8 +128,12 @@ test("a recovered peer does not begin while a listed peer has another secret", a
   const peers = await Peers.of(2);
   peers.start(0, [0]);
   await peers.settled([0]);
+  {
+    await using before = await peers.connect([0]);
+    await before.client().put("kept", "by the recovery");
+  }
   await peers.stop(0, "SIGTERM");
-  expect(await runHere(["recover", "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+  expect(await runHere(["recover", "--data", peers.dataOf(0)])).toMatchObject({ code: 0, stderr: "" });
   const otherSecret = join(peers.folder, "other secret");
   writeFileSync(otherSecret, "the secret that the other peers have by now");
   peers.start(1, [1], ["--secret-file", otherSecret]);
@@ -138,6 +142,8 @@ test("a recovered peer does not begin while a listed peer has another secret", a
   await vi.waitFor(async () => expect(await peers.readiness(0)).toContain("the old cluster may still run"), patiently);
   await peers.stop(1);
   await peers.settled([0]);
+  await using recovered = await peers.connect([0]);
+  expect(await recovered.client().get("kept")).toBe("by the recovery");
 });
 
 test("a peer is ready only once it serves clients of etcd", async () => {
