@@ -1,12 +1,14 @@
 /** Three processes that serve clients of etcd, far apart or with some of them down. */
 import { freePorts } from "@synod/transports/network";
+import { once } from "node:events";
 import { connect, type ClientHttp2Session } from "node:http2";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { buffer, json, text } from "node:stream/consumers";
+import { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";
-import { openRelay, Way } from "@synod/test-tools/internal";
 import { newFolder, Program } from "./program.ts";
+import type { Relays } from "./relay-thread.ts";
 import { runHere } from "./run-here.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
@@ -88,13 +90,12 @@ async function newCluster(delayMs: number): Promise<(node: number) => Promise<Me
   const folder = newFolder();
   const ports = await freePorts(9);
   const portsOf = (node: number) => ports.slice(3 * node - 3, 3 * node) as [number, number, number];
-  const way = new Way();
-  if (delayMs > 0) way.slow(delayMs);
-  for (const node of [1, 2, 3]) {
-    const [port, target] = portsOf(node);
-    const relay = await openRelay({ port, target, waysOf: async () => ({ there: way, back: way }) });
-    onTestFinished(() => void relay.close());
-  }
+  const routes = [1, 2, 3].map(portsOf).map(([port, target]) => ({ port, target }));
+  const relays = new Worker(new URL("relay-thread.ts", import.meta.url), {
+    workerData: { delayMs, routes } satisfies Relays,
+  });
+  onTestFinished(async () => void (await relays.terminate()));
+  await once(relays, "message");
   const hosts = [1, 2, 3].flatMap((node) => ["--host", `${node}=127.0.0.1:${portsOf(node)[0]}`]);
   expect(await runHere(["init", "--dir", folder, ...hosts])).toMatchObject({ code: 0 });
   return async (node) => {
