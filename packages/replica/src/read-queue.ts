@@ -6,9 +6,8 @@
 import { limits, type Address } from "@synod/protocol";
 import { byteString } from "@synod/wire";
 import { readNumberBytes } from "./entries.ts";
+import { sliceMs } from "./read-slice.ts";
 
-/** After reads have taken this long, other work gets a turn. */
-export const sliceMs = 20;
 const maxBytes = 16 * 1024 * 1024;
 
 export interface ReadQueueOptions {

@@ -5,7 +5,7 @@ import { DueCommands } from "./due-commands.ts";
 import { EntryHeader, entryEnd } from "./entries.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { Recent, StateMachine, VisitCommand, WrittenParts } from "./machine.ts";
-import { sliceMs } from "./read-queue.ts";
+import { ReadSlice } from "./read-slice.ts";
 import { wholeName } from "./waiting-reads.ts";
 
 const recentBytes = 8 * 1024 * 1024;
@@ -44,8 +44,7 @@ export class RecentValues implements Recent {
   #visitedBytes = 0;
   /** How many more keys or changes this read may examine. */
   budget = 0;
-  readonly #nowMs: () => number;
-  #lateAtMs = Infinity;
+  readonly #slice: ReadSlice;
   readonly #entry = new ByteReader(nothing);
   readonly #header = new EntryHeader();
   readonly #command = new ByteReader(nothing);
@@ -54,8 +53,8 @@ export class RecentValues implements Recent {
    * @param touches reports which parts a command writes; without it nothing is remembered, because no read can wait for
    *   a write
    */
-  constructor(touches: StateMachine["touches"], nowMs = (): number => 0) {
-    this.#nowMs = nowMs;
+  constructor(touches: StateMachine["touches"], slice = new ReadSlice()) {
+    this.#slice = slice;
     this.#touches = touches;
     this.#mostBytes = touches === undefined ? 0 : recentBytes;
   }
@@ -89,18 +88,8 @@ export class RecentValues implements Recent {
     this.budget -= examined;
   }
 
-  /** The queries from now on have `sliceMs` together. */
-  beginSlice(): void {
-    this.#lateAtMs = this.#nowMs() + sliceMs;
-  }
-
-  /** The queries from now on may take any time. */
-  dropSlice(): void {
-    this.#lateAtMs = Infinity;
-  }
-
   isLate(): boolean {
-    return this.#nowMs() >= this.#lateAtMs;
+    return this.#slice.isOver;
   }
 
   /** If the slice is over, the remaining queries of this read are not run, unless it has waited. */

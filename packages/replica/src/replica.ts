@@ -9,6 +9,7 @@ import { encodeDue, EntryHeader, entryEnd, queryStartBytes, readCount, skipAll, 
 import { isExhaustion, MachineError, RefusalError, ReplyError, type StateMachine } from "./machine.ts";
 import { partsOf } from "./parts.ts";
 import { Reasons } from "./reasons.ts";
+import { looksAtClock, ReadSlice } from "./read-slice.ts";
 import { RecentValues } from "./recent-values.ts";
 import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
@@ -55,6 +56,7 @@ export class Replica {
   readonly #header = new EntryHeader();
   readonly #replies = new ByteWriter(4 * 1024);
   readonly #reasons = new Reasons();
+  readonly #slice: ReadSlice;
   readonly #recent: RecentValues;
   #waiting = new WaitingReads();
   /** The number of commands in this slot before the present entry. */
@@ -69,7 +71,8 @@ export class Replica {
   constructor({ machine, node, unordered = false, mostSessions = limits.sessions, nowMs }: ReplicaOptions) {
     this.#mostSessions = mostSessions;
     this.#machine = machine;
-    this.#recent = new RecentValues(machine.touches, nowMs);
+    this.#slice = new ReadSlice(nowMs);
+    this.#recent = new RecentValues(machine.touches, this.#slice);
     this.#node = node;
     this.#unordered = unordered;
   }
@@ -134,7 +137,7 @@ export class Replica {
   query(client: Address, query: Uint8Array, respond: Respond): void {
     if (this.#halted !== undefined) return respond(client, replies.encodeHalted(this.#halted.message));
     let reply: Uint8Array | undefined;
-    this.#recent.beginSlice();
+    this.#slice.begin();
     try {
       reply = this.#answer(client, query, this.#appliedSlot);
     } catch (failure) {
@@ -148,7 +151,7 @@ export class Replica {
   answerNow(query: Uint8Array): Uint8Array | undefined {
     if (this.#halted !== undefined) return undefined;
     this.#recent.begin(undefined);
-    this.#recent.dropSlice();
+    this.#slice.drop();
     this.#replies.clear();
     this.#command.reset(query);
     try {
@@ -275,7 +278,7 @@ export class Replica {
         return this.#request();
       case "read":
         // Replicas may have to give equal answers.
-        this.#recent.dropSlice();
+        this.#slice.drop();
         return this.#answer(
           client,
           value.subarray(commandsStart - queryStartBytes, commandsEnd),
@@ -322,7 +325,7 @@ export class Replica {
     if (!this.#waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
     const due = new Set<WaitingRead>();
     this.#recent.visitWrites(slot, value, (part) => this.#waiting.find(part, due));
-    this.#recent.beginSlice();
+    this.#slice.begin();
     for (const read of due) {
       this.#waiting.take(read);
       const reply = this.#answer(read.client, read.query, slot - 1, read);
@@ -442,14 +445,6 @@ export class Replica {
       : `${hasRun ? "it ran, but " : ""}${messageOf(failure)}`;
     this.#reasons.refuse(this.#replies, at, hasRun ? "unanswered" : "refused", words);
   }
-}
-
-/**
- * Reading the clock takes as long as a simple query. So after queries that have spent nothing of their budget, it is read only after
- * 1, 2, 4, ... of them, and then after every 64.
- */
-function looksAtClock(queries: number): boolean {
-  return queries < 64 ? queries > 0 && (queries & (queries - 1)) === 0 : queries % 64 === 0;
 }
 
 /** Whether other replicas may run a command that has failed on this one. */
