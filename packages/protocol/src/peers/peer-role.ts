@@ -3,6 +3,7 @@
  * promise gets a new number (*Paxos Made Live* §5.1 lets such a node catch up before it votes), and every change of members
  * goes through the log.
  */
+import { isFormer } from "../reconfiguration/memberships.ts";
 import type { Founder, NodeView, PeerIdentity, PeerState, PeerStep, Round } from "./messages.ts";
 
 export interface PeerRules {
@@ -127,10 +128,6 @@ export function worksWithout(node: number, founders: readonly Founder[], answers
   return answers.some(
     (each) => isSameCluster(each.founders, founders) && each.view?.lacksLeader === false && isFormer(each.view, node),
   );
-}
-
-function isFormer({ members, highest }: NodeView, node: number): boolean {
-  return !members.includes(node) && node <= highest;
 }
 
 /** Why the answers are not those of all listed peers; undefined if they are. */

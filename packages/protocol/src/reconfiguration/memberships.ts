@@ -91,7 +91,10 @@ export function membershipOf(
 }
 
 /** Whether a node was a member, or its number was skipped. Such a node never becomes a member again. */
-export function isFormer({ members, absent, highest }: Membership, node: number): boolean {
+export function isFormer(
+  { members, absent = [], highest }: Pick<Membership, "members" | "highest"> & Partial<Membership>,
+  node: number,
+): boolean {
   return !members.includes(node) && !absent.includes(node) && node <= highest;
 }
 
