@@ -80,15 +80,18 @@ function levelsOf(json: string): number {
 /** Copies a value with only the types of JSON. */
 class Plain {
   readonly #path: string[];
-  readonly #isSorted: boolean;
+  readonly #isAnswer: boolean;
 
-  constructor(name: string, isSorted: boolean) {
+  constructor(name: string, isAnswer: boolean) {
     this.#path = [name];
-    this.#isSorted = isSorted;
+    this.#isAnswer = isAnswer;
   }
 
   /** @throws TypeError with the place of a value that JSON cannot represent */
   of(given: unknown): unknown {
+    // In an answer it becomes null, because replicas of all releases must remember equal answers.
+    if (!this.#isAnswer && given instanceof Date && Number.isNaN(given.getTime()))
+      throw this.#stranger("an invalid Date");
     const value = saysItself(given) ? given.toJSON(this.#path.at(-1)) : given;
     switch (typeof value) {
       case "string":
@@ -112,7 +115,7 @@ class Plain {
     // Other objects store data outside their properties.
     if (kind !== "Object") throw this.#stranger(`${/^[AEIO]/.test(kind) ? "an" : "a"} ${kind}`);
     const entries = Object.entries(value).filter(([, held]) => held !== undefined);
-    if (this.#isSorted) entries.sort(([one], [other]) => (one < other ? -1 : 1));
+    if (this.#isAnswer) entries.sort(([one], [other]) => (one < other ? -1 : 1));
     return Object.fromEntries(entries.map(([name, held]) => [name, this.#within(name, held)]));
   }
 

@@ -204,6 +204,7 @@ describe("a command with a value that JSON lacks is refused, with the place:", (
     [{ items: [1, new Set()] }, `command.items.1 is a Set, ${has}`],
     [{ cents: NaN }, `command.cents is NaN, ${has}`],
     [{ cents: -Infinity }, `command.cents is -Infinity, ${has}`],
+    [{ at: new Date("tomorrow") }, `command.at is an invalid Date, ${has}`],
     [{ cents: 5n }, `command.cents is a bigint, ${has}`],
     [{ then: () => 1 }, `command.then is a function, ${has}`],
     [[1, undefined], `command.1 is undefined, ${has}`],
