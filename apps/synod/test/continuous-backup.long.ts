@@ -78,7 +78,9 @@ test(
     for (const data of [world.dir, join(world.dir, "node1")])
       expect((await backup("restore", "--data", data)).stderr).toContain(`${data} does not belong to a peer`);
     const peer = newFolder();
+    writeFileSync(join(peer, "restored-state-1"), "of a restore that was killed");
     await backup("restore", "--data", peer);
+    expect(globSync("restored-state*", { cwd: peer })).toEqual([]);
     // A restore is meant to go back, so it also replaces old peers that still run.
     expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
 

@@ -20,7 +20,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { ProgramError, readInput } from "@synod/cli/failure";
@@ -53,6 +53,9 @@ const flags = {
   ...targetFlags,
 };
 
+/** The beginning of the name of the temporary file with the restored state. */
+const stateName = "restored-state";
+
 export const restoreCommand = Command.make(
   "restore",
   flags,
@@ -77,7 +80,7 @@ export const restoreCommand = Command.make(
       const target =
         named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
       // The data folder is not locked yet, so another restore may write there too.
-      const own = `restored-state-${randomUUID()}`;
+      const own = `${stateName}-${randomUUID()}`;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
@@ -174,9 +177,16 @@ function writeFolders(file: string, target: Target, latestGeneration: number) {
     readBackup(file).pipe(
       Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, isRollback: true, onProgress })),
       Effect.scoped,
+      Effect.tap(() => Effect.promise(() => removeStates(dirname(file)))),
       Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
     ),
   );
+}
+
+/** A restore that was killed has left its file, which is as large as the store. */
+async function removeStates(folder: string): Promise<void> {
+  const names = (await readdir(folder)).filter((name) => name.startsWith(stateName));
+  await Promise.all(names.map((name) => rm(join(folder, name), { force: true })));
 }
 
 interface Found {
