@@ -3,7 +3,7 @@ import { checkCertificateFiles } from "@synod/node/internal";
 import { loadNodeConfigPromise, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { followEtcdKeys, keysOf } from "../src/etcd/certificates.ts";
@@ -112,6 +112,8 @@ test("the commands find a node that the configuration of the first client does n
   const replace = ["members", "replace", "1", "2", "--config", join(dir, "client", "synod.yaml")];
   await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
   await replaced?.close();
+  // The key is often kept on another machine.
+  rmSync(join(dir, "authority", "key.pem"));
   expect(await runHere(["certificate", "list", "--dir", dir])).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("node 2"),

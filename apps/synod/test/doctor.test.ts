@@ -171,3 +171,14 @@ test("the remedy for a node that does not answer fits its certificate and its pr
   const fixed = each([1, 2], { all: { membership: undefined as never, connectedNodes: "1,2" } });
   expect(downIn([...fixed, down(3)])?.remedy).toContain("cannot replace a member");
 });
+
+test("nodes with refused certificates are not taken for lost, and peers are told of their secret", () => {
+  const why = "it shows a certificate that another authority has signed";
+  const alone = up(1, { all: { leader: 0 }, isPeer: true });
+  const { problems } = diagnose(findings([alone, { ...down(2), why }, { ...down(3), why }]));
+  expect(problems.map(({ remedy }) => remedy)).toEqual([
+    expect.stringContaining("Correct the certificates first"),
+    expect.stringContaining("the same secret"),
+    expect.stringContaining("the same secret"),
+  ]);
+});

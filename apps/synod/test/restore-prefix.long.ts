@@ -123,6 +123,20 @@ async function keepsLaterWrites({ client, synod, now }: Setting): Promise<void> 
   expect(valueOf(ended).outcome).toEqual({ restored: 2, skipped, undeleted: [], sawAllChanges: true });
   const expected = ["w/again=old", "w/back=old", "w/changed=later", "w/later=later", `${long}=later`, "w/new=later"];
   expect(await contents(client, "w/")).toEqual(expected);
+
+  const earlier = await now();
+  await client.put("w/new", "last");
+  await client.compact(Number(earlier));
+  const outdated = await synod(
+    "restore-prefix",
+    "w/",
+    "--revision",
+    earlier,
+    "--planned-at",
+    String(plannedAt),
+    "--yes",
+  );
+  expect(outdated).toMatchObject({ code: 1, stderr: expect.stringContaining("again, without --planned-at") });
 }
 
 /** Other clients act between the restore's last look at the cluster and its write. */
