@@ -29,6 +29,17 @@ test("a repeated query goes before newer ones, which could use up the replica's 
   expect([1, 2, 3].map(() => queries.take(0, true)?.bytes.at(-1))).toEqual([1, 2, 3]);
 });
 
+test("long polls that were not run are repeated in halves, so that the last one does not wait for each of the others", () => {
+  const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
+  const nothing = (): undefined => undefined;
+  for (let watch = 0; watch < 31; watch++) {
+    queries.submit((writer) => writer.u8(watch), nothing, nothing, nothing, { isPatient: true, deadlineMs: Infinity });
+  }
+  const refused = queries.take(0, false);
+  if (refused !== undefined) queries.askAgain(refused, 0);
+  expect([1, 2, 3].map(() => queries.take(0, false)?.open)).toEqual([16, 15, undefined]);
+});
+
 test("only a few watches are sent together, because a write that concerns one of them answers all", () => {
   const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
   const nothing = (): undefined => undefined;

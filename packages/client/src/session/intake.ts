@@ -313,11 +313,14 @@ export class Intake {
   askAgain(read: Batch, now: number): void {
     this.#end();
     const newer = this.#batches.splice(0);
+    // A replica may run only one slow query of a read before other reads. So long polls are halved, or the last would wait for long.
+    const half = read.isPatient ? read.open >> 1 : -1;
     for (const [index, query] of queriesOf(read.bytes).entries()) {
       if (!read.isOpen(index)) continue;
       const batch = this.#write((writer) => writer.raw(query));
       if (read.staleMs !== undefined) batch.staleMs = Math.min(batch.staleMs ?? Infinity, read.staleMs);
       read.passOn(index, batch, now);
+      if (read.open === half) this.#end();
     }
     this.#end();
     this.#batches = this.#batches.concat(newer);
