@@ -1,7 +1,7 @@
 /** Commands that read and then rewrite the files of an authority run one after the other. Otherwise one would undo the other. */
-import { errorCode, lockFolder, StorageError, type FolderLock } from "@synod/storage";
+import { errorCode, errorMessage, lockFolder, StorageError, type FolderLock } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, lchownSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ProgramError } from "@synod/cli/failure";
 
@@ -15,11 +15,24 @@ export const lockAuthority = Effect.fnUntraced(function* (dir: string) {
   if (!isWritable(folder)) return;
   for (let attempt = 1; ; attempt++) {
     const lock = tryLock(folder);
-    if (!(lock instanceof StorageError)) return yield* Effect.addFinalizer(() => Effect.sync(() => lock.release()));
+    if (!(lock instanceof StorageError)) {
+      yield* Effect.addFinalizer(() => Effect.sync(() => lock.release()));
+      return yield* Effect.try({
+        try: () => giveLockToOwner(folder),
+        catch: (cause) => new ProgramError({ message: errorMessage(cause) }),
+      });
+    }
     if (lock.reason !== "in-use" || attempt === maxAttempts) return yield* new ProgramError({ message: lock.message });
     yield* Effect.sleep(pause);
   }
 });
+
+/** The files of the lock stay. If they belonged to root after `sudo`, the owner of the folder could not lock it any more. */
+function giveLockToOwner(folder: string): void {
+  if (process.getuid?.() !== 0) return;
+  const { uid, gid } = statSync(folder);
+  if (uid !== 0) for (const name of ["lock.flock", "lock.sqlite"]) lchownSync(join(folder, name), uid, gid);
+}
 
 function isWritable(folder: string): boolean {
   try {
