@@ -137,7 +137,8 @@ test("a recovered peer does not begin while a listed peer has another secret", a
   const otherSecret = join(peers.folder, "other secret");
   writeFileSync(otherSecret, "the secret that the other peers have by now");
   peers.start(1, [1], ["--secret-file", otherSecret]);
-  await vi.waitFor(() => peers.readiness(1), patiently);
+  // Its port is closed while its node starts.
+  await vi.waitFor(async () => expect(await peers.readiness(1)).toBe("ready\n"), patiently);
   peers.start(0, [0, 1]);
   await vi.waitFor(async () => expect(await peers.readiness(0)).toContain("the old cluster may still run"), patiently);
   await peers.stop(1);

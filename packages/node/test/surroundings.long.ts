@@ -18,7 +18,7 @@ async function run(trouble: string, cwd = newFolder()): Promise<string> {
   child.stdout.on("data", (text) => (said += text));
   if (trouble === "log") child.stderr.destroy();
   else child.stderr.on("data", (text) => (said += text));
-  const [code] = await once(child, "exit");
+  const [code] = await once(child, "close");
   return `${code} ${said}`;
 }
 
