@@ -1,6 +1,7 @@
 import { internalsOf } from "@synod/client/internal";
 import { loadNodeConfigPromise, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
+import { randomUUID } from "node:crypto";
 import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -78,9 +79,11 @@ test(
     for (const data of [world.dir, join(world.dir, "node1")])
       expect((await backup("restore", "--data", data)).stderr).toContain(`${data} does not belong to a peer`);
     const peer = newFolder();
-    writeFileSync(join(peer, "restored-state-1"), "of a restore that was killed");
+    // A killed restore has left the first two.
+    for (const end of [randomUUID(), `${randomUUID()}.${randomUUID()}.new`, "of-a-user"])
+      writeFileSync(join(peer, `restored-state-${end}`), "");
     await backup("restore", "--data", peer);
-    expect(globSync("restored-state*", { cwd: peer })).toEqual([]);
+    expect(globSync("restored-state*", { cwd: peer })).toEqual(["restored-state-of-a-user"]);
     // A restore is meant to go back, so it also replaces old peers that still run.
     expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
 

@@ -53,9 +53,6 @@ const flags = {
   ...targetFlags,
 };
 
-/** The beginning of the name of the temporary file with the restored state. */
-const stateName = "restored-state";
-
 export const restoreCommand = Command.make(
   "restore",
   flags,
@@ -80,7 +77,7 @@ export const restoreCommand = Command.make(
       const target =
         named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
       // The data folder is not locked yet, so another restore may write there too.
-      const own = `${stateName}-${randomUUID()}`;
+      const own = `restored-state-${randomUUID()}`;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
       const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
@@ -183,9 +180,11 @@ function writeFolders(file: string, target: Target, latestGeneration: number) {
   );
 }
 
-/** A restore that was killed has left its file, which is as large as the store. */
+/** A restore that was killed has left its file, which is as large as the store, or the unfinished one of `writeBackup`. */
 async function removeStates(folder: string): Promise<void> {
-  const names = (await readdir(folder)).filter((name) => name.startsWith(stateName));
+  const names = (await readdir(folder)).filter((name) =>
+    /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name),
+  );
   await Promise.all(names.map((name) => rm(join(folder, name), { force: true })));
 }
 
