@@ -17,10 +17,7 @@ export const lockAuthority = Effect.fnUntraced(function* (dir: string) {
     const lock = tryLock(folder);
     if (!(lock instanceof StorageError)) {
       yield* Effect.addFinalizer(() => Effect.sync(() => lock.release()));
-      return yield* Effect.try({
-        try: () => giveLockToOwner(folder),
-        catch: (cause) => new ProgramError({ message: errorMessage(cause) }),
-      });
+      return giveLockToOwner(folder);
     }
     if (lock.reason !== "in-use" || attempt === maxAttempts) return yield* new ProgramError({ message: lock.message });
     yield* Effect.sleep(pause);
@@ -31,7 +28,13 @@ export const lockAuthority = Effect.fnUntraced(function* (dir: string) {
 function giveLockToOwner(folder: string): void {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = statSync(folder);
-  if (uid !== 0) for (const name of ["lock.flock", "lock.sqlite"]) lchownSync(join(folder, name), uid, gid);
+  if (uid === 0) return;
+  try {
+    for (const name of ["lock.flock", "lock.sqlite"]) lchownSync(join(folder, name), uid, gid);
+  } catch (failure) {
+    const advice = `remove ${join(folder, "lock.*")} before the owner of the folder runs a command`;
+    process.emitWarning(`${errorMessage(failure)}; ${advice}`, "SynodWarning");
+  }
 }
 
 function isWritable(folder: string): boolean {
