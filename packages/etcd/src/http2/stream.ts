@@ -53,6 +53,9 @@ const partBytes = 300;
 
 const noReader: RequestReader = { data: () => undefined, end: () => undefined, closed: () => undefined };
 
+/** One reason for all streams, because a new one would capture a stack trace for each call. */
+const closed = new DOMException("the stream was closed", "AbortError");
+
 export class Http2Stream {
   readonly id: number;
   readonly connection: StreamConnection;
@@ -112,7 +115,7 @@ export class Http2Stream {
   get signal(): AbortSignal {
     if (this.#closing === undefined) {
       this.#closing = new AbortController();
-      if (this.isClosed) this.#closing.abort();
+      if (this.isClosed) this.#closing.abort(closed);
     }
     return this.#closing.signal;
   }
@@ -272,7 +275,7 @@ export class Http2Stream {
     if (this.unsentBytes > 0) this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();
-    this.#closing?.abort();
+    this.#closing?.abort(closed);
     const { reader } = this;
     // The map of streams may keep this one until the next full garbage collection.
     this.reader = noReader;
