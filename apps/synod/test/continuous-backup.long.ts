@@ -82,8 +82,10 @@ test(
     // A killed restore has left the first two.
     for (const end of [randomUUID(), `${randomUUID()}.${randomUUID()}.new`, "of-a-user"])
       writeFileSync(join(peer, `restored-state-${end}`), "");
-    await backup("restore", "--data", peer);
-    expect(globSync("restored-state*", { cwd: peer })).toEqual(["restored-state-of-a-user"]);
+    const irremovable = `restored-state-${randomUUID()}`;
+    mkdirSync(join(peer, irremovable));
+    expect(await backup("restore", "--data", peer)).toMatchObject({ code: 0 });
+    expect(globSync("restored-state*", { cwd: peer }).toSorted()).toEqual([irremovable, "restored-state-of-a-user"]);
     // A restore is meant to go back, so it also replaces old peers that still run.
     expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
 

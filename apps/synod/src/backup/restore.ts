@@ -180,12 +180,15 @@ function writeFolders(file: string, target: Target, latestGeneration: number) {
   );
 }
 
-/** A restore that was killed has left its file, which is as large as the store, or the unfinished one of `writeBackup`. */
+/**
+ * A restore that was killed has left its file, which is as large as the store, or the unfinished one of `writeBackup`. The restore is
+ * complete by now, so it succeeds even if such a file cannot be removed.
+ */
 async function removeStates(folder: string): Promise<void> {
   const names = (await readdir(folder)).filter((name) =>
     /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name),
   );
-  await Promise.all(names.map((name) => rm(join(folder, name), { force: true })));
+  await Promise.allSettled(names.map((name) => rm(join(folder, name), { force: true })));
 }
 
 interface Found {
