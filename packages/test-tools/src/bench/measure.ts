@@ -31,7 +31,7 @@ export type Connect = (answered: (client: number) => void) => Issue;
 /** Makes a connection, given a function that reports a failed command. */
 type ConnectWith = (failed: (reason: unknown) => void) => Connect;
 
-/** What a round measures: what comes after the warm-up, until one of the two is reached. */
+/** A round measures what comes after the warm-up, until it reaches `seconds` or `operations`. */
 interface Extent {
   readonly warmUpSeconds: number;
   readonly seconds: number;
@@ -57,6 +57,7 @@ export class Meter {
 
   /**
    * Runs one round: warms up for a fifth of `seconds`, measures for `seconds`, and waits for the remaining answers.
+   * If commands are slower than that, it measures until it has as many answers as there are clients.
    *
    * @param connectWith receives a function that reports a failed command, which ends the round
    */
@@ -81,10 +82,12 @@ export class Meter {
     let running = true;
     let measuring = false;
     let active = clients;
+    let answers = 0;
     let from = 0;
     let cpuFrom = process.cpuUsage();
     const { promise: drained, resolve: stopped } = Promise.withResolvers<void>();
     const { promise: enough, resolve: hasEnough } = Promise.withResolvers<void>();
+    const { promise: sampled, resolve: hasSample } = Promise.withResolvers<void>();
     const begin = (): void => {
       measuring = true;
       from = performance.now();
@@ -99,8 +102,9 @@ export class Meter {
     };
     const issue = connect((client) => {
       if (measuring) {
-        this.#operations += 1;
-        if (this.#operations === operations) hasEnough();
+        answers += 1;
+        if (answers === clients) hasSample();
+        if (answers === operations) hasEnough();
       }
       if (client % timedEach === 0) time(client);
       if (running) {
@@ -119,8 +123,9 @@ export class Meter {
       await elapsed(warmUpSeconds * 1000);
       begin();
     }
-    await Promise.race([elapsed(seconds * 1000), enough]);
+    await Promise.race([Promise.all([elapsed(seconds * 1000), sampled]), enough]);
     const cpu = process.cpuUsage(cpuFrom);
+    this.#operations += answers;
     this.#seconds += (performance.now() - from) / 1000;
     this.#cpuSeconds += (cpu.user + cpu.system) / 1e6;
     measuring = false;

@@ -77,7 +77,7 @@ export const benchStream = Effect.fnUntraced(function* (
   const copying: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const run = (meter: StreamMeter) =>
-      attempt(() => Promise.race([failure, meter.round((seconds * 1000) / rounds, reject)]));
+      attempt(() => Promise.race([failure, meter.round((seconds * 1000) / rounds, failure, reject)]));
     yield* costs.round(run(own));
     yield* run(bare);
     copying.push(copiedBytesPerSecond());
@@ -118,18 +118,24 @@ class StreamMeter {
     return Math.max(1, Math.min(...this.#stream.viewers.map(({ seen }) => seen)));
   }
 
-  /** Warms up for a fifth of the time, measures, and waits for messages that are still on their way. */
-  async round(milliseconds: number, failed: (reason: unknown) => void): Promise<void> {
+  /**
+   * Warms up for a fifth of the time, measures, and waits for messages that are still on their way. It measures for
+   * longer if a member has not received any message in that time.
+   */
+  async round(milliseconds: number, failure: Promise<never>, failed: (reason: unknown) => void): Promise<void> {
     const stop = this.#stream.send(failed);
     await setTimeout(milliseconds / 5);
     const before = this.#stream.viewers.map(({ seen }) => seen);
+    const received = (): number =>
+      Math.min(...this.#stream.viewers.map(({ seen }, index) => seen - (before[index] ?? 0)));
     const from = performance.now();
     const cpuFrom = process.cpuUsage();
-    await setTimeout(milliseconds);
+    do await Promise.race([failure, setTimeout(milliseconds)]);
+    while (received() === 0);
     const cpu = process.cpuUsage(cpuFrom);
     this.#seconds += (performance.now() - from) / 1000;
     this.#cpuSeconds += (cpu.user + cpu.system) / 1e6;
-    this.#messages += Math.min(...this.#stream.viewers.map(({ seen }, index) => seen - (before[index] ?? 0)));
+    this.#messages += received();
     await stop();
   }
 
