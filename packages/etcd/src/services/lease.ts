@@ -21,6 +21,7 @@ import { stream, unary, type Call, type Method } from "../server/method.ts";
 import type { LeaseRecord } from "../store.ts";
 import { asked, forwardingOf, grpcErrorOf, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
+import { RenewalBatches } from "./renewal-batches.ts";
 
 /** The shortest lease that etcd grants, in seconds. It must be long enough to elect a leader. */
 const shortestSeconds = 2;
@@ -28,7 +29,11 @@ const shortestSeconds = 2;
 /** How many renewals of one stream run at the same time. */
 const maxRenewals = 1024;
 
+/** How long a renewal may wait for others to share its write. */
+const maxRenewalWaitMs = 50;
+
 export function leaseMethods(backing: Backing): readonly Method[] {
+  const batches = new RenewalBatches(maxRenewalWaitMs);
   /** A missing lease has no revision, nor has one of an earlier store. A failed read must not hide that a grant succeeded. */
   const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
     backing.header(lease?.revision ?? (await backing.revision(call).catch(() => backing.knownRevision)));
@@ -99,7 +104,10 @@ export function leaseMethods(backing: Backing): readonly Method[] {
           }
           return { header: backing.header(lease?.revision ?? before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
         };
-        return answerInOrder(requests, renew, send, maxRenewals);
+        // A caller waits for the first answer of a stream. Later renewals come from a timer of the client, and can wait.
+        let count = 0;
+        const handle: typeof renew = (request) => (count++ === 0 ? renew(request) : batches.run(() => renew(request)));
+        return answerInOrder(requests, handle, send, maxRenewals);
       },
     ),
   ];
