@@ -7,6 +7,7 @@ export type { RangePage } from "@synod/machines";
 export { continued, pushed } from "./key-value/changes.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
 export { pagesOf } from "./key-value/local-pages.ts";
+export type { EncodedRecords, RecordInReply } from "@synod/store/internal";
 export { forwarded, type PageTaker } from "./base/forwarded.ts";
 export { connectWith } from "./remote/connect.ts";
 export { nearest } from "./base/nearest.ts";

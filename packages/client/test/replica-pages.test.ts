@@ -1,20 +1,13 @@
 /** A list beside a replica is read from that replica, page by page, but only if the replica is new enough. */
-import {
-  encodeCompact,
-  encodePut,
-  encodeRange,
-  newStore,
-  readRangePage,
-  Replica,
-  type PageRequest,
-} from "@synod/machines";
+import { encodeCompact, encodePut, encodeRange, newStore, Replica, type PageRequest } from "@synod/machines";
+import { readEncodedPage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { forwarded } from "../src/base/forwarded.ts";
 import { answerTo, promiseOf } from "../src/base/routine.ts";
 import { readAtOnce, replicaPages } from "../src/key-value/replica-pages.ts";
 import { StoreClient } from "../src/key-value/store.ts";
-import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
+import { passRange, type EncodedPage, type ReadPage } from "../src/key-value/whole-range.ts";
 
 const keys = ["a", "b", "c", "d", "e"];
 
@@ -31,23 +24,28 @@ function listed() {
       machine.apply(new ByteReader(command.view()), new ByteWriter(), slot);
   };
   const put = (key: string, fill: string): void => apply((command) => encodePut(command, key, fill.repeat(600_000)));
-  const ask: ReadPage = (request) => {
+  const ask: ReadPage<EncodedPage> = (request) => {
     const query = new ByteWriter();
     encodeRange(query, request);
     if (request.countOnly !== true) state.askedPages += 1;
     return answerTo((resolve) =>
-      resolve(readRangePage(new ByteReader(remote.answerNow(query.view()) ?? query.view()))),
+      resolve(readEncodedPage(new ByteReader(remote.answerNow(query.view()) ?? query.view()))),
     );
   };
   const query = (bytes: Uint8Array) => (state.isLocalTrusted ? local.answerNow(bytes) : undefined);
   async function list(): Promise<readonly string[]> {
     const seen: string[] = [];
-    const reading = readRange(
+    const reading = passRange(
       { key: Buffer.from("a"), end: Buffer.from("z") },
       replicaPages({ query, follow: () => () => undefined }, ask),
       {
         begin: () => void seen.splice(0),
-        take: (records) => seen.push(...records.map(({ key, value }) => `${Buffer.from([...key, value.at(-1) ?? 0])}`)),
+        take: (records) =>
+          records.forEach((record) => {
+            const value = Buffer.alloc(record.valueBytes);
+            record.copyValue(value, 0);
+            seen.push(`${Buffer.from([...record.key, value.at(-1) ?? 0])}`);
+          }),
         // Another list overwrites the replica's last answer.
         pause: async () => {
           const other = new ByteWriter();

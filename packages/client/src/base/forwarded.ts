@@ -1,5 +1,5 @@
 /** Calls of a server that runs beside a replica, and forwards the answers to its own clients at once. */
-import type { KeyRecord } from "@synod/machines";
+import type { EncodedRecords } from "@synod/store/internal";
 import type { QueryOptions } from "./admission.ts";
 
 const forwardedKey = Symbol.for("synod.call.forwarded");
@@ -10,7 +10,7 @@ export interface PageTaker {
   /** The range is read from its beginning, possibly again. */
   begin(): void;
   /** The records are valid only during the call. */
-  take(records: readonly KeyRecord[]): void;
+  take(records: EncodedRecords): void;
   /** Whether even the first page must wait for `pause`. */
   mustPause?(): boolean;
   /** The next page is read when the promise resolves. */

@@ -3,12 +3,12 @@
  * the garbage of a few long lists makes V8 collect the whole heap.
  */
 import { encodeRange, readRangePage, StoreError, type PageRequest, type RangePage } from "@synod/machines";
-import { examinesAll, viewRangePage } from "@synod/store/internal";
+import { examinesAll, readEncodedPage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { PageTaker } from "../base/forwarded.ts";
 import { resultOf } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
-import type { ReadPage } from "./whole-range.ts";
+import type { EncodedPage, ReadPage } from "./whole-range.ts";
 
 /** The answer contains only the revision of the store. */
 export const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const;
@@ -18,13 +18,17 @@ export const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const
  *
  * @param ask reads through the session. It finds out which revision the first page must include, and reads the pages that the replica cannot.
  */
-export function replicaPages(replica: LocalReplica, ask: ReadPage, taker?: PageTaker): ReadPage {
+export function replicaPages(
+  replica: LocalReplica,
+  ask: ReadPage<EncodedPage>,
+  taker?: PageTaker,
+): ReadPage<EncodedPage> {
   return function* (request, mayBeBehind) {
     // Slow reads must wait in the replica's queue, which lets other work through.
     if (!mayBeBehind || examinesAll(request)) return yield* ask(request, mayBeBehind);
     const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
     if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
-    const page = readNow(replica, request);
+    const page = readNow(replica, request, readEncodedPage);
     return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
   };
 }
@@ -41,7 +45,11 @@ export function readAtOnce(replica: LocalReplica, request: PageRequest): Promise
 
 const query = new ByteWriter();
 
-function readNow(replica: LocalReplica, request: PageRequest, read = viewRangePage): RangePage | undefined {
+function readNow<Page>(
+  replica: LocalReplica,
+  request: PageRequest,
+  read: (reply: ByteReader) => Page,
+): Page | undefined {
   query.clear();
   encodeRange(query, request);
   const reply = replica.query(query.view());

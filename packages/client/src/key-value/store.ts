@@ -29,7 +29,7 @@ import {
   type TransactionReply,
 } from "@synod/machines";
 import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
-import { viewRangePage } from "@synod/store/internal";
+import { readEncodedPage, viewRangePage } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
@@ -44,7 +44,7 @@ import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { isForwarded, pageTakerOf } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { onlyRevision, readAtOnce, replicaPages } from "./replica-pages.ts";
-import { readRange, type ReadPage } from "./whole-range.ts";
+import { passRange, readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Asking } from "../session/queries.ts";
@@ -126,9 +126,11 @@ export class StoreClient {
   }
 
   #list(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
-    const [ask, taker] = [this.#pagesFor(options), pageTakerOf(options)];
+    const taker = pageTakerOf(options);
+    if (taker === undefined) return promiseOf(readRange(request, this.#pagesFor(options)));
+    const ask = this.#pagesAs(readEncodedPage, options);
     const { localReplica } = this.#connection;
-    return promiseOf(readRange(request, taker && localReplica ? replicaPages(localReplica, ask, taker) : ask, taker));
+    return promiseOf(passRange(request, localReplica ? replicaPages(localReplica, ask, taker) : ask, taker));
   }
 
   /**
@@ -348,10 +350,14 @@ export class StoreClient {
   }
 
   #pagesFor(options: QueryOptions | undefined): ReadPage {
+    return this.#pagesAs(isForwarded(options) ? viewRangePage : readRangePage, options);
+  }
+
+  #pagesAs<Page>(decode: (reply: ByteReader) => Page, options: QueryOptions | undefined): ReadPage<Page> {
     return (request, mayBeBehind) => {
       const encode = (query: ByteWriter): void => encodeRange(query, request);
       const asking = mayBeBehind ? options : { ...options, staleMs: 0 };
-      return this.#ask(encode, isForwarded(options) ? viewRangePage : readRangePage, asking);
+      return this.#ask(encode, decode, asking);
     };
   }
 

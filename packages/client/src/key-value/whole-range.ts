@@ -3,6 +3,7 @@
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
 import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
+import type { EncodedRecords, PageOf } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
 import { nextOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
 
@@ -16,12 +17,50 @@ const maxBoundBytes = 1000;
  * Reads one page. If `mayBeBehind` is false, the page must come from an up-to-date replica, even if the caller accepts
  * older answers.
  */
-export type ReadPage = (request: PageRequest, mayBeBehind: boolean) => Routine<RangePage>;
+export type ReadPage<Page = RangePage> = (request: PageRequest, mayBeBehind: boolean) => Routine<Page>;
 
-export function* readRange(request: PageRequest, readPage: ReadPage, taker?: PageTaker): Routine<RangeReply> {
+export type EncodedPage = PageOf<EncodedRecords>;
+
+/** What a reader must know of a page to ask for the next one. */
+type AnyPage = PageOf<{ readonly length: number; at(index: -1): { readonly key: Uint8Array } | undefined }>;
+
+export function readRange(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
+  return untilComplete(request, () => joinPages(tellPages(request, readPage)));
+}
+
+/** Gives the records to `taker`. The answer has none. */
+export function passRange(
+  request: PageRequest,
+  readPage: ReadPage<EncodedPage>,
+  taker: PageTaker,
+): Routine<RangeReply> {
+  return untilComplete(request, () => passPages(tellPages(request, readPage), taker));
+}
+
+function* joinPages(pages: Telling<RangePage>): Routine<RangeReply> {
+  const records: RangePage["records"][number][] = [];
+  for (;;) {
+    const { endsEarly, ...reply } = yield* nextPage(pages);
+    if (!endsEarly && records.length === 0) return reply;
+    for (const record of reply.records) records.push(record);
+    if (!endsEarly) return { ...reply, records };
+  }
+}
+
+function* passPages(pages: Telling<EncodedPage>, taker: PageTaker): Routine<RangeReply> {
+  taker.begin();
+  for (;;) {
+    const { revision, count, more, endsEarly, records } = yield* nextPage(pages);
+    taker.take(records);
+    if (!endsEarly) return { revision, count, more, records: [] };
+    yield* resultOf(taker.pause());
+  }
+}
+
+function* untilComplete(request: PageRequest, read: () => Routine<RangeReply>): Routine<RangeReply> {
   for (let readings = 1; ; readings++) {
     try {
-      return yield* readPages(request, readPage, taker);
+      return yield* read();
     } catch (failure) {
       const isOutrun = failure instanceof StoreError && failure.reason === "compacted" && !request.revision;
       if (!isOutrun || readings === maxReadings) throw failure;
@@ -29,24 +68,14 @@ export function* readRange(request: PageRequest, readPage: ReadPage, taker?: Pag
   }
 }
 
-function* readPages(request: PageRequest, readPage: ReadPage, taker?: PageTaker): Routine<RangeReply> {
-  taker?.begin();
-  const pages = tellPages(request, readPage);
-  const records: RangePage["records"][number][] = [];
-  for (;;) {
-    const page = yield* nextOf(pages);
-    if (page === undefined) throw new TypeError("a range ended without its last page");
-    const { endsEarly, ...reply } = page;
-    if (taker !== undefined) taker.take(page.records);
-    else if (!endsEarly && records.length === 0) return reply;
-    else for (const record of page.records) records.push(record);
-    if (!endsEarly) return { ...reply, records };
-    if (taker !== undefined) yield* resultOf(taker.pause());
-  }
+function* nextPage<Page>(pages: Telling<Page>): Routine<Page> {
+  const page = yield* nextOf(pages);
+  if (page === undefined) throw new TypeError("a range ended without its last page");
+  return page;
 }
 
 /** The pages of a range. Each has the `revision` and the `count` of the first one. */
-export function* tellPages(request: PageRequest, readPage: ReadPage): Telling<RangePage> {
+export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage: ReadPage<Page>): Telling<Page> {
   const first = yield* request.isContinued === true ? readLaterPage(request, readPage) : readPage(request, true);
   const revision = request.revision || first.revision;
   const isByKey = request.order === undefined || (request.order.by === "key" && request.order.descending !== true);
@@ -65,7 +94,7 @@ export function* tellPages(request: PageRequest, readPage: ReadPage): Telling<Ra
 }
 
 /** All replicas that have reached the revision of the first page give the same answer. */
-function* readLaterPage(request: PageRequest, readPage: ReadPage): Routine<RangePage> {
+function* readLaterPage<Page>(request: PageRequest, readPage: ReadPage<Page>): Routine<Page> {
   try {
     return yield* readPage(request, true);
   } catch (failure) {

@@ -3,7 +3,6 @@
  * as one, and joins their repeated fields.
  */
 import { putUint32 } from "../uint32.ts";
-import { encode } from "./encode.ts";
 import { encodeInParts } from "./in-parts.ts";
 import type { MessageType } from "./message.ts";
 
@@ -22,8 +21,9 @@ export class AnswerParts<Written> {
     return this.#parts.length === 0;
   }
 
-  add(piece: Written): void {
-    this.#parts.push(encode(this.#type, piece));
+  /** @param piece some fields of the answer, encoded */
+  add(piece: Buffer): void {
+    this.#parts.push(piece);
   }
 
   clear(): void {

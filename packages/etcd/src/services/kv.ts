@@ -28,6 +28,7 @@ import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, Tra
 import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
+import { encodeRecords } from "./encode-records.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -124,7 +125,7 @@ function alone(operation: Operation): Transaction {
 function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call): PageTaker {
   return {
     begin: () => parts.clear(),
-    take: (records) => parts.add({ kvs: records.map(keyValueOf) }),
+    take: (records) => parts.add(encodeRecords(records)),
     mustPause: () => !steps.isEmpty,
     async pause() {
       await steps.wait();

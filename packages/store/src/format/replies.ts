@@ -11,6 +11,7 @@
  *                                 a range, a transaction    as above
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { EncodedRecords } from "./encoded-records.ts";
 import { replyKind, throwRefusal } from "./key-value.ts";
 import type { StoreError } from "./store-error.ts";
 import { readNumber } from "./transactions.ts";
@@ -23,6 +24,9 @@ export interface RangePage extends RangeReply {
   /** Whether more records are available, because not all of them fitted into the answer. */
   readonly endsEarly: boolean;
 }
+
+/** A page with its records in another form. */
+export type PageOf<Records> = Omit<RangePage, "records"> & { readonly records: Records };
 
 const asCopy = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
 const asView = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
@@ -49,13 +53,19 @@ export function expectReply(reply: ByteReader, expected: keyof typeof replyKind)
 /** @throws StoreError, DecodeError */
 export function readRangePage(reply: ByteReader): RangePage {
   expectReply(reply, "range");
-  return readRangeBody(reply);
+  return readRangeBody(reply, readRecords);
 }
 
 /** The same with keys and values that are views of the reply. Each of them keeps the whole reply in memory. */
 export function viewRangePage(reply: ByteReader): RangePage {
   expectReply(reply, "range");
-  return readRangeBody(reply, asView);
+  return readRangeBody(reply, viewRecords);
+}
+
+/** The same with records that stay encoded. */
+export function readEncodedPage(reply: ByteReader): PageOf<EncodedRecords> {
+  expectReply(reply, "range");
+  return readRangeBody(reply, leaveRecords);
 }
 
 /** @throws StoreError, LimitError, DecodeError */
@@ -64,13 +74,13 @@ export function readTransactionReply(reply: ByteReader): TransactionReply {
   return readTransactionBody(reply);
 }
 
-function readRangeBody(reply: ByteReader, keep = asCopy): RangePage {
+function readRangeBody<Records>(reply: ByteReader, read: (reply: ByteReader) => Records): PageOf<Records> {
   return {
     revision: reply.integer("revision"),
     count: reply.integer("count"),
     more: reply.flag("more records"),
     endsEarly: reply.flag("ends early"),
-    records: readRecords(reply, keep),
+    records: read(reply),
   };
 }
 
@@ -91,7 +101,7 @@ export function readOperationReply(reply: ByteReader): OperationReply {
     case operationReply.delete:
       return { kind: "delete", deleted: reply.integer("deleted"), previous: readRecords(reply) };
     case operationReply.range: {
-      const { revision, count, more, records } = readRangeBody(reply);
+      const { revision, count, more, records } = readRangeBody(reply, readRecords);
       return { kind: "range", revision, count, more, records };
     }
     case operationReply.transaction:
@@ -105,6 +115,12 @@ function readRecords(reply: ByteReader, keep = asCopy): KeyRecord[] {
   const records: KeyRecord[] = [];
   for (let left = reply.u32("count of records"); left > 0; left--) records.push(readRecord(reply, keep));
   return records;
+}
+
+const viewRecords = (reply: ByteReader): KeyRecord[] => readRecords(reply, asView);
+
+function leaveRecords(reply: ByteReader): EncodedRecords {
+  return new EncodedRecords(reply.u32("count of records"), asView(reply.raw(reply.remaining, "records")));
 }
 
 export function readRecord(reply: ByteReader, keep = asCopy): KeyRecord {

@@ -1,0 +1,67 @@
+/**
+ * Encodes the records of a list as the field `kvs` of a `RangeResponse`. The general encoder would need an object for each record, a
+ * look-up for each of its fields, and a second copy of each value.
+ */
+import type { EncodedRecords, RecordInReply } from "@synod/client/internal";
+
+/** The first byte of each field: its number times 8, plus 2 if a length follows. */
+const tags = { kvs: 18, key: 10, createRevision: 16, modRevision: 24, version: 32, value: 42, lease: 48 } as const;
+
+export function encodeRecords(records: EncodedRecords): Buffer {
+  let sizeBytes = 0;
+  records.forEach((record) => (sizeBytes += bytesSize(sizeOf(record))));
+  const bytes = Buffer.allocUnsafe(sizeBytes);
+  let at = 0;
+  records.forEach((record) => (at = putRecord(bytes, at, record)));
+  return bytes;
+}
+
+function sizeOf({ keyBytes, valueBytes, createRevision, modRevision, version, lease }: RecordInReply): number {
+  const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
+  return bytesSize(keyBytes) + numbers + bytesSize(valueBytes) + leaseSize(lease);
+}
+
+/** Includes the tag. A field with the value 0 is left out. */
+function numberSize(number: number): number {
+  if (number === 0) return 0;
+  let size = 2;
+  for (let limit = 128; number >= limit; limit *= 128) size += 1;
+  return size;
+}
+
+function bytesSize(length: number): number {
+  return numberSize(length) + length;
+}
+
+function leaseSize(lease: bigint): number {
+  return lease === 0n ? 0 : 1 + Math.ceil(lease.toString(2).length / 7);
+}
+
+/** This function and the next two return the offset behind what they have written. */
+function putRecord(bytes: Buffer, at: number, record: RecordInReply): number {
+  at = putNumber(bytes, at, tags.kvs, sizeOf(record));
+  at = putNumber(bytes, at, tags.key, record.keyBytes);
+  record.copyKey(bytes, at);
+  at = putNumber(bytes, at + record.keyBytes, tags.createRevision, record.createRevision);
+  at = putNumber(bytes, at, tags.modRevision, record.modRevision);
+  at = putNumber(bytes, at, tags.version, record.version);
+  at = putNumber(bytes, at, tags.value, record.valueBytes);
+  record.copyValue(bytes, at);
+  return putLease(bytes, at + record.valueBytes, record.lease);
+}
+
+function putNumber(bytes: Buffer, at: number, tag: number, number: number): number {
+  if (number === 0) return at;
+  bytes[at++] = tag;
+  for (; number > 127; number = Math.floor(number / 128)) bytes[at++] = (number & 127) | 128;
+  bytes[at] = number;
+  return at + 1;
+}
+
+function putLease(bytes: Buffer, at: number, lease: bigint): number {
+  if (lease === 0n) return at;
+  bytes[at++] = tags.lease;
+  for (; lease > 127n; lease >>= 7n) bytes[at++] = Number(lease & 127n) | 128;
+  bytes[at] = Number(lease);
+  return at + 1;
+}

@@ -1,0 +1,77 @@
+/**
+ * The records of a page, left in the bytes of the reply. A server that only encodes them again needs no object and no view for each
+ * record. With them, a list would take a third longer.
+ */
+import { ByteReader, copyBytes } from "@synod/wire";
+import { readNumber } from "./transactions.ts";
+
+/** One record within a reply. `read` moves it to the next. */
+export class RecordInReply {
+  keyBytes = 0;
+  valueBytes = 0;
+  createRevision = 0;
+  modRevision = 0;
+  version = 0;
+  lease = 0n;
+  readonly #reply: ByteReader;
+  #keyAt = 0;
+  #valueAt = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#reply = new ByteReader(bytes);
+  }
+
+  /** @throws DecodeError */
+  read(): void {
+    const reply = this.#reply;
+    this.keyBytes = reply.u32("key");
+    this.#keyAt = reply.offset;
+    reply.skip(this.keyBytes, "key");
+    this.valueBytes = reply.u32("value");
+    this.#valueAt = reply.offset;
+    reply.skip(this.valueBytes, "value");
+    this.createRevision = reply.integer("created");
+    this.modRevision = reply.integer("modified");
+    this.version = reply.integer("version");
+    this.lease = readNumber(reply, "lease");
+  }
+
+  /** A view of the reply. */
+  get key(): Uint8Array {
+    return this.#reply.source.subarray(this.#keyAt, this.#keyAt + this.keyBytes);
+  }
+
+  copyKey(to: Uint8Array, at: number): void {
+    copyBytes(this.#reply.source, this.#keyAt, this.#keyAt + this.keyBytes, to, at);
+  }
+
+  copyValue(to: Uint8Array, at: number): void {
+    copyBytes(this.#reply.source, this.#valueAt, this.#valueAt + this.valueBytes, to, at);
+  }
+}
+
+export class EncodedRecords {
+  readonly length: number;
+  readonly #bytes: Uint8Array;
+
+  constructor(length: number, bytes: Uint8Array) {
+    this.length = length;
+    this.#bytes = bytes;
+  }
+
+  /** Each record is valid only during its visit. */
+  forEach(visit: (record: RecordInReply) => void): void {
+    const record = new RecordInReply(this.#bytes);
+    for (let left = this.length; left > 0; left--) {
+      record.read();
+      visit(record);
+    }
+  }
+
+  /** The last record. */
+  at(_index: -1): RecordInReply | undefined {
+    let last: RecordInReply | undefined;
+    this.forEach((record) => (last = record));
+    return last;
+  }
+}
