@@ -62,6 +62,20 @@ test("a leader that stays behind the end of the backup says so", async () => {
   await expect.poll(() => writer.status.failure).toContain("ends at slot 99, which this node has not reached");
 });
 
+test("a new writer does not call the backup current before it has read it, and reports a target that hangs", async () => {
+  const { archive, writer, apply } = leaderOf(newFolder());
+  const reading = Promise.withResolvers<undefined>();
+  vi.spyOn(archive, "newestLog").mockReturnValueOnce(reading.promise);
+  const nowMs = Date.now();
+  const clock = vi.spyOn(Date, "now").mockReturnValue(nowMs);
+  onTestFinished(() => (clock.mockRestore(), reading.resolve(undefined)));
+  apply();
+  await expect.poll(() => writer.status.isWriting).toBe(true);
+  expect(writer.status.behindSeconds).toBeUndefined();
+  clock.mockReturnValue(nowMs + 6000);
+  expect(writer.status.behindSeconds).toBe(6);
+});
+
 const yearMs = 365 * 86_400_000;
 
 /** A leader whose backup has snapshots of the first slots with these times. It has applied one more slot. */

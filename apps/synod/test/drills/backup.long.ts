@@ -21,6 +21,13 @@ function writerAmong(drill: Drill, indexes: readonly number[], sinceMs: number):
   }, patiently);
 }
 
+/** The replica of the process itself answers a serializable read. */
+async function replicaHas(drill: Drill, index: number, key: string): Promise<boolean> {
+  const body = JSON.stringify({ key: btoa(key), serializable: true });
+  const answer = await fetch(`http://${drill.etcdAddressOf(index)}/v3/kv/range`, { method: "POST", body });
+  return "kvs" in ((await answer.json()) as object);
+}
+
 /** Kills the leader, lets the load go on for more than 5 s, and then loses everything. Returns the time of the loss. */
 async function loseAll(drill: Drill, load: Load): Promise<number> {
   const leader = await writerAmong(drill, all, Date.now());
@@ -76,12 +83,11 @@ test(
     await drill.startAll();
     const load = await Load.on(drill);
     const leader = await writerAmong(drill, all, Date.now());
-    // Later writes tell the survivor that these are chosen.
-    await load.advance(2);
-    const knownMs = Date.now();
-    await load.advance(3);
+    await load.advance(5);
     await load.pause();
     const survivor = (leader + 1) % 3;
+    for (const [client, { length }] of Object.entries(load.acknowledged))
+      await vi.waitUntil(() => replicaHas(drill, survivor, `load/${client}/${length - 1}`), patiently);
     await drill.lose(all.filter((index) => index !== survivor));
     await writerAmong(drill, [survivor], Date.now());
     await drill.lose([survivor]);
@@ -91,7 +97,7 @@ test(
     // The restored peer calls these addresses, and stops old nodes there.
     const { former } = JSON.parse(readFileSync(`${drill.dataOf(1)}/node-1/generation.json`, "utf8"));
     expect(former).toEqual(all.map((index) => drill.addressOf(index)));
-    await load.expectIn(load.cluster, knownMs);
+    await load.expectIn(load.cluster);
     await load.advance();
   },
 );

@@ -26,7 +26,7 @@ export interface BackupStatus {
   readonly target: string;
   /** Whether this node writes the backup now, as the leader does. The other nodes do not know how far it is behind. */
   readonly isWriting: boolean;
-  /** Writes of this many last seconds may not be restorable yet. */
+  /** Writes of this many last seconds may not be restorable yet. Missing while a new writer reads where the backup ends. */
   readonly behindSeconds?: number | undefined;
   /** Why the last attempt failed, until one succeeds. */
   readonly failure?: string | undefined;
@@ -50,6 +50,8 @@ const pollMs = 200;
 const leaderlessMs = 1500;
 /** A leader that has not reached the end of the backup after this time reports that. */
 const catchingUpMs = 10_000;
+/** A new writer that has not read the end of the backup after this time reports the time as its lag. */
+const readingMs = 5000;
 /** An S3 server lists this many files in one answer. */
 const filesPerFolder = 1000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
@@ -106,11 +108,14 @@ export class BackupWriter {
 
   get status(): BackupStatus {
     const sinceMs = this.#position?.restorableAtMs ?? this.#writesSinceMs;
+    const behindMs = Math.max(0, Date.now() - (sinceMs ?? 0));
+    const [failure] = this.#failures.values();
+    const isReading = this.#position === undefined && failure === undefined && behindMs < readingMs;
     return {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
-      behindSeconds: sinceMs && Math.max(0, Date.now() - sinceMs) / 1000,
-      failure: [...this.#failures.values()][0],
+      behindSeconds: sinceMs === undefined || isReading ? undefined : behindMs / 1000,
+      failure,
     };
   }
 
