@@ -62,7 +62,7 @@ test("a leader that stays behind the end of the backup says so", async () => {
   await expect.poll(() => writer.status.failure).toContain("ends at slot 99, which this node has not reached");
 });
 
-test("a new writer does not call the backup current before it has read it, and reports a target that hangs", async () => {
+test("a new writer calls no backup current that it has not read or that has no snapshot, and reports it later", async () => {
   const { archive, writer, apply } = leaderOf(newFolder());
   const reading = Promise.withResolvers<undefined>();
   vi.spyOn(archive, "newestLog").mockReturnValueOnce(reading.promise);
@@ -71,6 +71,9 @@ test("a new writer does not call the backup current before it has read it, and r
   onTestFinished(() => (clock.mockRestore(), reading.resolve(undefined)));
   apply();
   await expect.poll(() => writer.status.isWriting).toBe(true);
+  expect(writer.status.behindSeconds).toBeUndefined();
+  reading.resolve(undefined);
+  await expect.poll(async () => (await archive.newestLog())?.last.slot).toBe(1);
   expect(writer.status.behindSeconds).toBeUndefined();
   clock.mockReturnValue(nowMs + 6000);
   expect(writer.status.behindSeconds).toBe(6);

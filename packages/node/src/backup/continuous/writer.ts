@@ -26,7 +26,7 @@ export interface BackupStatus {
   readonly target: string;
   /** Whether this node writes the backup now, as the leader does. The other nodes do not know how far it is behind. */
   readonly isWriting: boolean;
-  /** Writes of this many last seconds may not be restorable yet. Missing while a new writer reads where the backup ends. */
+  /** Writes of this many last seconds may not be restorable yet. Missing in the first seconds of a writer that knows of no restorable state. */
   readonly behindSeconds?: number | undefined;
   /** Why the last attempt failed, until one succeeds. */
   readonly failure?: string | undefined;
@@ -50,8 +50,8 @@ const pollMs = 200;
 const leaderlessMs = 1500;
 /** A leader that has not reached the end of the backup after this time reports that. */
 const catchingUpMs = 10_000;
-/** A new writer that has not read the end of the backup after this time reports the time as its lag. */
-const readingMs = 5000;
+/** After this time, a writer that knows of no restorable state reports as its lag how long it has been writing. */
+const startingMs = 5000;
 /** An S3 server lists this many files in one answer. */
 const filesPerFolder = 1000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
@@ -81,7 +81,7 @@ interface Position {
   bytesSinceSnapshot: number;
   /** All that was applied before this time is in the log, and all before that time can be restored. */
   loggedAtMs: number;
-  restorableAtMs: number;
+  restorableAtMs: number | undefined;
   tidiedAtMs: number;
 }
 
@@ -107,14 +107,15 @@ export class BackupWriter {
   }
 
   get status(): BackupStatus {
-    const sinceMs = this.#position?.restorableAtMs ?? this.#writesSinceMs;
+    const restorableAtMs = this.#position?.restorableAtMs;
+    const sinceMs = restorableAtMs ?? this.#writesSinceMs;
     const behindMs = Math.max(0, Date.now() - (sinceMs ?? 0));
     const [failure] = this.#failures.values();
-    const isReading = this.#position === undefined && failure === undefined && behindMs < readingMs;
+    const isStarting = restorableAtMs === undefined && behindMs < startingMs;
     return {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
-      behindSeconds: sinceMs === undefined || isReading ? undefined : behindMs / 1000,
+      behindSeconds: sinceMs === undefined || isStarting ? undefined : behindMs / 1000,
       failure,
     };
   }
@@ -203,7 +204,7 @@ export class BackupWriter {
       ...{ snapshot, unloggedSlot: 0, isOwnLog: false },
     };
     const restorable = isRestorable(position) ? newest?.last : snapshot;
-    return { ...position, restorableAtMs: restorable?.atMs ?? this.#writesSinceMs ?? Date.now() };
+    return { ...position, restorableAtMs: restorable?.atMs };
   }
 
   /** After a folder was unmounted or mounted again, the log would otherwise continue behind a gap. */
