@@ -1,60 +1,51 @@
-import { setImmediate } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { performance } from "node:perf_hooks";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RenewalBatches } from "../src/services/renewal-batches.ts";
 
-const anHourMs = 3_600_000;
-
-/** A store whose writes end when the test says so. */
-function storeBehind(batches: RenewalBatches) {
-  const writing: PromiseWithResolvers<void>[] = [];
-  const write = (): Promise<void> => {
-    const written = Promise.withResolvers<void>();
-    writing.push(written);
-    return written.promise;
-  };
-  return {
-    renew: () => batches.run(write),
-    /** Ends the writes under way, and returns their number. */
-    async endWrites(failure?: Error): Promise<number> {
-      await setImmediate();
-      const ended = writing.splice(0);
-      for (const { resolve, reject } of ended) {
-        if (failure === undefined) resolve();
-        else reject(failure);
-      }
-      await setImmediate();
-      return ended.length;
-    },
-  };
+/** Three streams that have each had an answer, and a clock that stands still. */
+async function streams() {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const batches = new RenewalBatches();
+  const started: string[] = [];
+  const open = () =>
+    batches.forStream(async (lease: string) => {
+      started.push(lease);
+      if (lease === "fails") throw new Error("no leader");
+      return lease;
+    });
+  const [one, two, three] = [open(), open(), open()];
+  await Promise.all([one("first"), two("first"), three("first")]);
+  started.length = 0;
+  return { clock, started, open, one, two, three };
 }
 
-test.each([1, 2, 20])("%i callers that renew after each answer share writes, and need no timer", async (callers) => {
-  const store = storeBehind(new RenewalBatches(anHourMs));
-  const renewals = Array.from({ length: callers }, async (_, caller) => {
-    // The first caller has one write for itself, before the others have come.
-    for (let count = caller === 0 ? 4 : 3; count > 0; count--) await store.renew();
-  });
-  const sizes = [];
-  for (let write = 0; write < 4; write++) sizes.push(await store.endWrites());
-  expect(sizes).toEqual([1, callers, callers, callers]);
-  await Promise.all(renewals);
+test("renewals after a pause wait, and start together", async () => {
+  const { clock, started, one, two } = await streams();
+  for (const nowMs of [1000, 2000]) {
+    clock.mockReturnValue(nowMs);
+    const [first, second] = [one("a"), two("b")];
+    await Promise.resolve();
+    expect(started).toEqual([]);
+    await first;
+    expect(started.splice(0)).toEqual(["a", "b"]);
+    expect(await second).toBe("b");
+  }
 });
 
-test("a renewal that no other one joins starts after the longest wait, and the next one at once", async () => {
-  const batches = new RenewalBatches(1);
-  const answers = await Promise.all([1, 2].map((number) => batches.run(async () => number)));
-  expect(answers).toEqual([1, 2]);
-  let hasStarted = false;
-  void batches.run(async () => (hasStarted = true));
-  await Promise.resolve();
-  expect(hasStarted).toBe(true);
+test("the first renewal of a stream, and those of a loop, pass renewals that wait", async () => {
+  const { clock, started, open, one } = await streams();
+  clock.mockReturnValue(1000);
+  const waiting = one("timer");
+  const looping = open();
+  for (const lease of ["first", "second", "third"]) await looping(lease);
+  await waiting;
+  expect(started).toEqual(["first", "second", "third", "timer"]);
 });
 
-test("a failed renewal rejects, and does not make later ones wait", async () => {
-  const store = storeBehind(new RenewalBatches(anHourMs));
-  const failed = expect(store.renew()).rejects.toThrow("no leader");
-  await store.endWrites(new Error("no leader"));
-  await failed;
-  void store.renew();
-  expect(await store.endWrites()).toBe(1);
+test("a renewal that fails does not fail its batch", async () => {
+  const { clock, one, two, three } = await streams();
+  clock.mockReturnValue(1000);
+  const outcomes = await Promise.allSettled([one("a"), two("fails"), three("c")]);
+  expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
 });

@@ -28,8 +28,14 @@ import {
   type Transaction,
   type TransactionReply,
 } from "@synod/machines";
-import { encodeLeaseKeys, encodePagedTransaction, readPagedReply, type PagedReply } from "@synod/store/internal";
-import { readEncodedPage, viewRangePage } from "@synod/store/internal";
+import {
+  encodeLeaseKeys,
+  encodePagedTransaction,
+  readPagedReply,
+  readEncodedPage,
+  viewRangePage,
+  type PagedReply,
+} from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";

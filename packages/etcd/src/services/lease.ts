@@ -29,11 +29,8 @@ const shortestSeconds = 2;
 /** How many renewals of one stream run at the same time. */
 const maxRenewals = 1024;
 
-/** How long a renewal may wait for others to share its write. */
-const maxRenewalWaitMs = 50;
-
 export function leaseMethods(backing: Backing): readonly Method[] {
-  const batches = new RenewalBatches(maxRenewalWaitMs);
+  const batches = new RenewalBatches();
   /** A missing lease has no revision, nor has one of an earlier store. A failed read must not hide that a grant succeeded. */
   const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
     backing.header(lease?.revision ?? (await backing.revision(call).catch(() => backing.knownRevision)));
@@ -104,10 +101,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
           }
           return { header: backing.header(lease?.revision ?? before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
         };
-        // A caller waits for the first answer of a stream. Later renewals come from a timer of the client, and can wait.
-        let count = 0;
-        const handle: typeof renew = (request) => (count++ === 0 ? renew(request) : batches.run(() => renew(request)));
-        return answerInOrder(requests, handle, send, maxRenewals);
+        return answerInOrder(requests, batches.forStream(renew), send, maxRenewals);
       },
     ),
   ];

@@ -1,44 +1,37 @@
 /**
- * Lets renewals of leases wait for each other, so that they share one write to the log. A write costs as much as ten renewals in it,
- * and a client renews long before its lease ends.
+ * Lets renewals of leases wait for each other, so that they share one write to the log. A renewal that has a write for itself costs
+ * ten times as much, and a client renews long before its lease ends.
  */
-import { clearTimeout, setTimeout } from "node:timers";
+import { performance } from "node:perf_hooks";
+import { setTimeout } from "node:timers/promises";
+
+const maxWaitMs = 50;
+
+/** A caller that renews this soon after an answer has been waiting for it. */
+const loopMs = 10;
+
+type Renew<Request, Answer> = (request: Request) => Promise<Answer>;
 
 export class RenewalBatches {
-  readonly #maxWaitMs: number;
-  /** The number of renewals that wait or run. */
-  #open = 0;
+  #nextBatch: Promise<void> | undefined;
+
   /**
-   * The largest number of open renewals since the last batch started. The next batch starts when as many wait. So callers that
-   * renew again after each answer do not wait for the timer, and the batches of independent callers grow until they do.
+   * Delays the renewals of one stream that come from a timer of the client. The first one and those of a loop start at once, because
+   * a caller waits for them.
    */
-  #expected = 0;
-  readonly #waiting: (() => void)[] = [];
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor(maxWaitMs: number) {
-    this.#maxWaitMs = maxWaitMs;
+  forStream<Request, Answer>(renew: Renew<Request, Answer>): Renew<Request, Answer> {
+    let answeredAtMs: number | undefined;
+    return async (request) => {
+      if (answeredAtMs !== undefined && performance.now() - answeredAtMs > loopMs)
+        await (this.#nextBatch ??= this.#collect());
+      const answer = await renew(request);
+      answeredAtMs = performance.now();
+      return answer;
+    };
   }
 
-  /** Calls `renew` in the same turn as the other renewals of its batch. */
-  async run<Answer>(renew: () => Promise<Answer>): Promise<Answer> {
-    this.#open += 1;
-    this.#expected = Math.max(this.#expected, this.#open);
-    await new Promise<void>((start) => {
-      if (this.#waiting.push(start) === this.#expected) this.#startBatch();
-      else this.#timer ??= setTimeout(this.#startBatch, this.#maxWaitMs);
-    });
-    try {
-      return await renew();
-    } finally {
-      this.#open -= 1;
-    }
+  async #collect(): Promise<void> {
+    await setTimeout(maxWaitMs);
+    this.#nextBatch = undefined;
   }
-
-  readonly #startBatch = (): void => {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#expected = this.#open;
-    for (const start of this.#waiting.splice(0)) start();
-  };
 }

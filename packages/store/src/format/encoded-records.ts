@@ -1,6 +1,6 @@
 /**
  * The records of a page, left in the bytes of the reply. A server that only encodes them again needs no object and no view for each
- * record. With them, a list would take a third longer.
+ * record, which would make a list a third slower.
  */
 import { ByteReader, copyBytes } from "@synod/wire";
 import { readNumber } from "./transactions.ts";
@@ -12,6 +12,7 @@ export class RecordInReply {
   createRevision = 0;
   modRevision = 0;
   version = 0;
+  /** Without a sign. */
   lease = 0n;
   readonly #reply: ByteReader;
   #keyAt = 0;
@@ -68,7 +69,7 @@ export class EncodedRecords {
     }
   }
 
-  /** The last record. */
+  /** The last record, as an array would give it. This reads all records. */
   at(_index: -1): RecordInReply | undefined {
     let last: RecordInReply | undefined;
     this.forEach((record) => (last = record));
