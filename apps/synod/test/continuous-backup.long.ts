@@ -84,7 +84,10 @@ test(
       writeFileSync(join(peer, `restored-state-${end}`), "");
     const irremovable = `restored-state-${randomUUID()}`;
     mkdirSync(join(peer, irremovable));
-    expect(await backup("restore", "--data", peer)).toMatchObject({ code: 0 });
+    expect(await backup("restore", "--data", peer)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`${irremovable} is no longer needed`),
+    });
     expect(globSync("restored-state*", { cwd: peer }).toSorted()).toEqual([irremovable, "restored-state-of-a-user"]);
     // A restore is meant to go back, so it also replaces old peers that still run.
     expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);

@@ -14,6 +14,7 @@ import {
 } from "@synod/node/internal";
 import type { Archive, Span, Target } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
+import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
@@ -174,7 +175,7 @@ function writeFolders(file: string, target: Target, latestGeneration: number) {
     readBackup(file).pipe(
       Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, isRollback: true, onProgress })),
       Effect.scoped,
-      Effect.tap(() => Effect.promise(() => removeStates(dirname(file)))),
+      Effect.tap(() => Effect.promise(() => removeStates(dirname(file))).pipe(Effect.flatMap(warn))),
       Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
     ),
   );
@@ -182,13 +183,23 @@ function writeFolders(file: string, target: Target, latestGeneration: number) {
 
 /**
  * A restore that was killed has left its file, which is as large as the store, or the unfinished one of `writeBackup`. The restore is
- * complete by now, so it succeeds even if such a file cannot be removed.
+ * complete by now, so a file that cannot be removed causes only a warning, which this function returns.
  */
-async function removeStates(folder: string): Promise<void> {
+async function removeStates(folder: string): Promise<readonly string[]> {
   const names = (await readdir(folder)).filter((name) =>
     /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name),
   );
-  await Promise.allSettled(names.map((name) => rm(join(folder, name), { force: true })));
+  const warnings: string[] = [];
+  for (const path of names.map((name) => join(folder, name))) {
+    await rm(path, { force: true }).catch((cause: unknown) =>
+      warnings.push(`${path} is no longer needed, but cannot be removed (${errorMessage(cause)}); remove it by hand`),
+    );
+  }
+  return warnings;
+}
+
+function warn(warnings: readonly string[]): Effect.Effect<void> {
+  return Effect.forEach(warnings, (warning) => Console.error(`warning: ${warning}`), { discard: true });
 }
 
 interface Found {
