@@ -1,5 +1,9 @@
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { LeaseKeepAliveRequest } from "../src/messages/lease.ts";
+import { encode } from "../src/protobuf/encode.ts";
+import type { StreamMethod } from "../src/server/method.ts";
+import { leaseMethods } from "../src/services/lease.ts";
 import { RenewalBatches } from "../src/services/renewal-batches.ts";
 
 /** Three streams that have each had an answer, and a clock that stands still. */
@@ -48,4 +52,32 @@ test("a renewal that fails does not fail its batch", async () => {
   clock.mockReturnValue(1000);
   const outcomes = await Promise.allSettled([one("a"), two("fails"), three("c")]);
   expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
+});
+
+test("the service lets a renewal after a pause wait, and a new stream pass it", async () => {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const renewed: bigint[] = [];
+  const store = { renewLease: async (id: bigint) => void renewed.push(id) };
+  const withStore = (_call: unknown, use: (given: typeof store) => unknown) => use(store);
+  const methods = leaseMethods({ knownRevision: 1, header: () => ({}), withStore } as never);
+  const keepAlive = methods.find(({ path }) => path.endsWith("/LeaseKeepAlive")) as StreamMethod;
+  const requestFor = (ID: bigint) => encode(LeaseKeepAliveRequest, { ID });
+  const answered = Promise.withResolvers<void>();
+  await keepAlive.callBinary(
+    async (take) => {
+      await take(requestFor(1n));
+      await answered.promise;
+      clock.mockReturnValue(1000);
+      await take(requestFor(2n));
+      await keepAlive.callBinary(
+        async (other) => other(requestFor(3n)),
+        () => undefined,
+        {} as never,
+      );
+    },
+    () => void answered.resolve(),
+    {} as never,
+  );
+  expect(renewed).toEqual([1n, 3n, 2n]);
 });
