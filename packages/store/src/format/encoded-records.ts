@@ -1,6 +1,6 @@
 /**
  * The records of a page, left in the bytes of the reply. A server that only encodes them again needs no object and no view for each
- * record, which would make a list a third slower.
+ * record. That saves a quarter of the processor time of a list.
  */
 import { ByteReader, copyBytes } from "@synod/wire";
 import { readNumber } from "./transactions.ts";
