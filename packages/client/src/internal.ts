@@ -8,7 +8,7 @@ export { continued, pushed } from "./key-value/changes.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
 export { pagesOf } from "./key-value/local-pages.ts";
 export type { EncodedRecords, RecordInReply } from "@synod/store/internal";
-export { forwarded, type PageTaker } from "./base/forwarded.ts";
+export { forwarded, pageTakerOf, type PageTaker } from "./base/forwarded.ts";
 export { connectWith } from "./remote/connect.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";

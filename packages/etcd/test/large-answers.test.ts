@@ -1,14 +1,20 @@
 /** Large answers are encoded in parts, whose memory is freed when they are sent. */
+import type { QueryOptions } from "@synod/client";
+import { pageTakerOf } from "@synod/client/internal";
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
+import { RangeRequest, RangeResponse, RangeStreamResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts, free } from "../src/protobuf/answer-parts.ts";
+import { decode } from "../src/protobuf/decode.ts";
 import { encode, encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.ts";
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
+import { split } from "../src/protobuf/split.ts";
 import { Gateway } from "../src/server/gateway.ts";
-import { unary, type Call, type UnaryMethod } from "../src/server/method.ts";
+import { unary, type Call, type StreamMethod, type UnaryMethod } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { kvMethods } from "../src/services/kv.ts";
+import { readList } from "../src/services/lists.ts";
+import type { EtcdStore } from "../src/store.ts";
 import { StepQueue } from "../src/step-queue.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
@@ -153,4 +159,84 @@ test("a short request with very many values is refused before they are all read"
     body: JSON.stringify({ compare }),
   });
   expect(await answer.json()).toMatchObject({ code: 3, message: text });
+});
+
+test("encoded records are split between records, and only a single one exceeds the limit", () => {
+  const sizes = (valueBytes: readonly number[], maxBytes: number) => {
+    const records = encode(RangeResponse, { kvs: valueBytes.map((length) => ({ value: Buffer.alloc(length) })) });
+    return [...split(records, maxBytes)].map((part) => decode(RangeResponse, part).kvs.map((kv) => kv.value.length));
+  };
+  expect(sizes([], 20)).toEqual([]);
+  // Each of these short records has four more bytes than its value.
+  expect(sizes([6, 6, 6, 7, 1, 1], 20)).toEqual([[6, 6], [6], [7, 1], [1]]);
+  expect(sizes([20_000, 1, 200, 200], 20)).toEqual([[20_000], [1], [200], [200]]);
+});
+
+/** Calls `RangeStream` for all keys from "a" to "z", and returns the size and the number of records of each message. */
+async function streamed(store: Pick<EtcdStore, "range">) {
+  const backing = { storeFor: () => store, header: () => ({}) };
+  const [, rangeStream] = kvMethods(backing as unknown as Backing) as [UnaryMethod, StreamMethod];
+  const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
+  const messages: Buffer[] = [];
+  await rangeStream.callBinary(
+    async (take) => take(request),
+    (frame) => void messages.push(frame.subarray(5)),
+    { signal: new AbortController().signal } as Call,
+  );
+  return messages.map((message) => ({
+    isWithinLimit: message.length <= 1024 * 1024,
+    keys: decode(RangeStreamResponse, message).range_response?.kvs.map(({ key }) => String(key)),
+  }));
+}
+
+test("the messages of RangeStream keep their limit, also from a store that answers all at once", async () => {
+  await using server = await startSynod();
+  const sizes = { a: 500_000, b: 500_000, c: 500_000, d: 1_400_000, e: 1 };
+  for (const [key, sizeBytes] of Object.entries(sizes)) await server.store.put(key, Buffer.alloc(sizeBytes));
+  for (const store of [server.store, { range: (query) => server.store.range(query) } as Pick<EtcdStore, "range">]) {
+    expect(await streamed(store)).toEqual([
+      { isWithinLimit: true, keys: ["a", "b"] },
+      { isWithinLimit: true, keys: ["c"] },
+      { isWithinLimit: false, keys: ["d"] },
+      { isWithinLimit: true, keys: ["e"] },
+    ]);
+  }
+});
+
+test("RangeStream fails if the store starts the list again after records were sent", async () => {
+  await using server = await startSynod();
+  for (const key of ["a", "b"]) await server.store.put(key, Buffer.alloc(1_100_000));
+  const twice: EtcdStore["range"] = (...given) => server.store.range(...given).then(() => server.store.range(...given));
+  await expect(streamed({ range: twice })).rejects.toThrow("required revision has been compacted");
+});
+
+test("a list in JSON has the same text as the answer of a transaction's range, and an empty one has no kvs", async () => {
+  await using server = await startSynod();
+  const { id: lease } = await server.store.grantLease({ id: 2n ** 63n + 5n, ttlSeconds: 60 });
+  for (const [index, { value }] of [...kvs(30, 500), ...kvs(3, 700_000), ...kvs(1, 0)].entries()) {
+    await server.store.put(`k${index}`, value, index % 2 === 0 ? { lease } : {});
+  }
+  const post = async (path: string, body: object) =>
+    (
+      await fetch(`http://127.0.0.1:${server.port}/v3/kv/${path}`, { method: "POST", body: JSON.stringify(body) })
+    ).text();
+  const range = { key: btoa("k"), range_end: btoa("l") };
+  const afterHeader = (text: string) =>
+    /"kvs":.*"count":"34"/.exec(text)?.[0] ?? expect.unreachable(text.slice(0, 200));
+  const expected = afterHeader(await post("txn", { success: [{ request_range: range }] }));
+  expect(afterHeader(await post("range", range)) === expected).toBe(true);
+  expect(Object.keys(JSON.parse(await post("range", { ...range, key: btoa("kz") })) as object)).toEqual(["header"]);
+});
+
+test("a list that has read a page is in the queue at once, so that lists which begin with it wait", async () => {
+  const mustPause: unknown[] = [];
+  const range = async (_: unknown, options: QueryOptions) => {
+    const taker = pageTakerOf(options);
+    mustPause.push(taker?.mustPause?.());
+    await taker?.pause();
+  };
+  const receiver = { begin() {}, take() {}, flush: async () => undefined };
+  const call = { signal: new AbortController().signal } as Call;
+  await Promise.all([1, 2].map(() => readList({ range } as never, { key: Buffer.from("a") }, call, receiver)));
+  expect(mustPause).toEqual([false, true]);
 });

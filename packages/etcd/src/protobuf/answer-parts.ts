@@ -3,14 +3,20 @@
  * as one, and joins their repeated fields.
  */
 import { putUint32 } from "../uint32.ts";
+import { decode } from "./decode.ts";
 import { encodeInParts } from "./in-parts.ts";
+import { jsonPieces } from "./json.ts";
 import type { MessageType } from "./message.ts";
+import { split } from "./split.ts";
 
 /** Fewer bytes may share their memory with other buffers. They are cheap to copy, and not worth freeing. */
 const longBytes = 64 * 1024;
+/** How much of a list is decoded at once for JSON. Many lists may wait for their next step with these objects. */
+const decodedBytes = 4096;
 
 export class AnswerParts<Written> {
   readonly #type: MessageType<unknown, Written>;
+  #list = "";
   #parts: Buffer[] = [];
 
   constructor(type: MessageType<unknown, Written>) {
@@ -21,9 +27,10 @@ export class AnswerParts<Written> {
     return this.#parts.length === 0;
   }
 
-  /** @param piece some fields of the answer, encoded */
-  add(piece: Buffer): void {
-    this.#parts.push(piece);
+  /** @param list the repeated field that gets the elements; the same in each call */
+  add(list: keyof Written & string, elements: Buffer): void {
+    this.#list = list;
+    if (elements.length > 0) this.#parts.push(elements);
   }
 
   clear(): void {
@@ -37,6 +44,19 @@ export class AnswerParts<Written> {
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
     putUint32(head, 1, sizeBytes);
     return sizeBytes < longBytes ? Buffer.concat([head, ...parts]) : [head, ...parts];
+  }
+
+  /** The whole answer as pieces of JSON. */
+  endAsJson(last: Written): Iterable<string> {
+    return jsonPieces(this.#type, this.isEmpty ? last : { ...last, [this.#list]: this.#decoded() });
+  }
+
+  *#decoded(): Generator<unknown, void> {
+    for (let part = this.#parts.shift(); part !== undefined; part = this.#parts.shift()) {
+      for (const elements of split(part, decodedBytes)) {
+        yield* Reflect.get(decode(this.#type, elements) as object, this.#list) as unknown[];
+      }
+    }
   }
 }
 

@@ -25,6 +25,11 @@ export function shared<Written extends object>(message: Written): Written {
   return encodedKey in message ? message : Object.defineProperty(message, encodedKey, { value: null, writable: true });
 }
 
+/** An inner message of which only the bytes are known. It cannot be written as JSON. */
+export function alreadyEncoded(bytes: Uint8Array): object {
+  return { [encodedKey]: bytes };
+}
+
 const tooLong = new RangeError("the message is too long to be encoded at once");
 
 class Writer {

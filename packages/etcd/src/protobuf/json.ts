@@ -18,7 +18,7 @@ export function toJson<Written>(type: MessageType<unknown, Written>, message: Wr
   return json;
 }
 
-/** The text of `toJson` in short pieces, for a message of any size. */
+/** The text of `toJson` in short pieces, for a message of any size. A repeated field that has elements may be a generator. */
 export function* jsonPieces(type: MessageType, message: unknown): Generator<string, void> {
   let before = "{";
   for (const field of type.fields) {
@@ -26,17 +26,23 @@ export function* jsonPieces(type: MessageType, message: unknown): Generator<stri
     if (isLeftOut(field, value)) continue;
     yield `${before}"${field.name}":`;
     before = ",";
-    yield* field.isRepeated ? listPieces(field, value as List) : valuePieces(field, value);
+    yield* field.isRepeated ? listPieces(field, value as List | Generator) : valuePieces(field, value);
   }
   yield before === "{" ? "{}" : "}";
 }
 
-function* listPieces(field: NamedField, list: List): Generator<string, void> {
-  for (let index = 0; index < list.length; index++) {
-    yield index === 0 ? "[" : ",";
-    yield* valuePieces(field, list.at(index));
+function* listPieces(field: NamedField, list: List | Generator): Generator<string, void> {
+  let before = "[";
+  for (const element of "length" in list ? elementsOf(list) : list) {
+    yield before;
+    before = ",";
+    yield* valuePieces(field, element);
   }
   yield "]";
+}
+
+function* elementsOf(list: List): Generator<unknown, void> {
+  for (let index = 0; index < list.length; index++) yield list.at(index);
 }
 
 function valuePieces(field: NamedField, value: unknown): Iterable<string> {

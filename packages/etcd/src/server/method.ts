@@ -6,7 +6,7 @@ import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
 import { encode, encodeFrame, encodeFrameIfShort, joinFrame } from "../protobuf/encode.ts";
-import { fromJson, jsonPieces, toJson } from "../protobuf/json.ts";
+import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
 import { mapped, type Requests } from "./requests.ts";
@@ -61,7 +61,7 @@ export type Method = UnaryMethod | StreamMethod;
 export const maxRequestValues = 100_000;
 
 /**
- * @param handle gets `parts` only in the binary format. The pieces that it adds there come before its answer.
+ * @param handle may add the elements of a list to `parts`, in place of returning them
  * @param maxBytes the size of the largest request in the binary format, also if it arrives as JSON
  */
 export function unary<Request, Answer>(
@@ -69,7 +69,7 @@ export function unary<Request, Answer>(
   routes: readonly string[],
   requestType: MessageType<Request, unknown>,
   answerType: MessageType<unknown, Answer>,
-  handle: (request: Request, call: Call, parts?: AnswerParts<Answer>) => Promise<Answer>,
+  handle: (request: Request, call: Call, parts: AnswerParts<Answer>) => Promise<Answer>,
   maxBytes = Infinity,
 ): UnaryMethod {
   async function callBinary(request: Buffer, call: Call, outcome: Outcome): Promise<void> {
@@ -92,7 +92,8 @@ export function unary<Request, Answer>(
     callJson: async (json, call) => {
       const request = readJson(requestType, json);
       if (maxBytes < Infinity && encode(requestType, request).length > maxBytes) throw etcdError("requestTooLarge");
-      return jsonPieces(answerType, await handle(request, call));
+      const parts = new AnswerParts(answerType);
+      return parts.endAsJson(await handle(request, call, parts));
     },
   };
 }

@@ -2,8 +2,7 @@
  * etcd's KV service.
  */
 import type { RangeQuery } from "@synod/client";
-import { forwarded, type PageTaker } from "@synod/client/internal";
-import { codes, etcdError, GrpcError } from "../errors.ts";
+import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
   CompactionResponse,
@@ -23,12 +22,19 @@ import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
-import { steps } from "../step-queue.ts";
-import type { KeyRecord, Operation, OperationReply, RangeReply, Transaction, TransactionReply } from "../store.ts";
+import type {
+  EtcdStore,
+  KeyRecord,
+  Operation,
+  OperationReply,
+  RangeReply,
+  Transaction,
+  TransactionReply,
+} from "../store.ts";
 import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
-import { encodeRecords } from "./encode-records.ts";
+import { readList } from "./lists.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -55,14 +61,12 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
-  const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>> | undefined) => {
-    const isList = parts !== undefined && range.end !== undefined;
-    const options = isList
-      ? forwarded({ ...optionsOf(call), signal: call.signal }, encodingTo(parts, call))
-      : forwardingOf(call);
-    const answer = range.staleMs === undefined ? rangeAnswer : staleAnswer;
-    const fail = isList ? (failure: unknown) => (requireOpen(call), throwGrpcError(failure)) : throwGrpcError;
-    return backing.withStore(call, (store) => store.range(range, options)).then(answer, fail);
+  const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>>) => {
+    const ask = (store: EtcdStore) =>
+      range.end === undefined
+        ? store.range(range, forwardingOf(call))
+        : readList(store, range, call, { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) });
+    return backing.withStore(call, ask).then(range.staleMs === undefined ? rangeAnswer : staleAnswer, throwGrpcError);
   };
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
@@ -119,23 +123,6 @@ type Header = Draft<typeof ResponseHeader>;
 /** The transaction that consists of one operation. */
 function alone(operation: Operation): Transaction {
   return { compare: [], success: [operation], failure: [] };
-}
-
-/** Encodes each page of a list when it arrives, so that the pages need not stay in memory. Other calls run between them. */
-function encodingTo(parts: AnswerParts<Draft<typeof RangeResponse>>, call: Call): PageTaker {
-  return {
-    begin: () => parts.clear(),
-    take: (records) => parts.add(encodeRecords(records)),
-    mustPause: () => !steps.isEmpty,
-    async pause() {
-      await steps.wait();
-      requireOpen(call);
-    },
-  };
-}
-
-function requireOpen({ signal }: Call): void {
-  if (signal.aborted) throw new GrpcError(codes.cancelled, "the request was cancelled");
 }
 
 function rangeResponse({ records, more, count }: RangeReply, header: Header): Draft<typeof RangeResponse> {

@@ -1,16 +1,18 @@
 /** `RangeStream` of etcd 3.7: a range in several messages, all as of one revision. */
-import { codes, GrpcError } from "../errors.ts";
-import type { RangeRequest, RangeStreamResponse } from "../messages/kv.ts";
+import { codes, etcdError, GrpcError } from "../errors.ts";
+import { RangeResponse, type RangeRequest, type RangeStreamResponse } from "../messages/kv.ts";
+import { alreadyEncoded, encode } from "../protobuf/encode.ts";
+import { encodeInParts } from "../protobuf/in-parts.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
+import { split } from "../protobuf/split.ts";
 import type { Call, Send } from "../server/method.ts";
-import type { KeyRecord, RangeReply } from "../store.ts";
-import { forwardingOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
-import { keyValueOf, rangeOf } from "./conversions.ts";
+import { keyValuesOf, rangeOf } from "./conversions.ts";
+import { readList, type ListReceiver } from "./lists.ts";
 
-/** The size of a message, unless a single record is larger, and the largest size of the numbers in a record. */
-const partBytes = 1024 * 1024;
-const recordHeadBytes = 64;
+/** The size of a message, unless a single record is larger, and the room in it for the fields other than records. */
+const messageBytes = 1024 * 1024;
+const otherBytes = 128;
 
 export async function streamRange(
   backing: Backing,
@@ -20,30 +22,44 @@ export async function streamRange(
 ): Promise<void> {
   const range = rangeOf(request);
   requireStreamable(request);
-  (await backing.access.of(call)).requireRead(range);
   const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call) : undefined;
-  const options = { ...forwardingOf(call), ...(staleMs !== undefined && { staleMs }), signal: call.signal };
-  const pages = backing.internals?.pages(range, options) ?? [await backing.store.range(range, options)];
-  let part: KeyRecord[] = [];
-  let sizeBytes = 0;
-  let first: Pick<RangeReply, "revision" | "count"> | undefined;
-  let more = false;
-  for await (const page of pages) {
-    first ??= { revision: page.revision, count: page.count };
-    ({ more } = page);
-    for (const record of page.records) {
-      const addedBytes = record.key.length + record.value.length + recordHeadBytes;
-      if (part.length > 0 && sizeBytes + addedBytes > partBytes) {
-        await send({ range_response: { kvs: part.map(keyValueOf) } });
-        if (call.signal.aborted) return;
-        [part, sizeBytes] = [[], 0];
-      }
-      part.push(record);
-      sizeBytes += addedBytes;
+  const messages = new Messages((bytes) => send({ range_response: alreadyEncoded(bytes) }));
+  const store = await backing.storeFor(call);
+  const { records, revision, more, count } = await readList(store, { ...range, staleMs }, call, messages);
+  for (const kvs of await encodeInParts(RangeResponse, { kvs: keyValuesOf(records) })) messages.take(kvs);
+  await messages.end(encode(RangeResponse, { header: backing.header(revision), more, count }));
+}
+
+class Messages implements ListReceiver {
+  readonly #send: (rangeResponse: Buffer) => Promise<void> | undefined;
+  readonly #unsent: Buffer[] = [];
+  #hasSent = false;
+
+  constructor(send: (rangeResponse: Buffer) => Promise<void> | undefined) {
+    this.#send = send;
+  }
+
+  begin(): void {
+    // The client already has records of the compacted revision.
+    if (this.#hasSent) throw etcdError("compacted");
+  }
+
+  take(kvs: Buffer): void {
+    this.#unsent.push(...split(kvs, messageBytes - otherBytes));
+  }
+
+  async flush(): Promise<void> {
+    for (const kvs of this.#unsent.splice(0)) {
+      this.#hasSent = true;
+      await this.#send(kvs);
     }
   }
-  const header = backing.header(first?.revision);
-  await send({ range_response: { kvs: part.map(keyValueOf), header, more, count: first?.count } });
+
+  /** @param fields share the last message with records */
+  end(fields: Buffer): Promise<void> {
+    this.#unsent.push(Buffer.concat([...this.#unsent.splice(-1), fields]));
+    return this.flush();
+  }
 }
 
 /** Refuses what etcd refuses, with its texts. Clients then use `Range`. */
