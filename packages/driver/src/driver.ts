@@ -319,7 +319,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
     this.#syncing = false;
     if (this.#stopped) return;
     if (failure !== undefined) {
-      this.#fail(failure);
+      this.stop();
+      this.#options.failed(failure);
       return;
     }
     this.#syncedBytes = this.#syncingBytes;
@@ -383,8 +384,9 @@ export class Driver<Message, Entry extends Message, Delivery> {
   }
 
   #fail(failure: unknown): void {
-    if (!isStorageError(failure)) throw failure;
+    // After any failure, the role may know more than its log has.
     this.stop();
+    if (!isStorageError(failure)) throw failure;
     this.#options.failed(failure);
   }
 }

@@ -77,6 +77,20 @@ test("a sync that fails later stops the role, and drops the messages that came m
   expect(stage.driver.busy).toBe(false);
 });
 
+test("any other error of a log stops the role too, so that it does not answer from memory", () => {
+  const error = new Error("EIO");
+  const syncing = new Stage({ later: true });
+  syncing.turn(vote("a"));
+  syncing.finishSync(error as never);
+  expect(syncing.failures).toEqual([error]);
+  const appending = new Stage();
+  const unencodable: (out: Out) => void = (out) => out.persist.push(undefined as never);
+  expect(() => appending.turn(unencodable)).toThrow(TypeError);
+  for (const stage of [syncing, appending]) {
+    expect(stage.turn((out) => out.sendAfterPersist.push({ to: someone, message: note("again") }))).toEqual([]);
+  }
+});
+
 test("a full segment is replaced once everything is synced, and the new one begins with the checkpoint", () => {
   const stage = new Stage({ segmentBytes: 6 });
   expect(stage.turn(vote("a"))).not.toContain("rotate checkpoint@0");

@@ -38,7 +38,7 @@ export type TakeFrame = (frame: Uint8Array, from: Endpoint, references?: readonl
 export interface Transport {
   /**
    * Sends a frame. It arrives later, never before this call returns. The transport owns its buffer from now on, so the
-   * caller must not use it again.
+   * caller must not use it again. This method must not throw: a transport drops a frame that it cannot send.
    *
    * @returns false when the frame was dropped
    */
