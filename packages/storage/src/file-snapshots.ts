@@ -8,6 +8,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./error.ts";
 import { heldSuffix, writeWhole, type FileLayer, type OpenFile } from "./files.ts";
+import { requireSnapshotBytes } from "./log-arguments.ts";
 import { nodeFiles } from "./node-files.ts";
 import { setU32 } from "@synod/wire";
 import {
@@ -81,6 +82,7 @@ export class FileSnapshots implements SnapshotStore {
     const writer: SnapshotWriter = {
       append: (bytes) => {
         requireOpen();
+        requireSnapshotBytes(bytes);
         file.append(bytes);
       },
       whenReady: (ready) => file.whenReady(ready),

@@ -1,6 +1,7 @@
 /** Volatile snapshots in shared memory. The newest one survives the end of its thread, but not of its process. */
 import { copyBytes } from "@synod/wire";
 import { StorageError } from "./error.ts";
+import { requireSnapshotBytes } from "./log-arguments.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 import type { SnapshotInfo, SnapshotStore, SnapshotWriter } from "./snapshots.ts";
 
@@ -46,7 +47,9 @@ export class MemorySnapshots implements SnapshotStore {
 
   begin(slot: number): SnapshotWriter {
     const newest = this.latest()?.slot ?? 0;
-    if (slot < newest) throw new RangeError(`slot: expected at least ${newest}, got ${slot}`);
+    if (!Number.isSafeInteger(slot) || slot < newest) {
+      throw new RangeError(`slot: expected at least ${newest}, got ${slot}`);
+    }
     if (this.#writer !== undefined) throw new Error("another snapshot is being written");
     const half = this.#usedHalf() === 0 ? 1 : 0;
     const target = this.#halves[half];
@@ -58,6 +61,7 @@ export class MemorySnapshots implements SnapshotStore {
     const writer: SnapshotWriter = {
       append: (bytes) => {
         requireOpen();
+        requireSnapshotBytes(bytes);
         try {
           target.reserve(size + bytes.length);
         } catch (cause) {

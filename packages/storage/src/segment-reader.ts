@@ -56,7 +56,7 @@ export class SegmentReader {
     readWhole(file, bytes, 0);
     this.header = decodeHeader(bytes, file.path, owner, number);
     this.durableBytes = this.header.bornBytes;
-    if (this.sizeBytes < this.durableBytes) throw this.#corrupt(this.sizeBytes, "the segment is cut off");
+    if (this.sizeBytes < this.durableBytes) throw this.cutOff();
   }
 
   /**
@@ -96,6 +96,10 @@ export class SegmentReader {
   /** Throws if part of this segment is damaged. It is not the last segment, so all of it had been durable. */
   requireWhole(): void {
     if (this.end < this.sizeBytes) throw this.#corrupt(this.end, "a record is damaged, and later segments follow");
+  }
+
+  cutOff(): StorageError {
+    return this.#corrupt(this.sizeBytes, "the segment is cut off");
   }
 
   /** Lets the next `read` continue behind the damage. Returns false if no whole record follows. */

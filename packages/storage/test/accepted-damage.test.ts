@@ -39,6 +39,36 @@ function usedFiles(): FaultyFiles {
   return files;
 }
 
+test.each([1, 2])("segment %i is damaged if it is cut off between two records, and later ones follow", (number) => {
+  const files = new FaultyFiles();
+  const { log } = open(files);
+  const cuts = [1, 3].map((slot) => {
+    log.append(bytes("kept"), slot);
+    const cut = log.segmentBytes;
+    log.append(bytes("lost"), slot + 1);
+    log.rotate([bytes("promise")]);
+    return cut;
+  });
+  log.close();
+  const file = files.open(segment(number), "write");
+  file.truncate(cuts[number - 1] ?? 0);
+  file.close();
+  expect(() => open(files, () => false)).toThrow("the segment is cut off");
+  expect(open(files).found).toContain(2 * number);
+});
+
+test("a segment without a checkpoint is whole, although a removed one before it had higher positions", () => {
+  const files = new FaultyFiles();
+  const { log } = open(files);
+  log.append(bytes("slot 7"), 7);
+  log.rotate([]);
+  log.append(bytes("slot 3"), 3);
+  log.rotate([bytes("promise")]);
+  log.trim(7, 1);
+  log.close();
+  expect(open(files, () => false).found).toEqual(["slot 3", "promise"]);
+});
+
 describe("a damaged record of an older segment", () => {
   test("is lost together with the later ones in that segment; the next segment limits their positions", () => {
     const files = usedFiles();

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { FileSnapshots, StorageError } from "@synod/storage";
+import { FileSnapshots, MemorySnapshots, newMemorySnapshotArea, StorageError } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
 
 const path = join("data", "0000000000000007.snapshot");
@@ -184,4 +184,14 @@ test("a large snapshot is synced in parts, one at a time, and a failed part fail
   const lost = new StorageError("io", "data", "a write was lost");
   syncs[0]?.(lost);
   expect([syncs.length, reports, store.latest()]).toEqual([1, [lost], undefined]);
+});
+
+test("a snapshot takes only bytes and a whole slot, in a file and in memory", () => {
+  for (const store of [new FileSnapshots("data", new FaultyFiles()), new MemorySnapshots(newMemorySnapshotArea())]) {
+    expect(() => store.begin(Number.NaN)).toThrow(RangeError);
+    const writer = store.begin(1);
+    for (const wrong of ["text", content.buffer, new DataView(content.buffer), Uint32Array.of(257)]) {
+      expect(() => writer.append(wrong as never)).toThrow("bytes: expected a Uint8Array");
+    }
+  }
 });
