@@ -32,10 +32,11 @@ export const keyValueModel: Model<Stored> = {
     return unsure.some(({ f, asked }) => f === "cas" && swapOf(asked).expected?.startsWith(stored) === true);
   },
   madeFor(operations) {
+    if (definition.some((name) => this[name] !== keyValueModel[name])) return withoutInheritedAids(this);
     const texts = new ReadTexts(operations);
     const chains = new TextChains(operations.map(useOf));
     return {
-      ...keyValueModel,
+      ...this,
       apply: (stored, f, asked) => applyTo(stored, f, asked, (text) => (texts.beginsOne(text) ? text : text.length)),
       alike: ({ f, asked }) => JSON.stringify([f, texts.simplify(f, asked)]),
       mayFollow: (before, { f, asked }, after) =>
@@ -43,6 +44,17 @@ export const keyValueModel: Model<Stored> = {
     } satisfies Model<Stored>;
   },
 };
+
+const definition = ["initial", "apply", "sameAnswer", "keyOf"] as const;
+
+/** The aids of `keyValueModel` may be wrong for a copy with another definition. */
+function withoutInheritedAids({ effectOf, mayLeadTo, ...model }: Model<Stored>): Model<Stored> {
+  return {
+    ...model,
+    ...(effectOf !== undefined && effectOf !== keyValueModel.effectOf && { effectOf }),
+    ...(mayLeadTo !== undefined && mayLeadTo !== keyValueModel.mayLeadTo && { mayLeadTo }),
+  };
+}
 
 function useOf({ f, asked, answered }: Asked & { readonly answered: Answered | undefined }): TextUse {
   const isAppended = f === "append";

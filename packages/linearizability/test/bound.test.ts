@@ -127,3 +127,15 @@ test("many commands with unknown ends that may add up to an answer in very many 
   expect(verdict.outcome).toBe("linearizable");
   expect(verdict.configurations).toBeLessThan(10_000);
 });
+
+test("a copy of keyValueModel with another initial state or other operations is checked by its own definition", () => {
+  const outcomeOf = (model: Model<Stored>, answer: string, ...before: readonly string[]) =>
+    checkHistory(historyOf(...before, "9 invoke get", `9 ok get ${answer}`), model).outcome;
+  const seeded = { ...keyValueModel, initial: "seed" };
+  expect(['"seed"', "null"].map((answer) => outcomeOf(seeded, answer))).toEqual(["linearizable", "violation"]);
+  const apply: Model<Stored>["apply"] = (state, f, asked) =>
+    f === "shout" ? { state: String(state).toUpperCase(), answer: "ok" } : keyValueModel.apply(state, f, asked);
+  const shouting = { ...keyValueModel, apply };
+  const before = ['1 invoke put "a"', '1 ok put "ok"', "1 invoke shout", "1 info shout"];
+  expect(['"A"', '"B"'].map((answer) => outcomeOf(shouting, answer, ...before))).toEqual(["linearizable", "violation"]);
+});
