@@ -1,5 +1,5 @@
 import { chapters } from "@synod/stage";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -35,3 +35,26 @@ test.each(["https://example.org/paxos?x=1", "https://example.org/#paxos", "ftp:/
     expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("not the address of a folder") });
   },
 );
+
+test.each(["assets/logo.png", "assets/lock-of-mine.jpg", "assets/notes/x.md", "lecture.html", "index.html"])(
+  "an export replaces an earlier one, but never %s of a user",
+  async (name) => {
+    const folder = mkdtempSync(join(tmpdir(), "synod-export-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const exported = () => runHere(["play", "--export", folder]);
+    expect(await exported()).toMatchObject({ code: 0 });
+    writeFileSync(join(folder, "assets", "earlier-a1B2c3D4.js"), "");
+    expect(await exported()).toMatchObject({ code: 0 });
+    expect(readdirSync(join(folder, "assets"))).not.toContain("earlier-a1B2c3D4.js");
+    const own = "<title>My lecture on the Synod playground</title>";
+    mkdirSync(join(folder, "assets", "notes"));
+    writeFileSync(join(folder, name), own);
+    expect(await exported()).toMatchObject({ code: 1, stderr: expect.stringContaining("it has other files in it") });
+    expect(readFileSync(join(folder, name), "utf8")).toBe(own);
+  },
+);
+
+test("the link of a seed with an unknown bug is refused before the page is served", async () => {
+  const { code, stderr } = await runHere(["play", "--no-browser", "seed/184/exhibit-lowest"]);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("lowest") });
+});

@@ -2,8 +2,8 @@
  * `synod play --export FOLDER`: the playground as files, for any web server.
  */
 import { isThere } from "@synod/storage";
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, sep } from "node:path";
 import { gzipSync } from "node:zlib";
 import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";
@@ -23,9 +23,13 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
   return Effect.try({
     try: () => {
       const files = readPage(undefined, address);
-      if (holdsOther(folder)) throw new Error("it has other files in it: name a folder that is new or empty");
-      for (const earlier of isThere(folder) ? readdirSync(folder) : [])
-        rmSync(join(folder, earlier), { recursive: true });
+      if (folder === "") throw new Error("the name is empty: name a folder");
+      const earlier = filesIn(folder);
+      const other = earlier.find((path) => !isExported(folder, path));
+      if (other !== undefined) {
+        throw new Error(`it has other files in it, such as ${other}: name a folder that is new or empty`);
+      }
+      for (const path of earlier) rmSync(join(folder, path));
       for (const [path, { bytes }] of files) {
         const file = join(folder, path);
         mkdirSync(dirname(file), { recursive: true });
@@ -41,15 +45,20 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
   });
 }
 
-/** The folder with all files except the pages. */
-const assets = "assets";
+/** The files in a folder, by their paths within it. */
+function filesIn(folder: string): readonly string[] {
+  const entries = isThere(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+  const files = entries.filter((entry) => !entry.isDirectory());
+  return files.map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, "/"));
+}
 
-function holdsOther(folder: string): boolean {
-  if (!isThere(folder)) return false;
+/** Whether an export of any release has written a file: a page, the picture of a page, or a bundle with a hash in its name. */
+function isExported(folder: string, path: string): boolean {
   const isPage = (name: string): boolean =>
-    name.endsWith(".html") &&
-    statSync(join(folder, name)).isFile() &&
-    /<title>[^<]*Synod playground<\/title>/.test(readFileSync(join(folder, name), "utf8"));
-  const names = readdirSync(folder);
-  return names.length > 0 && !(names.includes("index.html") && names.every((name) => name === assets || isPage(name)));
+    isThere(join(folder, name)) &&
+    /<title>([^<]* – )?Synod playground<\/title>/.test(readFileSync(join(folder, name), "utf8"));
+  const [, pictured] = /^assets\/([\w-]+)\.jpg$/.exec(path) ?? [];
+  if (pictured !== undefined) return isPage(`${pictured}.html`);
+  if (/^assets\/[\w.-]+-[\w-]{8}\.(js|css)$/.test(path)) return isPage("index.html");
+  return /^[\w-]+\.html$/.test(path) && isPage(path);
 }
