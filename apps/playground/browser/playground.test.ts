@@ -117,6 +117,17 @@ test("a known bug opens where it breaks its rule, by the same run as in Node", a
   expect(await now.verdict()).toMatch(/proposes (\w) .* hold \1 in ballot \d+ .* (?!\1)\w in ballot \d+/);
   await page.getByRole("button", { name: /^acceptor 3, promised \d+, accepted/ }).waitFor();
   expect(await hash()).toBe(inNode);
+  // A second seed in the same tab replaces the first.
+  await page.evaluate("location.hash = 'seed/1'");
+  await page.getByText("No rule is broken.", { exact: true }).first().waitFor({ timeout: 60_000 });
+  expect(await page.getByRole("alert").count()).toBe(0);
+});
+
+test("a cluster whose code cannot be loaded says so", async () => {
+  await now.page.route("**/live-*.js", (route) => route.fulfill({ contentType: "text/javascript", body: "throw 1" }));
+  await open("cluster");
+  await now.page.getByRole("alert").getByText("The cluster cannot be loaded").waitFor();
+  expect(await now.page.getByText("The playground is loading").count()).toBe(0);
 });
 
 test("a link that is broken says so, and its text stays text", async () => {

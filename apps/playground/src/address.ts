@@ -25,8 +25,11 @@ async function openRun(link: string): Promise<void> {
   try {
     const { filmRun } = await import("./world/seeds.ts");
     const film = filmRun(link);
-    recording.value = { link: link.replace(/^#/, ""), film };
-    open({ play: film.play, at: film.moments.length - 1 });
+    // Between these two changes, the play on the board would have no recording.
+    batch(() => {
+      recording.value = { link: link.replace(/^#/, ""), film };
+      open({ play: film.play, at: film.moments.length - 1 });
+    });
   } catch (failure) {
     trouble.value = failure instanceof Error ? failure.message : String(failure);
   } finally {

@@ -8,5 +8,6 @@ followAddress();
 stopAtQuestions();
 followTopic();
 listenToKeys();
+document.getElementById("loading")?.remove();
 const root = document.getElementById("app");
 if (root !== null) render(<App />, root);

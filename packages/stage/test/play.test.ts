@@ -225,3 +225,8 @@ test.each([
   expect(() => readLink(link)).toThrow(message);
   expect(() => readLink(link)).toThrow(LinkError);
 });
+
+test("the summary names the roles that moves name, but the play does not have", () => {
+  const { summary } = play("basic/no-failure/3-lie-accepter-2/3-crash-node-9/4-pause-node-3/5-pause-acceptor-1");
+  expect(summary.match(/The play has no \w+ \d/g)).toEqual(["The play has no accepter 2", "The play has no node 9"]);
+});

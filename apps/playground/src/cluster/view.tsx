@@ -10,7 +10,15 @@ export const isClusterOpen = signal(false);
 const view = signal<FunctionComponent | undefined>(undefined);
 
 export async function openClusterView(): Promise<void> {
-  view.value ??= (await import("./live.tsx")).Live;
+  try {
+    view.value = (await import("./live.tsx")).Live;
+  } catch (failure) {
+    view.value = () => (
+      <p class="trouble" role="alert">
+        The cluster cannot be loaded: {String(failure)}. Reload the page.
+      </p>
+    );
+  }
 }
 
 export function ClusterView() {

@@ -113,7 +113,7 @@ export function film(play: Play): Film {
     operations,
     isJudged,
     breach,
-    summary: summaryOf(play, outcome, failure, breach),
+    summary: [summaryOf(play, outcome, failure, breach), ...unknownRoles(play, cast)].join(" "),
     hash,
   };
 }
@@ -135,6 +135,13 @@ function summaryOf(
   if (breach !== undefined) return `A rule is broken: ${breach.message}.`;
   const script = failure === undefined ? "" : ` The scenario had to end early: ${failure}.`;
   return `No rule is broken.${script}`;
+}
+
+/** A sentence for each role or node that a move names, but that is not in the play. A link may have a typing error. */
+function unknownRoles({ moves }: Play, cast: readonly string[]): readonly string[] {
+  const known = new Set(cast.flatMap((who) => [who, who.replace(/^.* /, "node ")]));
+  const named = new Set(moves.flatMap((move) => ("who" in move ? [move.who] : [])));
+  return [...named].filter((who) => !known.has(who)).map((who) => `The play has no ${who}, so its moves do nothing.`);
 }
 
 /** The lines in the journal at the beginning of the scenario, according to the learner with the most lines. */
