@@ -117,6 +117,20 @@ test("an effect fails with the store's refusal, and a lease is revoked when its 
   ]);
 });
 
+test("a lease is revoked if its effect is interrupted while it is granted", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const interruption = new AbortController();
+  const grantLease = client.grantLease.bind(client);
+  vi.spyOn(client, "grantLease").mockImplementation(async (...given) => {
+    const lease = await grantLease(...given);
+    interruption.abort();
+    return lease;
+  });
+  const program = Effect.scoped(KeyValue.over(client).lease({ ttlSeconds: 600 }));
+  expect(await Effect.runPromiseExit(program, { signal: interruption.signal })).toMatchObject({ _tag: "Failure" });
+  expect(await client.leases()).toEqual([]);
+});
+
 test("the prompt shows records, and takes transactions as JSON", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
   const commands = commandsOf(revisionVerbs, client);

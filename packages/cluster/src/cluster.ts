@@ -136,9 +136,10 @@ export class Cluster implements AsyncDisposable {
       for (const loss of yield* lossesOf(kept.folder.path, found)) onNotice(loss);
     }
     const cluster = new Cluster(checked, supervisor, roster);
+    let hasStarted = false;
     const stopsAtSnapshot = Effect.fnUntraced(
-      function* (exit: Exit.Exit<unknown, unknown>) {
-        if (kept === undefined || Exit.isFailure(exit) || !(yield* writeLastSnapshot(supervisor))) return;
+      function* () {
+        if (kept === undefined || !hasStarted || !(yield* writeLastSnapshot(supervisor))) return;
         if (checked.machine !== undefined) yield* releaseVersion(kept.folder.path);
       },
       Effect.catch(({ message }) => Effect.sync(() => onNotice(message))),
@@ -148,6 +149,7 @@ export class Cluster implements AsyncDisposable {
     const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
     yield* requireVersions(cluster.#machines, machines);
+    hasStarted = true;
     return cluster;
   });
 

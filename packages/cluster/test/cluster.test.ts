@@ -241,6 +241,19 @@ test("a cluster works as a layer for Effect programs", async () => {
   expect(await Effect.runPromise(program.pipe(Effect.provide(live)))).toEqual({ value: "1", nodes: 1 });
 });
 
+test("a scope that is interrupted stops its cluster in good order, so that the next version can start", async () => {
+  const url = new URL("./machines.ts", import.meta.url).href;
+  const options = { nodes: 1, placement: "cluster", data: newFolder() } as const;
+  const first = Effect.gen(function* () {
+    const cluster = yield* Cluster.scoped({ ...options, machine: { url, factory: "newCounter" } });
+    yield* Effect.promise(() => leaderOf(cluster));
+    return yield* Effect.interrupt;
+  });
+  expect(await Effect.runPromiseExit(Effect.scoped(first))).toMatchObject({ _tag: "Failure" });
+  await using next = await Cluster.start({ ...options, machine: { url, factory: "newCounterAgain" } });
+  expect(await leaderOf(next)).toBe(1);
+});
+
 test("a layer that cannot be created fails with its typed error", async () => {
   const failure = await Effect.runPromise(Effect.flip(Layer.build(Cluster.layer({ nodes: 0 })).pipe(Effect.scoped)));
   expect(failure).toBeInstanceOf(ConfigurationError);

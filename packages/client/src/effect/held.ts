@@ -1,4 +1,4 @@
-/** Releases a lock, a place of a semaphore or a schedule when a scope closes. */
+/** Releases a lock, a place of a semaphore, a lease or a schedule when a scope closes. */
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { Held } from "../key-value/tenure.ts";

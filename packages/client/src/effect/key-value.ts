@@ -44,7 +44,7 @@ export interface ElectionEffects {
   readonly leaders: Stream.Stream<LockHolder | undefined, Failure>;
 }
 
-/** The key-value store as a service, with an effect for each call of `KeyValueClient`: `yield* KeyValue`. */
+/** The key-value store as a service, with effects for the usual calls of `KeyValueClient`: `yield* KeyValue`. */
 export class KeyValue extends Context.Service<
   KeyValue,
   StoreEffects & {

@@ -12,6 +12,7 @@ import type { LeaseTerms, RangeQuery, StoreClient } from "../key-value/store.ts"
 import type { WriteOptions } from "../key-value/write-options.ts";
 import { InvalidValue, LockLost } from "../errors.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
+import { heldInScope } from "./held.ts";
 import { streamOf } from "./stream.ts";
 
 export type StoreFailure = Failure | StoreError;
@@ -50,12 +51,11 @@ export function storeEffects(client: StoreClient): StoreEffects {
       write((signal) => client.compact(revision, { ...options, signal })),
     retain: (retention, options) => storeCall((signal) => client.retain(retention, { ...options, signal })),
     lease: Effect.fnUntraced(function* (terms) {
-      const lease = yield* Effect.acquireRelease(
-        storeCall((signal) => client.grantLease(terms, { signal })),
-        // If this fails, the lease expires by itself.
-        ({ id }) => Effect.ignore(storeCall(() => client.revokeLease(id))),
-        { interruptible: true },
-      );
+      // A cancelled grant could still take effect, and its lease would stay.
+      const { lease } = yield* heldInScope(async () => {
+        const granted = await client.grantLease(terms);
+        return { lease: granted, release: async () => void (await client.revokeLease(granted.id)) };
+      }, storeCall);
       const keeping = storeCall((signal) => client.keepLease(lease.id, { signal }));
       yield* Effect.forkScoped(
         Effect.catch(keeping, ({ message }) =>
