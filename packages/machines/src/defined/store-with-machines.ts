@@ -32,7 +32,10 @@ const [maxAheadMs, stepMs] = [60_000, 1000];
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
 
-export type MachinesHost = TimeSource & TimerHost;
+export interface MachinesHost extends TimeSource, TimerHost {
+  /** Gets warnings about the clocks of the nodes, which otherwise go to `failed`. */
+  readonly clocksDiffer?: (message: string) => void;
+}
 
 /** For programs that only read or convert a snapshot. */
 const noHost: MachinesHost = { wallClock: () => 0, random: () => 0, failed: () => undefined };
@@ -211,7 +214,8 @@ export class StoreWithMachines implements StateMachine {
     this.#isAhead = aheadMs > (wasAhead ? stepMs : maxAheadMs);
     if (!this.#isAhead) return undefined;
     if (!wasAhead) {
-      this.#host.failed(
+      const { failed, clocksDiffer = failed } = this.#host;
+      clocksDiffer(
         `the time of the machines is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so timers may be slow: check the clocks of all nodes`,
       );
     }

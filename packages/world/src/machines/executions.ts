@@ -3,10 +3,10 @@
  * each timer must run once, and not early.
  */
 import { readPlainData, writePlainData, type Timer } from "@synod/machines/internal";
-import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
+import { ByteReader, byteString, ByteWriter, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
-import type { Execution, Observation, Observer } from "./observed-machine.ts";
+import type { Execution, Observation, ObservedQuery, Observer } from "./observed-machine.ts";
 import { showCall, showDifference } from "./show.ts";
 
 export interface ExecutionsOptions {
@@ -26,6 +26,8 @@ export class Executions implements Observer {
   readonly #effects = new Map<string, { readonly bytes: Uint8Array; readonly checksum: number }>();
   /** The slots in which a command has run, by the checksums of the command and its outcome. */
   readonly #slots = new Map<string, number[]>();
+  /** The first answer of each query, by its name, its input and the state. */
+  readonly #answers = new Map<string, string>();
   readonly #ranTimers = new Set<number>();
   /** The timers that wait after the last execution. */
   timers: readonly Timer[] = [];
@@ -58,7 +60,13 @@ export class Executions implements Observer {
     this.#options.report("determinism", `${showExecution(execution)} is not deterministic: ${difference}; ${advice}`);
   }
 
-  queryDiffers(name: string, input: unknown): void {
+  queried({ outcome, ...query }: ObservedQuery): void {
+    const asked = new ByteWriter();
+    writePlainData(asked, query);
+    const [key, answer] = [byteString(asked.view()), byteString(outcome)];
+    if (!this.#answers.has(key)) this.#answers.set(key, answer);
+    if (this.#answers.get(key) === answer) return;
+    const { name, input } = query;
     const what = `the query ${showCall(name, input)} is not deterministic: it has two answers for the same state`;
     this.#options.report("determinism", `${what}; use only the state and the input`);
   }

@@ -35,13 +35,25 @@ export interface Observation {
   readonly timers: readonly Timer[];
 }
 
+/** A query on one node. */
+export interface ObservedQuery {
+  readonly name: string;
+  readonly input: unknown;
+  readonly version: number;
+  readonly state: object;
+  /** The bytes of its answer or error. */
+  readonly outcome: Uint8Array;
+}
+
 export interface Observer {
   executed(observation: Observation): void;
-  /** A query had two different answers for the same state. */
-  queryDiffers(name: string, input: unknown): void;
+  queried(query: ObservedQuery): void;
   /** An error of the user's code that no caller gets. */
   failed(message: string): void;
 }
+
+/** The slot and the checksum before the answer of a query. */
+const answerHeadBytes = 12;
 
 type Step = Pick<Execution, "kind" | "name" | "input"> & Pick<Observation, "timer" | "command" | "outcome">;
 
@@ -61,6 +73,8 @@ export class ObservedMachine extends StoreWithMachines {
     super(store, code, {
       ...time,
       failed: (message) => observer.failed(message),
+      // The simulator sets the clocks wrong on purpose.
+      clocksDiffer: () => undefined,
       timerRan: (machine, timer, outcome) => {
         const input = readPlainData(new ByteReader(timer.input));
         this.#observe(machine, { kind: "timer", name: timer.command, input, timer, outcome });
@@ -87,7 +101,7 @@ export class ObservedMachine extends StoreWithMachines {
     }
   }
 
-  /** Only one replica runs a query, so it runs it twice. */
+  /** Only one replica runs a query, and the next one may find another state. So it runs the query twice. */
   override query(reader: ByteReader, reply: ByteWriter, recent?: Recent): void {
     const query = reader.source.subarray(reader.offset, reader.endOffset);
     const at = reply.length;
@@ -95,12 +109,15 @@ export class ObservedMachine extends StoreWithMachines {
     if (query[0] !== callKind.query) return;
     const again = new ByteWriter(64);
     super.query(new ByteReader(query), again, recent);
-    if (String(again.view()) === String(reply.view(at))) return;
     const call = new ByteReader(query, 1);
-    call.text("machine");
+    const kept = this.contents.states.get(call.text("machine"));
     const name = utf8Text(call.text("name"));
     call.skip(13, "long poll");
-    this.#observer.queryDiffers(name, readPlainData(call));
+    const input = readPlainData(call);
+    if (kept === undefined) return;
+    for (const outcome of [reply.view(at + answerHeadBytes), again.view(answerHeadBytes)]) {
+      this.#observer.queried({ name, input, version: kept.version, state: kept.state, outcome });
+    }
   }
 
   #observe(machine: string, { kind, name, input, ...bytes }: Step): void {

@@ -73,7 +73,17 @@ export async function testMachine<Machine extends MachineDefinition>(
     // A test runner needs its event loop between long runs.
     await new Promise((resolve) => setTimeout(resolve));
   }
+  // A list of seeds repeats single runs.
+  if (typeof seeds === "number" && faults !== undefined) requireReached(machine, runs);
   return runs;
+}
+
+/** With faults in every run, the machine may never have begun, or never have been upgraded. */
+function requireReached({ name, previous }: MachineDefinition, runs: readonly Run[]): void {
+  const kinds = previous === undefined ? ["initial"] : ["initial", "migrate"];
+  const missed = kinds.find((kind) => !runs.some(({ reached }) => (reached[`machine-${kind}`] ?? 0) > 0));
+  if (missed === undefined) return;
+  throw new Error(`the machine ${name} was not tested, because the faults kept ${missed} from running: use more seeds`);
 }
 
 /** From the newest to the oldest. */

@@ -55,6 +55,11 @@ test.for<[string, Parts, string]>([
   ["initial", { initial: () => ({ last: Date.now() }) }, "initial of version 2 is not deterministic: state.last"],
   ["migrate", { migrate: () => ({ last: Math.random() }) }, "migrate of version 2 is not deterministic: state.last"],
   ["a query", { read: () => Date.now() }, "the query read\\(\\) is not deterministic"],
+  [
+    "a query that reads a variable",
+    { write: () => void ++counter, read: () => counter },
+    "the query read\\(\\) is not det",
+  ],
   ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring\\(\\{ id: \\d+ \\}\\) throws"],
   [
     "a migration that would lose a map by cloning it",
@@ -64,6 +69,22 @@ test.for<[string, Parts, string]>([
   ["a migration that throws", { migrate: () => JSON.parse("") }, "cannot begin: migrate failed"],
 ])("reports %s", async ([, parts, message]) => {
   await expect(testWith(parts)).rejects.toThrow(new RegExp(message));
+});
+
+const adding = { name: "sum", initial: () => ({ sum: 0 }), commands: { add: (state: { sum: number }) => ++state.sum } };
+
+test("clocks that differ by more than a minute are no error of the machine", async () => {
+  const sum = defineMachine(import.meta, { ...adding, version: 1, queries: { get: (state) => state.sum } });
+  await expect(
+    testMachine(sum, { seeds: [4], calls: (machine, random) => (random.chance(0.5) ? machine.add() : machine.get()) }),
+  ).resolves.toHaveLength(1);
+});
+
+test("a test fails if its faults have kept the machine from being upgraded", async () => {
+  const previous = defineMachine(import.meta, { ...adding, version: 1 });
+  const sum = defineMachine(import.meta, { ...adding, version: 2, previous, migrate: (state) => state });
+  const tested = testMachine(sum, { seeds: 1, faults: ["all"], calls: (machine) => machine.add() });
+  await expect(tested).rejects.toThrow("the machine sum was not tested");
 });
 
 test("the seed of an error repeats it", async () => {
