@@ -42,7 +42,10 @@ export function openingOf<Message extends { readonly kind: string }, Entry exten
     const place = run.sent.findLastIndex((sent) => isMeant(sent, arrival));
     const posted = run.sent[place];
     if (posted === undefined && arrival.isOptional === true) return [];
-    if (posted === undefined) throw new RangeError(`no ${arrival.kind} was sent to ${showAddress(arrival.to)}`);
+    if (posted === undefined) {
+      const missing = `no ${arrival.kind} was sent to ${showAddress(arrival.to)}`;
+      throw new RangeError(`a case cannot begin within these limits, because ${missing}: allow more ballots or slots`);
+    }
     run.take({ act: "deliver", message: place });
     const { from, to, message } = posted;
     return { from, to, message };
