@@ -32,6 +32,8 @@ export class FileLog implements Log {
   readonly #room: Uint8Array;
   readonly #older: OlderSegment[] = [];
   #olderBytes = 0;
+  /** Includes removed segments, because a crash may bring them back. */
+  #maxOlderPosition = 0;
   #writer: SegmentWriter | undefined;
   #failure: StorageError | undefined;
   /** The last trim, which concerns only the segments that were full then, and whether one of them is being removed. */
@@ -123,7 +125,7 @@ export class FileLog implements Log {
       // Only the last segment may have an incomplete end, so this one is completed before the next begins.
       if (writer.cut() || writer.durableBytes < writer.writtenBytes) writer.file.syncNow();
       const { header, sizeBytes, maxPosition } = writer;
-      const positionBefore = Math.max(maxPosition, ...this.#older.map((older) => older.maxPosition));
+      const positionBefore = Math.max(maxPosition, this.#maxOlderPosition);
       const next = this.#segments.create(header.number + 1, checkpoint, positionBefore);
       writer.file.close();
       this.#addOlder({ number: header.number, sizeBytes, maxPosition });
@@ -272,6 +274,7 @@ export class FileLog implements Log {
   #addOlder(segment: OlderSegment): void {
     this.#older.push(segment);
     this.#olderBytes += segment.sizeBytes;
+    this.#maxOlderPosition = Math.max(this.#maxOlderPosition, segment.maxPosition);
   }
 }
 

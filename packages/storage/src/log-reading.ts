@@ -44,7 +44,7 @@ export class LogReading {
   readOlder(number: number): void {
     try {
       const reader = this.#segments.readOlder(number, this.#visit);
-      this.#requireComplete(reader);
+      this.#segments.requireComplete(reader);
       this.#count(reader);
       this.older.push({ number, sizeBytes: reader.sizeBytes, maxPosition: reader.maxPosition });
     } catch (cause) {
@@ -66,14 +66,6 @@ export class LogReading {
       this.#segments.enclose(last + 1 - this.older.length, last);
       return this.#segments.create(last + 1, [], 0);
     }
-  }
-
-  /** A segment that is cut off between two records looks whole. But the next one records the highest position before it. */
-  #requireComplete(reader: SegmentReader): void {
-    const { number } = reader.header;
-    if ((this.#segments.positionBefore(number + 1, number + 1) ?? 0) <= reader.maxPosition) return;
-    // Without a checkpoint, this segment does not know the positions of earlier ones.
-    if (number === 1 || this.#segments.positionBefore(number, number) !== undefined) throw reader.cutOff();
   }
 
   #count({ records, recordBytes }: SegmentReader): void {

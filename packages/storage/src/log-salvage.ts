@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { isDamage, StorageError } from "./error.ts";
 import { nodeFiles } from "./node-files.ts";
 import { segmentName, segmentNumber, unfinishedNumber } from "./segment.ts";
+import { SegmentFolder } from "./segment-folder.ts";
 import { SegmentReader } from "./segment-reader.ts";
 
 /** Visits the records in order. At the first loss in each segment, it calls `damaged`, and continues with the next whole record. */
@@ -19,9 +20,12 @@ export function salvageLog(
   const markers = names.flatMap((name) => unfinishedNumber(name) ?? []);
   const first = Math.min(...numbers, ...markers.map((number) => number + 1));
   const last = Math.max(...numbers, ...markers.map((number) => number - 1));
+  const segments = new SegmentFolder(folder, owner, nodeFiles());
   for (let number = first; number <= last; number++) {
     try {
-      readSegment(join(folder, segmentName(number)), { owner, number, isLast: number === last }, visit, damaged);
+      const path = join(folder, segmentName(number));
+      const whole = readSegment(path, { owner, number, isLast: number === last }, visit, damaged);
+      if (whole !== undefined && numbers.includes(number + 1)) segments.requireComplete(whole);
     } catch (failure) {
       if (!(failure instanceof StorageError) || failure.reason === "version") throw failure;
       damaged(failure);
@@ -29,12 +33,13 @@ export function salvageLog(
   }
 }
 
+/** Returns the reader if it has found no damage. */
 function readSegment(
   path: string,
   { owner, number, isLast }: { readonly owner: string; readonly number: number; readonly isLast: boolean },
   visit: (record: Uint8Array) => void,
   damaged: (damage: StorageError) => void,
-): void {
+): SegmentReader | undefined {
   const file = nodeFiles().open(path, "read");
   try {
     const reader = new SegmentReader(file, owner, number);
@@ -49,9 +54,10 @@ function readSegment(
       }
     };
     const damage = readToDamage();
-    if (damage === undefined) return;
+    if (damage === undefined) return reader;
     damaged(damage);
     while (reader.skipDamage() && readToDamage() !== undefined);
+    return undefined;
   } finally {
     file.close();
   }

@@ -96,6 +96,18 @@ export class SegmentFolder {
     return undefined;
   }
 
+  /**
+   * An older segment that is cut off between two records looks whole. But the next one records the highest position before it.
+   *
+   * @throws StorageError "corrupt" if the segment that was read does not reach that position
+   */
+  requireComplete(reader: SegmentReader): void {
+    const { number } = reader.header;
+    if ((this.positionBefore(number + 1, number + 1) ?? 0) <= reader.maxPosition) return;
+    // Without a checkpoint, this segment does not know the positions of earlier ones.
+    if (number === 1 || this.positionBefore(number, number) !== undefined) throw reader.cutOff();
+  }
+
   /** Reads the last segment, cuts off its torn end, and makes the rest durable. */
   openLast(number: number, visit: Visit): CurrentSegment {
     const file = this.#files.open(this.#path(number), "write");

@@ -69,6 +69,25 @@ test("a segment without a checkpoint is whole, although a removed one before it 
   expect(open(files, () => false).found).toEqual(["slot 3", "promise"]);
 });
 
+test("a trimmed segment that a crash brings back does not make a later one look cut off", () => {
+  const files = new FaultyFiles();
+  const { log } = open(files);
+  log.append(bytes("slot 7"), 7);
+  log.rotate([]);
+  log.append(bytes("slot 3"), 3);
+  const trimmed = files.contents(segment(1));
+  log.trim(7, 1);
+  log.rotate([bytes("promise")]);
+  log.close();
+  const file = files.open(segment(1), "create");
+  file.write(trimmed, 0, trimmed.length, 0);
+  file.close();
+  const again = open(files, () => false).log;
+  again.rotate([bytes("promise")]);
+  again.close();
+  expect(open(files, () => false).found).toEqual(["slot 7", "slot 3", "promise", "promise"]);
+});
+
 describe("a damaged record of an older segment", () => {
   test("is lost together with the later ones in that segment; the next segment limits their positions", () => {
     const files = usedFiles();
