@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { FileSnapshots, MemorySnapshots, newMemorySnapshotArea, StorageError } from "@synod/storage";
+import { crc32c, setU32, u32 } from "@synod/wire";
 import { FaultyFiles } from "@synod/storage/faults";
 
 const path = join("data", "0000000000000007.snapshot");
@@ -25,15 +26,21 @@ function saved(): FaultyFiles {
 }
 
 describe("a damaged snapshot", () => {
-  test.each([0, 7, 12, 16, 24, 32, 35])("header at byte %i is an error, and does not count as no snapshot", (at) => {
-    const files = saved();
-    files.damage(path, at);
-    expect(() => new FileSnapshots("data", files).latest()).toThrow(expect.objectContaining({ reason: "corrupt" }));
-  });
+  test.each([0, 7, 8, 11, 12, 16, 24, 32, 35])(
+    "header at byte %i is an error, and does not count as no snapshot",
+    (at) => {
+      const files = saved();
+      files.damage(path, at);
+      expect(() => new FileSnapshots("data", files).latest()).toThrow(expect.objectContaining({ reason: "corrupt" }));
+    },
+  );
 
   test("of another version is reported as such", () => {
     const files = saved();
-    files.damage(path, 8);
+    const header = files.contents(path).slice(0, headerBytes);
+    setU32(header, 8, u32(header, 8) + 1);
+    setU32(header, 32, crc32c(header, 0, 32));
+    files.open(path, "write").write(header, 0, headerBytes, 0);
     expect(() => new FileSnapshots("data", files).latest()).toThrow(expect.objectContaining({ reason: "version" }));
   });
 
