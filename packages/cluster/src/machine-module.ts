@@ -59,6 +59,10 @@ export const loadMachineIdentity = Effect.fnUntraced(function* (
       `${factory} of ${where} made ${kindOf(machine)} without ${missing.join(", ")}: expected a state machine with a name`,
     );
   }
+  // TypeScript accepts this, but the replica would apply later commands before the state is restored.
+  if (Object.prototype.toString.call(parts.restore) === "[object AsyncFunction]") {
+    return yield* refusal(`${factory} of ${where} made a machine whose restore is asynchronous: make it synchronous`);
+  }
   const { name } = parts;
   const version = parts.version === undefined ? undefined : String(parts.version);
   return { name, version, behaviour: version === undefined ? name : `${name} version ${version}` };

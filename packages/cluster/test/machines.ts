@@ -74,3 +74,5 @@ export const throwing = (): StateMachine => {
 export const nameless = (): object => ({});
 
 export const notAFunction = 7;
+
+export const restoringLater = () => ({ ...newCounter(), restore: async () => undefined });

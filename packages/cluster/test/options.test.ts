@@ -117,6 +117,7 @@ test.each([
     [machines, "newNothing", `${file} does not export newNothing; it exports nameless, newCounter, newCounterAgain, `],
     [machines, "notAFunction", `${file} exports notAFunction as a number: expected a function that makes the state`],
     [machines, "nameless", `nameless of ${file} made an object without name, apply, query, snapshot, restore`],
+    [machines, "restoringLater", `restoringLater of ${file} made a machine whose restore is asynchronous`],
     [machines, "throwing", `throwing of ${file} threw: Error: no machine today`],
   ];
   for (const [url, factory, message] of cases) {

@@ -36,6 +36,9 @@ export const stateMachineCases: readonly Case[] = [
     run({ make, commands }) {
       const [one, other] = [make(), make()];
       for (const command of commands) same(applied(one, command), applied(other, command), "replies differ");
+      for (const [index, command] of commands.entries()) {
+        same(applied(one, command, index + 1), applied(other, command, index + 1), "replies differ with a slot");
+      }
       same(saved(one), saved(other), "snapshots differ");
     },
   },
@@ -69,10 +72,12 @@ export const stateMachineCases: readonly Case[] = [
       const [machine, plain] = [make(), make()];
       for (const [input, ask] of [...each(commands, false), ...each(queries, true)]) {
         const writer = new ByteWriter();
-        writer.u32(0xfeedbeef);
+        const before = Uint8Array.of(0xef, 0xbe, 0xed, 0xfe);
+        writer.raw(before);
         give(machine, input, writer, ask);
         const expected = ask ? answer(plain, input) : applied(plain, input);
-        same(writer.take().subarray(4), expected, "a reply depends on what was written before it");
+        same(writer.view(0, 4), before, "a reply changes what was written before it");
+        same(writer.view(4), expected, "a reply depends on what was written before it");
       }
     },
   },
@@ -116,17 +121,19 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a snapshot contains the state at the time of the call, even if later commands run",
     run({ make, commands }) {
-      const machine = make();
-      applyAll(machine, firstHalf(commands));
-      const before = saved(machine);
-      const parts: Uint8Array[] = [];
-      const snapshot = machine.snapshot();
-      for (const command of secondHalf(commands)) applied(machine, command);
-      for (const part of snapshot) {
-        parts.push(new Uint8Array(part));
-        for (const command of commands) applied(machine, command);
+      for (const mayOverwrite of [false, true]) {
+        const machine = make();
+        applyAll(machine, firstHalf(commands));
+        const before = saved(machine);
+        const parts: Uint8Array[] = [];
+        const snapshot = machine.snapshot(mayOverwrite);
+        for (const command of secondHalf(commands)) applied(machine, command);
+        for (const part of snapshot) {
+          parts.push(new Uint8Array(part));
+          for (const command of commands) applied(machine, command);
+        }
+        same(joined(parts), before, "a snapshot shows a later command");
       }
-      same(joined(parts), before, "a snapshot shows a later command");
     },
   },
   {
@@ -207,9 +214,9 @@ function give(machine: StateMachine, input: Uint8Array, reply: ByteWriter, ask: 
   else machine.apply(new ByteReader(input), reply);
 }
 
-function applied(machine: StateMachine, command: Uint8Array): Uint8Array {
+function applied(machine: StateMachine, command: Uint8Array, slot?: number): Uint8Array {
   const reply = new ByteWriter();
-  give(machine, command, reply, false);
+  machine.apply(new ByteReader(command), reply, slot);
   return reply.take();
 }
 

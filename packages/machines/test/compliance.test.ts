@@ -41,6 +41,28 @@ function isEmpty(machine: StateMachine): boolean {
 let calls = 0;
 
 const brokenMachines: Readonly<Record<string, Broken>> = {
+  "answers by chance if it gets a slot": broken(
+    "the same commands give the same replies and the same state",
+    (good) => ({
+      apply(command, reply, slot) {
+        good.apply(command, reply);
+        if (slot !== undefined) reply.u32(++calls);
+      },
+    }),
+  ),
+  "overwrites the reply before its own": broken("a reply is added to what was written before it", (good) => ({
+    apply(command, reply) {
+      if (reply.length > 0) reply.setU8(0, 0);
+      good.apply(command, reply);
+    },
+  })),
+  "saves its state late if it may overwrite parts": broken(
+    "a snapshot contains the state at the time of the call, even if later commands run",
+    (good) => ({
+      snapshot: (mayOverwrite) =>
+        mayOverwrite === true ? { [Symbol.iterator]: () => good.snapshot()[Symbol.iterator]() } : good.snapshot(),
+    }),
+  ),
   "answers by chance": broken("the same commands give the same replies and the same state", (good) => ({
     apply(command, reply) {
       good.apply(command, reply);

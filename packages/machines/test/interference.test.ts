@@ -24,7 +24,7 @@ import {
   Replica,
   RequestWriter,
 } from "../src/index.ts";
-import type { ByteWriter } from "@synod/wire";
+import type { ByteReader, ByteWriter } from "@synod/wire";
 
 type Write = (writer: ByteWriter) => void;
 
@@ -176,4 +176,33 @@ test("neighbours that do not interfere can be exchanged", () => {
     { numRuns: 300 },
   );
   expect(exchanged).toBeGreaterThan(100);
+});
+
+describe("a machine that is a class", () => {
+  class Counters {
+    readonly name = "counters/1";
+    readonly #parts = ["a", "b"];
+    apply(): void {}
+    query(): void {}
+    snapshot = () => [];
+    restore(): void {}
+    due() {
+      return this.#parts.map((name) => ({ name, afterMs: 0, write: (command: ByteWriter) => command.u8(0) }));
+    }
+    touches(command: ByteReader, touch: (part: string, writes: boolean) => void): void {
+      const part = this.#parts[command.u8("counter")];
+      if (part === undefined) throw new Error("there is no such counter");
+      touch(part, true);
+    }
+  }
+  const add = (session: number, counter: number) => request(session, (command) => command.u8(counter));
+
+  test("gets `this` in touches and due", () => {
+    expect(newInterference(new Counters())(add(1, 0), add(2, 1))).toBe(false);
+    expect(new Replica({ machine: new Counters(), node: 1 }).due(0)).toBeDefined();
+  });
+
+  test("orders a command with all others if touches throws for it", () => {
+    expect(newInterference(new Counters())(add(1, 0), add(2, 7))).toBe(true);
+  });
 });

@@ -16,6 +16,7 @@ import type { Value } from "@synod/protocol";
 import { ByteReader, DecodeError } from "@synod/wire";
 import { EntryHeader } from "./entries.ts";
 import type { StateMachine } from "./machine.ts";
+import { touchesOf } from "./touches.ts";
 
 /** The properties of an entry that determine which others it interferes with. */
 interface Footprint {
@@ -31,7 +32,8 @@ type Parts = ReadonlyMap<string | undefined, boolean>;
 /**
  * Creates the function that decides whether the order of two values matters. Each value is one entry: see `entries.ts`.
  */
-export function newInterference({ touches }: Pick<StateMachine, "touches">): (one: Value, other: Value) => boolean {
+export function newInterference(machine: Pick<StateMachine, "touches">): (one: Value, other: Value) => boolean {
+  const touches = touchesOf(machine);
   const footprints = new WeakMap<Value, Footprint>();
   const footprintOf = (value: Value): Footprint => {
     const known = footprints.get(value);

@@ -62,7 +62,7 @@ export interface StateMachine {
   /**
    * Reports the parts of the state that a command or query reads and writes, by name. If neither of two commands writes
    * a part that the other one uses, their order does not matter. Without this method, the order of all commands
-   * matters. Throws a DecodeError for invalid bytes.
+   * matters. Throws a DecodeError for invalid bytes. After any other error, the command counts as writing the whole state.
    */
   readonly touches?: ((command: ByteReader, touch: Touch) => void) | undefined;
   /**

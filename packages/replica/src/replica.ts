@@ -15,6 +15,7 @@ import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
+import { touchesOf } from "./touches.ts";
 import { maxRuns, WaitingReads, type WaitingRead } from "./waiting-reads.ts";
 import { messageOf } from "./error-message.ts";
 
@@ -72,7 +73,7 @@ export class Replica {
     this.#mostSessions = mostSessions;
     this.#machine = machine;
     this.#slice = new ReadSlice(nowMs);
-    this.#recent = new RecentValues(machine.touches, this.#slice);
+    this.#recent = new RecentValues(touchesOf(machine), this.#slice);
     this.#node = node;
     this.#unordered = unordered;
   }
@@ -171,10 +172,11 @@ export class Replica {
    * @param members see `DueHost`
    */
   due(nowMs: number, members: DueHost["members"] = []): Uint8Array | undefined {
-    const { due } = this.#machine;
-    if (due === undefined || this.#halted !== undefined) return undefined;
+    const machine = this.#machine;
+    if (machine.due === undefined || this.#halted !== undefined) return undefined;
     const { due: seen } = this.#recent;
-    const writes = seen.take(due({ nowMs, members, elections: seen.elections }), nowMs).map(({ write }) => write);
+    const listed = machine.due({ nowMs, members, elections: seen.elections });
+    const writes = seen.take(listed, nowMs).map(({ write }) => write);
     return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
   }
 
