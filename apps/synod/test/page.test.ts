@@ -1,5 +1,5 @@
 import { chapters } from "@synod/stage";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -36,16 +36,18 @@ test.each(["https://example.org/paxos?x=1", "https://example.org/#paxos", "ftp:/
   },
 );
 
-test.each(["assets/logo.png", "assets/lock-of-mine.jpg", "assets/notes/x.md", "lecture.html", "index.html"])(
+test.each(["assets/my-tracking.js", "assets/lock-of-mine.jpg", "assets/notes/x.md", "lecture.html", "index.html"])(
   "an export replaces an earlier one, but never %s of a user",
   async (name) => {
     const folder = mkdtempSync(join(tmpdir(), "synod-export-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const exported = () => runHere(["play", "--export", folder]);
     expect(await exported()).toMatchObject({ code: 0 });
-    writeFileSync(join(folder, "assets", "earlier-a1B2c3D4.js"), "");
+    appendFileSync(join(folder, "index.html"), '<script src="assets/earlier-a1B2c3D4.js"></script>');
+    writeFileSync(join(folder, "assets", "earlier-a1B2c3D4.js"), 'import("./lazy-a1B2c3D4.js")');
+    writeFileSync(join(folder, "assets", "lazy-a1B2c3D4.js"), "");
     expect(await exported()).toMatchObject({ code: 0 });
-    expect(readdirSync(join(folder, "assets"))).not.toContain("earlier-a1B2c3D4.js");
+    expect(readdirSync(join(folder, "assets")).filter((each) => each.includes("a1B2c3D4"))).toEqual([]);
     const own = "<title>My lecture on the Synod playground</title>";
     mkdirSync(join(folder, "assets", "notes"));
     writeFileSync(join(folder, name), own);

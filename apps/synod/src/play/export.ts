@@ -3,7 +3,7 @@
  */
 import { isThere } from "@synod/storage";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, sep } from "node:path";
 import { gzipSync } from "node:zlib";
 import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";
@@ -25,7 +25,11 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
       const files = readPage(undefined, address);
       if (folder === "") throw new Error("the name is empty: name a folder");
       const earlier = filesIn(folder);
-      const other = earlier.find((path) => !isExported(folder, path));
+      const exported = exportedAmong(folder, earlier);
+      // An export that was interrupted may have left assets without their pages.
+      const other = earlier.find(
+        (path) => !exported.has(path) && !(path.startsWith("assets/") && files.has(`/${path}`)),
+      );
       if (other !== undefined) {
         throw new Error(`it has other files in it, such as ${other}: name a folder that is new or empty`);
       }
@@ -52,13 +56,17 @@ function filesIn(folder: string): readonly string[] {
   return files.map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, "/"));
 }
 
-/** Whether an export of any release has written a file: a page, the picture of a page, or a bundle with a hash in its name. */
-function isExported(folder: string, path: string): boolean {
-  const isPage = (name: string): boolean =>
-    isThere(join(folder, name)) &&
-    /<title>([^<]* – )?Synod playground<\/title>/.test(readFileSync(join(folder, name), "utf8"));
-  const [, pictured] = /^assets\/([\w-]+)\.jpg$/.exec(path) ?? [];
-  if (pictured !== undefined) return isPage(`${pictured}.html`);
-  if (/^assets\/[\w.-]+-[\w-]{8}\.(js|css)$/.test(path)) return isPage("index.html");
-  return /^[\w-]+\.html$/.test(path) && isPage(path);
+/** The files that an export of any release has written: pages, their pictures, and the bundles that the first page loads. */
+function exportedAmong(folder: string, paths: readonly string[]): ReadonlySet<string> {
+  const textOf = (path: string): string => readFileSync(join(folder, path), "utf8");
+  const title = /<title>([^<]* – )?Synod playground<\/title>/;
+  const pages = paths.filter((path) => /^[\w-]+\.html$/.test(path) && title.test(textOf(path)));
+  const bundles = paths.filter((path) => /^assets\/[\w.-]+-[\w-]{8}\.(js|css)$/.test(path));
+  const loaded = new Set<string>(pages.filter((path) => path === "index.html"));
+  // The loop also visits the bundles that it adds.
+  for (const path of loaded) {
+    const text = textOf(path);
+    for (const bundle of bundles) if (text.includes(basename(bundle))) loaded.add(bundle);
+  }
+  return new Set([...pages, ...pages.map((page) => `assets/${basename(page, ".html")}.jpg`), ...loaded]);
 }
