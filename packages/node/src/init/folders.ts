@@ -29,7 +29,9 @@ export function writeNewFolder(folder: string, files: Files): Effect.Effect<void
 export function replaceFile(folder: string, name: string, text: string): Effect.Effect<void, ConfigurationError> {
   return attempt(folder, async () => {
     const path = join(folder, name);
-    await writeFile(`${path}.new`, text, { mode: modeOf(name), flush: true });
+    // A file that exists would keep its mode, which may let others read a key.
+    await rm(`${path}.new`, { force: true });
+    await writeFile(`${path}.new`, text, { flag: "wx", mode: modeOf(name), flush: true });
     await rename(`${path}.new`, path);
   });
 }

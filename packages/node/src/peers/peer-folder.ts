@@ -54,8 +54,11 @@ export class PeerFolder {
     this.record = record
       ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses, replaceable }
       : { token: randomUUID() };
+    if (record !== undefined) return;
+    const old = [...this.#nodeFolders, "former"].map((name) => join(path, name)).filter((each) => isThere(each));
+    old.forEach(requireOfNode);
     // Without its record, a peer must not take its data for none.
-    if (record === undefined) this.keep({ hasOldData: this.#nodeFolders.length > 0 || isThere(join(path, "former")) });
+    this.keep({ hasOldData: old.length > 0 });
   }
 
   /** @throws StorageError */
@@ -138,6 +141,15 @@ export class PeerFolder {
   get #nodeFolders(): readonly string[] {
     return readdirSync(this.#path).filter((name) => /^node-\d+$/.test(name));
   }
+}
+
+/** The peer removes the folders of its earlier nodes, and a user may have one with such a name. @throws ConfigurationError */
+function requireOfNode(folder: string): void {
+  const names = readdirSync(folder);
+  if (names.length === 0 || names.some((name) => /^(cluster\.json|lock\.sqlite|node-\d+$)/.test(name))) return;
+  throw new ConfigurationError({
+    message: `${folder} is not the folder of a node, but a peer would remove it; give the peer a data folder of its own`,
+  });
 }
 
 /**
