@@ -61,7 +61,7 @@ export const clientMetrics: readonly Metric[] = [
   {
     name: "synod_commands_total",
     type: "counter",
-    help: "Commands and queries that the node's state machine has run.",
+    help: "Commands and queries that the node's state machine has run, except reads that its etcd server makes directly.",
     read: fieldOf("learner", "commands"),
   },
 ];

@@ -114,6 +114,13 @@ function ratioOfServerTime({ synod, etcd }: EtcdReport["rows"][number]): number 
   return synod.opsPerServerSecond / etcd.opsPerServerSecond;
 }
 
+function failedCalls(row: EtcdReport["rows"][number]): readonly string[] {
+  const stores = (["synod", "etcd"] as const).filter((store) => row[store].failed > 0);
+  return stores.map(
+    (store) => `${store}: ${row[store].failed} calls of ${row.operation} with ${row.clients} clients failed`,
+  );
+}
+
 export function showEtcd({ version, payloadBytes, rows, failures }: EtcdReport): string {
   const line = (cells: readonly (string | number)[]): string =>
     cells.map((cell, column) => (column === 0 ? String(cell).padEnd(10) : String(cell).padStart(13))).join("");
@@ -127,6 +134,7 @@ export function showEtcd({ version, payloadBytes, rows, failures }: EtcdReport):
     }),
     "server time: operations for each second of processor time of the servers, in multiples of etcd's",
     `etcd is version ${version}`,
+    ...rows.flatMap(failedCalls),
     ...failures,
   ].join("\n");
 }
