@@ -1,7 +1,7 @@
 import { chapters } from "@synod/stage";
 import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, sep } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { pagesOf } from "../src/play/chapter-pages.ts";
 import { readPage } from "../src/play/page.ts";
@@ -49,7 +49,7 @@ test.each(["assets/my-tracking.js", "assets/lock-of-mine.jpg", "assets/notes/x.m
     expect(await exported()).toMatchObject({ code: 0 });
     expect(readdirSync(join(folder, "assets")).filter((each) => each.includes("a1B2c3D4"))).toEqual([]);
     const own = "<title>My lecture on the Synod playground</title>";
-    mkdirSync(join(folder, "assets", "notes"));
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), own);
     expect(await exported()).toMatchObject({ code: 1, stderr: expect.stringContaining("it has other files in it") });
     expect(readFileSync(join(folder, name), "utf8")).toBe(own);

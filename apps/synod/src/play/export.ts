@@ -3,7 +3,7 @@
  */
 import { isThere } from "@synod/storage";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";
@@ -24,7 +24,7 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
     try: () => {
       const files = readPage(undefined, address);
       if (folder === "") throw new Error("the name is empty: name a folder");
-      const earlier = filesIn(folder);
+      const earlier = pathsIn(folder);
       const exported = exportedAmong(folder, earlier);
       // An export that was interrupted may have left assets without their pages.
       const other = earlier.find(
@@ -49,11 +49,10 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
   });
 }
 
-/** The files in a folder, by their paths within it. */
-function filesIn(folder: string): readonly string[] {
-  const entries = isThere(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
-  const files = entries.filter((entry) => !entry.isDirectory());
-  return files.map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, "/"));
+/** The names in a folder, and in its folder of assets. An export has no other folders, and a user's may be very large. */
+function pathsIn(folder: string): readonly string[] {
+  const assets = (): readonly string[] => readdirSync(join(folder, "assets")).map((name) => `assets/${name}`);
+  return isThere(folder) ? readdirSync(folder).flatMap((name) => (name === "assets" ? assets() : [name])) : [];
 }
 
 /** The files that an export of any release has written: pages, their pictures, and the bundles that the first page loads. */
