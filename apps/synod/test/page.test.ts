@@ -60,3 +60,12 @@ test("the link of a seed with an unknown bug is refused before the page is serve
   const { code, stderr } = await runHere(["play", "--no-browser", "seed/184/exhibit-lowest"]);
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("lowest") });
 });
+
+test("a user's picture stays, even if an export has one with its name", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-export-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, "assets"));
+  writeFileSync(join(folder, "assets", "lock.jpg"), "mine");
+  expect(await runHere(["play", "--export", folder])).toMatchObject({ code: 1 });
+  expect(readFileSync(join(folder, "assets", "lock.jpg"), "utf8")).toBe("mine");
+});

@@ -74,6 +74,8 @@ test("a list whose call was cancelled reads no further page", async () => {
   const list = (signal: AbortSignal) =>
     new Promise((answered, failed) => range.callBinary(request, { signal } as Call, { answered, failed }));
   await expect(list(AbortSignal.abort())).rejects.toMatchObject({ code: 1 });
+  const asJson = range.callJson({ key: btoa("a"), range_end: btoa("z") }, { signal: AbortSignal.abort() } as Call);
+  await expect(asJson).rejects.toMatchObject({ code: 1 });
   const later = new AbortController();
   const wait = vi.spyOn(StepQueue.prototype, "wait").mockImplementation(async () => later.abort());
   onTestFinished(() => wait.mockRestore());
@@ -172,7 +174,7 @@ test("encoded records are split between records, and only a single one exceeds t
   expect(sizes([20_000, 1, 200, 200], 20)).toEqual([[20_000], [1], [200], [200]]);
 });
 
-/** Calls `RangeStream` for all keys from "a" to "z", and returns the size and the number of records of each message. */
+/** Calls `RangeStream` for all keys from "a" to "z", and returns the keys of each message, and whether it has at most 1 MiB. */
 async function streamed(store: Pick<EtcdStore, "range">) {
   const backing = { storeFor: () => store, header: () => ({}) };
   const [, rangeStream] = kvMethods(backing as unknown as Backing) as [UnaryMethod, StreamMethod];

@@ -50,7 +50,7 @@ const brokenMachines: Readonly<Record<string, Broken>> = {
       },
     }),
   ),
-  "overwrites the reply before its own": broken("a reply is added to what was written before it", (good) => ({
+  "changes the reply of an earlier command": broken("a reply is added to what was written before it", (good) => ({
     apply(command, reply) {
       if (reply.length > 0) reply.setU8(0, 0);
       good.apply(command, reply);

@@ -21,6 +21,12 @@ test.each(["node-22", "former"])("a peer does not begin beside a folder %s that 
   expect(new PeerFolder(data).record.hasOldData).toBe(true);
 });
 
+test("a peer does not begin beside a file with the name of a node's folder", () => {
+  const data = newFolder();
+  writeFileSync(join(data, "former"), "");
+  expect(() => new PeerFolder(data)).toThrow("is not the folder of a node");
+});
+
 test("only its owner may read a replaced key, even if an unfinished file lets everyone", async () => {
   const folder = newFolder();
   writeFileSync(join(folder, "key.pem.new"), "");

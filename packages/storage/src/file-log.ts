@@ -10,7 +10,7 @@ import type { FileLayer } from "./files.ts";
 import type { AcceptsLoss, Log, Recovery } from "./log.ts";
 import { LogReading, type OlderSegment } from "./log-reading.ts";
 import { nodeFiles } from "./node-files.ts";
-import { notBytes, requireTrimPosition } from "./log-arguments.ts";
+import { notBytes, requireTrimPosition } from "./arguments.ts";
 import { headerBytes, maxRecordBytes, sealPosition } from "./segment.ts";
 import { SegmentFolder, type CurrentSegment } from "./segment-folder.ts";
 import { SegmentWriter, Staging } from "./segment-writer.ts";

@@ -8,7 +8,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./error.ts";
 import { heldSuffix, writeWhole, type FileLayer, type OpenFile } from "./files.ts";
-import { requireSnapshotBytes } from "./log-arguments.ts";
+import { requireSnapshotBytes } from "./arguments.ts";
 import { nodeFiles } from "./node-files.ts";
 import { setU32 } from "@synod/wire";
 import {

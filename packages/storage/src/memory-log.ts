@@ -10,7 +10,7 @@
 import { copyBytes, joinedParts } from "@synod/wire";
 import { StorageError } from "./error.ts";
 import { LogBuffers, type BufferChange, type KeptBuffers, type ReferringRecord } from "./kept-buffers.ts";
-import { notBytes, requireTrimPosition } from "./log-arguments.ts";
+import { notBytes, requireTrimPosition } from "./arguments.ts";
 import type { Log, Recovery } from "./log.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 

@@ -13,6 +13,7 @@
  */
 import { crc32c, integer, setInteger, setU32, u32 } from "@synod/wire";
 import { StorageError } from "./error.ts";
+import { isOfOtherVersion } from "./header-version.ts";
 
 export const formatVersion = 2;
 export const headerBytes = 96;
@@ -79,18 +80,9 @@ export function encodeHeader(into: Uint8Array, owner: string, number: number, bo
   return { number, bornBytes, checksum };
 }
 
-/** If the checksum fits once this version's number is put back, the number is damaged, and the header is of no other version. */
-function isOfOtherVersion(header: Uint8Array): boolean {
-  if (u32(header, 8) === formatVersion) return false;
-  if (header.length < headerBytes) return true;
-  const repaired = Uint8Array.from(header.subarray(0, headerBytes));
-  setU32(repaired, 8, formatVersion);
-  return headerChecksum(repaired) !== crc32c(repaired, 0, checksumAt);
-}
-
 /** @throws StorageError "version" for another version, "corrupt" when this is not the expected header */
 export function decodeHeader(bytes: Uint8Array, path: string, owner: string, number: number): SegmentHeader {
-  if (bytes.length >= 12 && magic.every((byte, i) => bytes[i] === byte) && isOfOtherVersion(bytes)) {
+  if (bytes.length >= 12 && magic.every((byte, i) => bytes[i] === byte) && isOfOtherVersion(bytes, formatVersion, checksumAt)) {
     const detail = `log format version ${u32(bytes, 8)}, expected ${formatVersion}`;
     throw new StorageError("version", `${path} at byte 8`, detail);
   }

@@ -9,6 +9,7 @@
  */
 import { crc32c, integer, setInteger, setU32, u32 } from "@synod/wire";
 import { StorageError } from "./error.ts";
+import { isOfOtherVersion } from "./header-version.ts";
 import { readWhole, type OpenFile } from "./files.ts";
 import type { SnapshotInfo } from "./snapshots.ts";
 
@@ -54,22 +55,13 @@ export function encodeHeader({ slot, sizeBytes }: SnapshotInfo): Uint8Array {
   return bytes;
 }
 
-/** If the checksum fits once this version's number is put back, the number is damaged, and the header is of no other version. */
-function isOfOtherVersion(header: Uint8Array): boolean {
-  if (u32(header, 8) === formatVersion) return false;
-  if (header.length < headerBytes) return true;
-  const repaired = Uint8Array.from(header);
-  setU32(repaired, 8, formatVersion);
-  return u32(repaired, 32) !== crc32c(repaired, 0, 32);
-}
-
 /** @throws StorageError "version" for another version, "corrupt" for anything else than a whole snapshot of `slot` */
 export function readHeader(file: OpenFile, slot: number): SnapshotInfo {
   const fileBytes = file.size();
   const bytes = new Uint8Array(Math.min(headerBytes, fileBytes));
   readWhole(file, bytes, 0);
   const known = magic.every((byte, i) => bytes[i] === byte);
-  if (known && bytes.length >= 12 && isOfOtherVersion(bytes)) {
+  if (known && bytes.length >= 12 && isOfOtherVersion(bytes, formatVersion, 32)) {
     const detail = `snapshot format version ${u32(bytes, 8)}, expected ${formatVersion}`;
     throw new StorageError("version", `${file.path} at byte 8`, detail);
   }

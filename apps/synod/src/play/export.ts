@@ -26,10 +26,7 @@ export function exportPage(folder: string, address?: URL): Effect.Effect<Exporte
       if (folder === "") throw new Error("the name is empty: name a folder");
       const earlier = pathsIn(folder);
       const exported = exportedAmong(folder, earlier);
-      // An export that was interrupted may have left assets without their pages.
-      const other = earlier.find(
-        (path) => !exported.has(path) && !(path.startsWith("assets/") && files.has(`/${path}`)),
-      );
+      const other = earlier.find((path) => !exported.has(path));
       if (other !== undefined) {
         throw new Error(`it has other files in it, such as ${other}: name a folder that is new or empty`);
       }

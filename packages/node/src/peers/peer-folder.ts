@@ -11,7 +11,7 @@ import { ConfigurationError } from "@synod/cluster";
 import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
 import { randomInt, randomUUID } from "node:crypto";
-import { readdirSync, renameSync, rmSync } from "node:fs";
+import { readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
@@ -145,8 +145,8 @@ export class PeerFolder {
 
 /** The peer removes the folders of its earlier nodes, and a user may have one with such a name. @throws ConfigurationError */
 function requireOfNode(folder: string): void {
-  const names = readdirSync(folder);
-  if (names.length === 0 || names.some((name) => /^(cluster\.json|lock\.sqlite|node-\d+$)/.test(name))) return;
+  const names = statSync(folder).isDirectory() ? readdirSync(folder) : undefined;
+  if (names?.length === 0 || names?.some((name) => /^(cluster\.json|lock\.sqlite|node-\d+$)/.test(name)) === true) return;
   throw new ConfigurationError({
     message: `${folder} is not the folder of a node, but a peer would remove it; give the peer a data folder of its own`,
   });

@@ -17,8 +17,8 @@ export function verdictAt(film: Film, unit: number): Verdict {
   const isOver = unit >= (steps.at(-1) ?? 0);
   // The film of a seed has only the last messages, and neither operations nor choices.
   if (film.play.scenario.startsWith("seed-")) {
-    const isKept = isOver && breach === undefined;
-    return isKept ? { tone: "good", text: "No rule is broken." } : { tone: "open", text: "No rule is broken so far." };
+    const hasPassed = isOver && breach === undefined;
+    return hasPassed ? { tone: "good", text: "No rule is broken." } : { tone: "open", text: "No rule is broken so far." };
   }
   const moment = moments[Math.min(unit, moments.length - 1)] ?? new Map();
   // At the end, messages that are still on their way count as arrived.
@@ -75,6 +75,7 @@ const refusals = /^(NoQuorum|NotPrimary)$/;
 function ofMembers({ messages }: Film, unit: number): Verdict {
   const change = messages.findLast(({ kind, at }) => kind === "Reconfigure" && at <= unit);
   if (change === undefined) {
+    // An explored run has requests, but no list of operations.
     const hasRequests = messages.some(({ kind, at }) => kind === "Request" && at <= unit);
     return { tone: "open", text: hasRequests ? "No rule is broken so far." : "No client has sent a command yet." };
   }

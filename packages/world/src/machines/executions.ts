@@ -26,8 +26,8 @@ export class Executions implements Observer {
   readonly #effects = new Map<string, { readonly bytes: Uint8Array; readonly checksum: number }>();
   /** The slots in which a command has run, by the checksums of the command and its outcome. */
   readonly #slots = new Map<string, number[]>();
-  /** The first answer of each query, by its name, its input and the state. */
-  readonly #answers = new Map<string, string>();
+  /** The answers of each query, by its name, its input and the state. */
+  readonly #answers = new Map<string, Set<string>>();
   readonly #ranTimers = new Set<number>();
   /** The timers that wait after the last execution. */
   timers: readonly Timer[] = [];
@@ -60,12 +60,14 @@ export class Executions implements Observer {
     this.#options.report("determinism", `${showExecution(execution)} is not deterministic: ${difference}; ${advice}`);
   }
 
-  queried({ outcome, ...query }: ObservedQuery): void {
+  queried({ outcomes, ...query }: ObservedQuery): void {
     const asked = new ByteWriter();
     writePlainData(asked, query);
-    const [key, answer] = [byteString(asked.view()), byteString(outcome)];
-    if (!this.#answers.has(key)) this.#answers.set(key, answer);
-    if (this.#answers.get(key) === answer) return;
+    const key = byteString(asked.view());
+    const answers = this.#answers.get(key) ?? new Set();
+    for (const outcome of outcomes) answers.add(byteString(outcome));
+    this.#answers.set(key, answers);
+    if (answers.size === 1) return;
     const { name, input } = query;
     const what = `the query ${showCall(name, input)} is not deterministic: it has two answers for the same state`;
     this.#options.report("determinism", `${what}; use only the state and the input`);

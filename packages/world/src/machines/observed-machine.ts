@@ -41,8 +41,8 @@ export interface ObservedQuery {
   readonly input: unknown;
   readonly version: number;
   readonly state: object;
-  /** The bytes of its answer or error. */
-  readonly outcome: Uint8Array;
+  /** The bytes of its answer or error, for each time that it ran. */
+  readonly outcomes: readonly Uint8Array[];
 }
 
 export interface Observer {
@@ -115,9 +115,8 @@ export class ObservedMachine extends StoreWithMachines {
     call.skip(13, "long poll");
     const input = readPlainData(call);
     if (kept === undefined) return;
-    for (const outcome of [reply.view(at + answerHeadBytes), again.view(answerHeadBytes)]) {
-      this.#observer.queried({ name, input, version: kept.version, state: kept.state, outcome });
-    }
+    const outcomes = [reply.view(at + answerHeadBytes), again.view(answerHeadBytes)];
+    this.#observer.queried({ name, input, version: kept.version, state: kept.state, outcomes });
   }
 
   #observe(machine: string, { kind, name, input, ...bytes }: Step): void {
