@@ -175,14 +175,14 @@ test("encoded records are split between records, and only a single one exceeds t
 });
 
 /** Calls `RangeStream` for all keys from "a" to "z", and returns the keys of each message, and whether it has at most 1 MiB. */
-async function streamed(store: Pick<EtcdStore, "range">) {
+async function streamed(store: Pick<EtcdStore, "range">, room?: () => Promise<void>) {
   const backing = { storeFor: () => store, header: () => ({}) };
   const [, rangeStream] = kvMethods(backing as unknown as Backing) as [UnaryMethod, StreamMethod];
   const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
   const messages: Buffer[] = [];
   await rangeStream.callBinary(
     async (take) => take(request),
-    (frame) => void messages.push(frame.subarray(5)),
+    (frame) => (messages.push(frame.subarray(5)), room?.()),
     { signal: new AbortController().signal } as Call,
   );
   return messages.map((message) => ({
@@ -203,6 +203,19 @@ test("the messages of RangeStream keep their limit, also from a store that answe
       { isWithinLimit: true, keys: ["e"] },
     ]);
   }
+});
+
+test("RangeStream sends no message while the one before waits for a slow client", async () => {
+  await using server = await startSynod();
+  for (const key of ["a", "b", "c"]) await server.store.put(key, Buffer.alloc(1_100_000));
+  const events: string[] = [];
+  await streamed(server.store, async () => {
+    events.push("sent");
+    // These reads take longer than the read of the next page.
+    for (let count = 0; count < 5; count++) await server.store.get("missing");
+    events.push("room");
+  });
+  expect(events).toEqual(["sent", "room", "sent", "room", "sent", "room"]);
 });
 
 test("RangeStream fails if the store starts the list again after records were sent", async () => {

@@ -139,3 +139,11 @@ test("a copy of keyValueModel with another initial state or other operations is 
   const before = ['1 invoke put "a"', '1 ok put "ok"', "1 invoke shout", "1 info shout"];
   expect(['"A"', '"B"'].map((answer) => outcomeOf(shouting, answer, ...before))).toEqual(["linearizable", "violation"]);
 });
+
+test("a copy of keyValueModel whose reads change the state is not searched as if they changed nothing", () => {
+  const apply: Model<Stored>["apply"] = (state, f, asked) =>
+    f === "get" ? { state: undefined, answer: state ?? null } : keyValueModel.apply(state, f, asked);
+  const put = ['1 invoke put "a"', '1 ok put "ok"'];
+  const history = historyOf(...put, "2 invoke get", "2 info get", "3 invoke get", "3 ok get null");
+  expect(checkHistory(history, { ...keyValueModel, apply }).outcome).toBe("linearizable");
+});
