@@ -209,7 +209,8 @@ describe("a machine that is a class", () => {
   test("tells a replica what its commands have written", () => {
     const machine = new Counters();
     const replica = new Replica({ machine, node: 1 });
-    for (const [index, value] of [encodeOpen(sender, 1), add(1, 1)].entries()) replica.apply(index + 1, value, () => undefined);
+    for (const [index, value] of [encodeOpen(sender, 1), add(1, 1)].entries())
+      replica.apply(index + 1, value, () => undefined);
     replica.answerNow(new Uint8Array(0));
     expect(machine.written).toMatchObject([{ part: "b" }]);
   });

@@ -82,7 +82,11 @@ export function encodeHeader(into: Uint8Array, owner: string, number: number, bo
 
 /** @throws StorageError "version" for another version, "corrupt" when this is not the expected header */
 export function decodeHeader(bytes: Uint8Array, path: string, owner: string, number: number): SegmentHeader {
-  if (bytes.length >= 12 && magic.every((byte, i) => bytes[i] === byte) && isOfOtherVersion(bytes, formatVersion, checksumAt)) {
+  if (
+    bytes.length >= 12 &&
+    magic.every((byte, i) => bytes[i] === byte) &&
+    isOfOtherVersion(bytes, formatVersion, checksumAt)
+  ) {
     const detail = `log format version ${u32(bytes, 8)}, expected ${formatVersion}`;
     throw new StorageError("version", `${path} at byte 8`, detail);
   }

@@ -146,7 +146,8 @@ export class PeerFolder {
 /** The peer removes the folders of its earlier nodes, and a user may have one with such a name. @throws ConfigurationError */
 function requireOfNode(folder: string): void {
   const names = statSync(folder).isDirectory() ? readdirSync(folder) : undefined;
-  if (names?.length === 0 || names?.some((name) => /^(cluster\.json|lock\.sqlite|node-\d+$)/.test(name)) === true) return;
+  if (names?.length === 0 || names?.some((name) => /^(cluster\.json|lock\.sqlite|node-\d+$)/.test(name)) === true)
+    return;
   throw new ConfigurationError({
     message: `${folder} is not the folder of a node, but a peer would remove it; give the peer a data folder of its own`,
   });

@@ -18,7 +18,9 @@ export function verdictAt(film: Film, unit: number): Verdict {
   // The film of a seed has only the last messages, and neither operations nor choices.
   if (film.play.scenario.startsWith("seed-")) {
     const hasPassed = isOver && breach === undefined;
-    return hasPassed ? { tone: "good", text: "No rule is broken." } : { tone: "open", text: "No rule is broken so far." };
+    return hasPassed
+      ? { tone: "good", text: "No rule is broken." }
+      : { tone: "open", text: "No rule is broken so far." };
   }
   const moment = moments[Math.min(unit, moments.length - 1)] ?? new Map();
   // At the end, messages that are still on their way count as arrived.
