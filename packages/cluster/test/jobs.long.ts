@@ -258,6 +258,25 @@ test("queues and schedules work with Effect", async () => {
   expect(await Effect.runPromise(Effect.scoped(program))).toEqual([[letter], "QueueFull"]);
 });
 
+test("a scope waits for the finalizers of a handler that has lost its job", async () => {
+  await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
+  const queue = queueOf<number>(own, "finalizers");
+  const [started, ended] = [Promise.withResolvers<void>(), [] as string[]];
+  const handle = () =>
+    Effect.sync(started.resolve).pipe(
+      Effect.andThen(Effect.never),
+      Effect.onInterrupt(() => Effect.sync(() => ended.push("handler")).pipe(Effect.delay(300))),
+    );
+  const program = Effect.gen(function* () {
+    yield* Effect.addFinalizer(() => Effect.sync(() => ended.push("resource")));
+    yield* queue.add(1);
+    yield* queue.work(handle, { onError: ignore });
+    yield* Effect.promise(() => started.promise.then(() => own.close()));
+  });
+  await Effect.runPromise(Effect.scoped(program));
+  expect(ended).toEqual(["handler", "resource"]);
+});
+
 test("a job goes on if the session of its worker has expired when it extends its lease", async () => {
   await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
   const queue = own.queue<number>("long", { attempts: 1 });

@@ -1,6 +1,7 @@
 /** Queues and schedules for Effect programs. */
 import { InvalidInput, QueueFull } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
+import * as FiberSet from "effect/FiberSet";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
 import type { JobClients } from "../jobs/job-clients.ts";
@@ -69,12 +70,15 @@ export function scheduleOf<Needs>(
   ).pipe(Effect.map(({ schedule }) => ({ remove: call((signal) => schedule.remove({ signal })) })));
 }
 
-/** The handler as a function that returns a promise. It runs with the services of the present fiber. */
+/**
+ * The handler as a function that returns a promise. It runs with the services of the present fiber. The scope waits for the
+ * finalizers of an interrupted handler, because they may use resources of that scope.
+ */
 function promising<Task extends { readonly signal: AbortSignal }, Needs>(
   handler: (task: Task) => Effect.Effect<unknown, unknown, Needs>,
-): Effect.Effect<(task: Task) => Promise<unknown>, never, Needs> {
+): Effect.Effect<(task: Task) => Promise<unknown>, never, Needs | Scope.Scope> {
   return Effect.map(
-    Effect.context<Needs>(),
-    (context) => (task) => Effect.runPromiseWith(context)(handler(task), { signal: task.signal }),
+    FiberSet.makeRuntimePromise<Needs>(),
+    (run) => (task) => run(handler(task), { signal: task.signal }),
   );
 }
