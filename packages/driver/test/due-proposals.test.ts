@@ -1,5 +1,5 @@
 /** The time of a lease of 10 s, as a replica counts it through outages and elections. */
-import { encodeGrant, encodeOpen, encodeRenew, newStore, Replica, RequestWriter } from "@synod/machines";
+import { encodeGrant, encodeOpen, encodeRenew, jsonMachine, newStore, Replica, RequestWriter } from "@synod/machines";
 import type { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { DueProposals } from "../src/index.ts";
@@ -57,4 +57,14 @@ test("a renewal between two heartbeats gets its full time", () => {
   renew();
   pass(0.25);
   expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);
+});
+
+test("a machine whose `due` throws halts its replica, and not the thread", () => {
+  const machine = jsonMachine({ name: "late/1", initial: () => 0, apply: () => 0 });
+  const due = (): never => {
+    throw new Error("no list");
+  };
+  const replica = new Replica({ machine: Object.assign(machine, { due }), node: 1 });
+  new DueProposals(replica, { clock: () => 0, propose: () => expect.unreachable() }).tick();
+  expect(replica.halted?.message).toMatch(/^due of the state machine late\/1 failed: no list; this replica has halted/);
 });

@@ -160,12 +160,13 @@ const remedies = {
     "this replica has halted; make apply use less, for example with a loop instead of recursion, and start the node again",
   snapshot:
     "the node continues without snapshots, so its log grows; use only plain data in the state, and start the node again: it restores the state from the log",
+  due: "this replica has halted; correct that method, and start the node again",
   code: "this replica has halted; start the node with that version, as the machine itself or as its option previous",
   comparison: "this replica does not answer meanwhile",
 };
 
 /**
- * A state machine has failed: `apply` ran out of stack or memory, the state cannot be saved, its code is missing, or it
+ * A state machine has failed: `apply` ran out of stack or memory, `due` threw, the state cannot be saved, its code is missing, or it
  * differs from the other replicas.
  */
 export class MachineError extends Error {
@@ -175,9 +176,9 @@ export class MachineError extends Error {
   constructor(machine: string, method: MachineError["method"], cause: unknown) {
     const subject = { code: `the machine ${machine} cannot run`, comparison: "replicas differ" };
     const what =
-      method === "apply" || method === "snapshot"
-        ? `${method} of the state machine ${machine} failed`
-        : subject[method];
+      method === "code" || method === "comparison"
+        ? subject[method]
+        : `${method} of the state machine ${machine} failed`;
     super(`${what}: ${messageOf(cause)}; ${remedies[method]}`, { cause });
     this.method = method;
   }

@@ -175,9 +175,15 @@ export class Replica {
     const machine = this.#machine;
     if (machine.due === undefined || this.#halted !== undefined) return undefined;
     const { due: seen } = this.#recent;
-    const listed = machine.due({ nowMs, members, elections: seen.elections });
-    const writes = seen.take(listed, nowMs).map(({ write }) => write);
-    return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
+    try {
+      const listed = machine.due({ nowMs, members, elections: seen.elections });
+      const writes = seen.take(listed, nowMs).map(({ write }) => write);
+      return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
+    } catch (failure) {
+      // If the replica continued, nothing would expire any more.
+      this.#halted = new MachineError(machine.name, "due", failure);
+      return undefined;
+    }
   }
 
   /** A new leader was elected at this time of the clock of `due`. */
@@ -205,7 +211,7 @@ export class Replica {
   trySnapshot(): void {
     const parts = this.#saving(() => this.#machine.snapshot()[Symbol.iterator]());
     this.#saving(() => parts.next());
-    parts.return?.();
+    this.#saving(() => parts.return?.());
   }
 
   /**
