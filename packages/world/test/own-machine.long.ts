@@ -212,6 +212,7 @@ describe("bad options are refused by name:", () => {
     ["workload.next: expected a function", { seed: 1, workload: noWorkload }, TypeError],
     ["machine().apply: expected a function", { seed: 1, machine: () => notAMachine }, TypeError],
     ["workload: expected a workload for the machine counter/1", { seed: 1, machine: newCounter }, TypeError],
+    ["machine: expected a function that creates the json", { seed: 1, workload: jsonWorkload({ next }) }, TypeError],
     ["machine: expected none", { seed: 1, protocol: "basic", machine: newCounter }, TypeError],
     ["workload: expected none", { seed: 1, protocol: "basic", workload: keyValueWorkload }, TypeError],
   ])("%s", (message, options, kind) => {

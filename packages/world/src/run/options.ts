@@ -5,7 +5,7 @@ import { resolveFaults } from "../faults/kinds.ts";
 import type { SimulatedProtocol } from "../protocol.ts";
 import type { Fault } from "../faults/fault.ts";
 import type { Lived } from "../nodes/process.ts";
-import { checkedWorkload, type Workload } from "../workloads/workload.ts";
+import { checkedWorkload, needingOwnMachine, type Workload } from "../workloads/workload.ts";
 
 export interface RunOptions {
   /** A safe integer from 0. The same seed and options always result in the same run. */
@@ -110,6 +110,9 @@ export function checkOptions(options: RunOptions, protocol: Able): RunOptions {
   if (machine !== undefined) requireMachine(machine, newMachine, workload !== undefined);
   if (workload === undefined) return options;
   if (newMachine === undefined) throw refusal("workload", "none, as this protocol has no state machine", workload);
+  if (machine === undefined && needingOwnMachine.has(workload)) {
+    throw refusal("machine", "a function that creates the jsonMachine of the workload", machine);
+  }
   requireFunction("workload.next", Object(workload).next, "that returns the next operation of a client");
   for (const part of workload.model === undefined ? [] : (["apply", "sameAnswer", "keyOf"] as const)) {
     requireFunction(`workload.model.${part}`, Object(workload.model)[part], "as the type Model describes");

@@ -2,7 +2,7 @@
 import { decodeState, encodeJson, encodeState, readJson, type JsonMachineOptions } from "@synod/machines";
 import { refused, type Model } from "@synod/linearizability";
 import type { Randomness } from "../base/randomness.ts";
-import { WorkloadError, type Workload } from "./workload.ts";
+import { needingOwnMachine, WorkloadError, type Workload } from "./workload.ts";
 
 /** A command or a query as JSON, with the part of the state that it uses. */
 export type JsonOperation<Command, Query> = (
@@ -40,7 +40,7 @@ export function jsonWorkload<State, Command = unknown, Reply = unknown, Query = 
   if (unknown !== undefined && options.model === undefined) {
     throw new WorkloadError(`jsonWorkload: there is no option ${unknown}, only next and model`);
   }
-  return {
+  const workload: Workload = {
     ...(options.model === undefined ? {} : { model: jsonModel(options.model) }),
     next(randomness, unique) {
       const operation = options.next(randomness, unique);
@@ -60,6 +60,8 @@ export function jsonWorkload<State, Command = unknown, Reply = unknown, Query = 
       };
     },
   };
+  needingOwnMachine.add(workload);
+  return workload;
 }
 
 /**

@@ -24,6 +24,9 @@ export interface Workload {
   readonly model?: Model;
 }
 
+/** Workloads that the store does not understand. It would refuse every operation, and the run would pass. */
+export const needingOwnMachine = new WeakSet<Workload>();
+
 /** A workload returned an invalid operation. */
 export class WorkloadError extends TypeError {
   override readonly name = "WorkloadError";
