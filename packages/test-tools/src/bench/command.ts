@@ -190,8 +190,10 @@ export const benchCommand = Command.make(
       if (isEtcd) {
         const { compareWithEtcd, showEtcd } = yield* Effect.promise(() => import("./etcd/compare.ts"));
         const clientCounts = Option.match(flags.clients, { onNone: () => [1, 64, 256], onSome: (count) => [count] });
-        const comparison = compareWithEtcd({ ...settings, clientCounts });
-        return yield* Effect.flatMap(comparison, (report) => print(report, showEtcd));
+        const report = yield* compareWithEtcd({ ...settings, clientCounts });
+        yield* print(report, showEtcd);
+        if (report.failures.length === 0) return;
+        return yield* refuse(`--etcd: ${report.failures.length} of the loads failed; the report gives the reasons`);
       }
       if (isNetworked) {
         const { networked, showNetworked } = yield* Effect.promise(() => import("./networked/networked.ts"));
