@@ -46,7 +46,7 @@ export class Overloaded extends Data.TaggedError("Overloaded")<{
 /** The caller's AbortSignal fired. */
 export class Cancelled extends Data.TaggedError("Cancelled")<{
   readonly reason: unknown;
-  /** False when the signal had aborted before the call, so nothing was sent. */
+  /** False if the call has no lasting effect, for example because the signal had aborted before it. */
   readonly mayTakeEffect?: boolean;
 }> {
   override get message(): string {

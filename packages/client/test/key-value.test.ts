@@ -1,7 +1,7 @@
 /**
  * Tests the valid forms of keys and values, and the forms in which they are returned.
  */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { CommandRefused, KeyValueClient, UnreadableReply } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -118,6 +118,27 @@ test("all keys with a prefix are deleted, also more than a page and keys that ar
   expect(await client.deletePrefix("user/")).toBe(1501);
   expect(await client.keys()).toEqual({ keys: ["user", "users"], next: undefined });
   expect(await client.deletePrefix("user/")).toBe(0);
+});
+
+test("a call with several steps says that it had no effect only if none of its writes was sent", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await Promise.all(["a", "b"].map((key) => client.put(key, "")));
+  /** A signal that aborts as soon as the next call of this method has begun. */
+  const abortedAfter = (method: "delete" | "transact"): AbortSignal => {
+    const ending = new AbortController();
+    const spy = vi.spyOn(client, method).mockImplementation((...given: never[]) => {
+      spy.mockRestore();
+      return Reflect.apply(client[method], client, given).finally(() => ending.abort());
+    });
+    return ending.signal;
+  };
+  const [before, during] = [false, true].map((mayTakeEffect) => ({ _tag: "Cancelled", mayTakeEffect }));
+  const aborted = { signal: AbortSignal.abort() };
+  await expect(client.deletePrefix("", aborted)).rejects.toMatchObject(before);
+  await expect(client.barrier("start", { size: 2, ...aborted })).rejects.toMatchObject(before);
+  await Promise.all(Array.from({ length: 1500 }, (_, number) => client.put(`user/${number}`, "")));
+  await expect(client.deletePrefix("user/", { signal: abortedAfter("delete") })).rejects.toMatchObject(during);
+  await expect(client.barrier("start", { size: 2, signal: abortedAfter("transact") })).rejects.toMatchObject(during);
 });
 
 test("keys that are not text are listed only as bytes", async () => {

@@ -40,6 +40,21 @@ test("a transaction function runs again if a key that it has read was changed, a
   });
 });
 
+test("a transaction function runs again after a compaction of its own revision, but not of another one", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  await client.put("a", "1");
+  const { revision } = await client.range({ key: "a" });
+  let runs = 0;
+  await client.atomically(async (attempt) => {
+    await attempt.get("a");
+    if (++runs === 1) await client.put("a", "2").then(() => client.compact(revision + 1));
+    await attempt.get("b");
+  });
+  expect(runs).toBe(2);
+  const old = client.atomically(() => client.range({ key: "a", revision }));
+  await expect(old).rejects.toMatchObject({ reason: "compacted" });
+});
+
 test("reads of a transaction function that overlap see one revision, so no update is lost", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
   await client.put("count", "0");

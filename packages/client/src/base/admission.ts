@@ -53,6 +53,13 @@ export function admit(options: CallOptions | undefined, waiting = 0): number {
   return deadlineMs;
 }
 
+/** The error of a call with several steps, of which an earlier one may have taken effect. */
+export function afterEarlierSteps(failure: unknown): unknown {
+  if (failure instanceof Cancelled) return new Cancelled({ reason: failure.reason, mayTakeEffect: true });
+  if (failure instanceof Overloaded) return new Overloaded({ message: failure.message, mayTakeEffect: true });
+  return failure;
+}
+
 /** Callers without type checks may pass anything. @throws TypeError */
 export function requireSignal(signal: AbortSignal): void {
   if (typeof signal?.addEventListener !== "function")

@@ -2,8 +2,8 @@
  * A transaction as a function that reads, decides and writes. Its writes are stored only if nothing that it has read
  * was changed meanwhile; otherwise the function runs again.
  */
-import { largeValueData, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/machines";
-import type { RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines";
+import { largeValueData, StoreError, type Comparison, type KeyRange, type KeyRecord } from "@synod/machines";
+import type { Operation, RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines";
 import { byteString } from "@synod/wire";
 import { encodeKey, sound } from "../base/texts.ts";
 import { requireKnown } from "../base/known-options.ts";
@@ -15,6 +15,13 @@ type Data = string | Uint8Array;
 export interface AttemptStore {
   range(request: RangeRequest, options?: WriteOptions): Promise<RangeReply>;
   transact(transaction: Transaction, options?: WriteOptions): Promise<TransactionReply>;
+}
+
+const compactions = new WeakSet<StoreError>();
+
+/** Whether the revision of an attempt was compacted during its reads. A new attempt does not help against other compactions. */
+export function isCompactedAttempt(failure: unknown): boolean {
+  return failure instanceof StoreError && compactions.has(failure);
 }
 
 /** One run of the function. All its reads see the same revision, and not its own writes. */
@@ -81,7 +88,10 @@ export class Attempt {
     const revision = this.#revision;
     // A write is never stale, so neither are the reads that decide about it.
     const linearizable = { ...this.#options, staleMs: 0 };
-    const reply = await this.#store.range({ ...range, revision }, linearizable);
+    const reply = await this.#store.range({ ...range, revision }, linearizable).catch((failure: unknown) => {
+      if (failure instanceof StoreError && failure.reason === "compacted") compactions.add(failure);
+      throw failure;
+    });
     this.#revision ??= reply.revision;
     // The first answer chooses the revision. A read that was sent before it may have seen another one.
     return revision === undefined && reply.revision !== this.#revision ? this.#range(range) : reply;

@@ -4,7 +4,7 @@
  * clients pass. Clients that come later form the next group.
  */
 import type { KeyRecord } from "@synod/machines";
-import { lasting, type CallOptions } from "../base/admission.ts";
+import { admit, afterEarlierSteps, lasting, type CallOptions } from "../base/admission.ts";
 import { encodeValue } from "../base/texts.ts";
 import { BarrierMissed, SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
@@ -31,14 +31,19 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   const { size, holder, signal } = options;
   const untilThere = lasting(signal);
   const prefix = prefixOf("barrier", name);
+  admit(untilThere);
   for (;;) {
-    const key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
+    let key: LeasedKey | undefined;
     try {
+      key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
       await openIfFull(place.store, key, size, untilThere);
       const number = await numberOf(place.store, name, key, untilThere);
       if (number !== undefined) return number;
+    } catch (failure) {
+      // Others may have passed because of this client's key.
+      throw afterEarlierSteps(failure);
     } finally {
-      key.release().catch(leaveToExpire);
+      key?.release().catch(leaveToExpire);
     }
   }
 }

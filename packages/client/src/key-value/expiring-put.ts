@@ -7,6 +7,7 @@
  */
 import { StoreError, type LeaseRecord } from "@synod/machines";
 import { createHash } from "node:crypto";
+import { afterEarlierSteps } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
 import { putOf } from "./locked-writes.ts";
 import type { StoreClient } from "./store.ts";
@@ -45,7 +46,9 @@ export async function putExpiring(store: StoreClient, key: Data, value: Data, op
     store.grantLease({ id, ttlSeconds }, leasing).catch(unless("leaseExists")),
     store.transact({ success: [{ ...put, lease: id }] }, writing),
   ]);
-  for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
+  const failures = outcomes.filter((outcome) => outcome.status === "rejected");
+  const [first] = failures;
+  if (first !== undefined) throw failures.length < outcomes.length ? afterEarlierSteps(first.reason) : first.reason;
 }
 
 function idOf(lease: PutOptions["lease"]): bigint {

@@ -19,7 +19,7 @@ import {
 } from "@synod/machines";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { afterEarlierSteps, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { rejectUnknown, requireKnown } from "../base/known-options.ts";
 import type { Connection } from "../session/connection.ts";
@@ -137,12 +137,18 @@ export class KeyValueClient extends CoordinationClient {
     const ownPrefix = copyOf(prefix);
     let count = 0;
     let after: Uint8Array | undefined;
-    do {
-      const page = await this.keysBytes(ownPrefix, { ...options, after, staleMs: 0 });
-      const removed = await Promise.all(page.keys.map((key) => this.delete(key, options)));
-      count += removed.filter(Boolean).length;
-      after = page.next;
-    } while (after !== undefined);
+    let hasBegun = false;
+    try {
+      do {
+        const page = await this.keysBytes(ownPrefix, { ...options, after, staleMs: 0 });
+        hasBegun = true;
+        const removed = await Promise.all(page.keys.map((key) => this.delete(key, options)));
+        count += removed.filter(Boolean).length;
+        after = page.next;
+      } while (after !== undefined);
+    } catch (failure) {
+      throw hasBegun ? afterEarlierSteps(failure) : failure;
+    }
     if (count === 0 && options?.lock !== undefined) {
       // Without a key to delete, nothing has compared the lock yet.
       await this.transact(nothingToDo, options);

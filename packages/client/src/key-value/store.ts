@@ -20,7 +20,6 @@ import {
   readRangePage,
   readStoreRevision,
   requireSingleWrites,
-  StoreError,
   type LeaseRecord,
   type RangeReply,
   type RangeRequest,
@@ -41,7 +40,7 @@ import { lasting, type CallOptions, type QueryOptions } from "../base/admission.
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
-import { Attempt } from "./attempt.ts";
+import { Attempt, isCompactedAttempt } from "./attempt.ts";
 import { backoffMs } from "./backoff.ts";
 import { passed } from "../base/pause.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
@@ -211,8 +210,7 @@ export class StoreClient {
         const result = await run(attempt);
         if (await attempt.commit()) return result;
       } catch (failure) {
-        // The revision was compacted while the client was reading it.
-        if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
+        if (!isCompactedAttempt(failure)) throw failure;
       }
       await passed(backoffMs(conflicts), this.#connection.time, options?.signal);
     }
