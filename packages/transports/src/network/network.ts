@@ -18,7 +18,7 @@ import { askGate, type Admission, type Gate, type Peer } from "./gate.ts";
 import { Refused } from "./hello.ts";
 import { PortSocket, type AnySocket } from "./port-socket.ts";
 import { callerOf, secureContextOf, showPlace, unbelievedOf, type Place, type TlsKeys } from "./sockets.ts";
-import { Trust } from "./trust.ts";
+import { certificatesIn, Trust } from "./trust.ts";
 
 export interface NetworkOptions {
   /** The endpoint at this end. */
@@ -28,7 +28,7 @@ export interface NetworkOptions {
   /** Undefined for a network without TLS. */
   readonly tls: TlsKeys | undefined;
   readonly gate: Gate;
-  /** The limit for bytes that were sent to an endpoint and are not taken yet. Frames above it are dropped. */
+  /** The limit for bytes that were sent to an endpoint and are not taken yet. Frames above it are dropped. Both ends need the same limit. */
   readonly pathBytes?: number;
   /**
    * The limit for bytes that wait for all clients together. Above it, the clients that read most slowly are
@@ -151,7 +151,12 @@ export class NetworkTransport implements Transport {
     });
     dialler.longestPauseMs = longestPauseMs;
     this.#diallers.set(name, dialler);
-    dialler.dial();
+    try {
+      dialler.dial();
+    } catch (invalidKeys) {
+      this.#hangUp(name);
+      throw invalidKeys;
+    }
   }
 
   /**
@@ -171,10 +176,13 @@ export class NetworkTransport implements Transport {
   /**
    * Uses these keys for new connections. Existing connections continue, unless their authority is no longer among the trusted ones.
    *
-   * @throws Error of OpenSSL for invalid keys; the present ones stay
+   * @throws Error for invalid keys; the present ones stay
    */
   renew(tls: TlsKeys): void {
     secureContextOf(tls);
+    // OpenSSL accepts these, and then no connection would succeed.
+    if (certificatesIn(tls.authority).length === 0) throw new Error("the authority contains no certificate");
+    if (tls.certificate !== undefined && tls.key === undefined) throw new Error("the certificate has no key");
     const issuer = this.#trust.ownIssuer;
     this.#trust.renew(tls);
     this.#tls = tls;

@@ -71,7 +71,8 @@ export function secureContextOf(tls: TlsKeys): SecureContext {
 
 export function contextOptionsOf({ authority: ca, certificate: cert, key }: TlsKeys): SecureContextOptions {
   const own = cert === undefined || key === undefined ? {} : { cert, key };
-  return { ca, ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
+  // For an empty text outside an array, Node would trust the public authorities.
+  return { ca: [ca], ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
 }
 
 /**

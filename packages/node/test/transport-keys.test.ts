@@ -1,0 +1,44 @@
+/** A `NetworkTransport` with invalid keys. These tests are here because this package makes certificates. */
+import { endpointOfNode, NetworkTransport, type TlsKeys } from "@synod/transports/network";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
+import { expect, onTestFinished, test } from "vitest";
+import { keysFromSecret } from "../src/index.ts";
+
+const secret = "a secret that is long enough for these tests";
+const [keys, others] = [keysFromSecret(secret), keysFromSecret(`another one than ${secret}`)];
+const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
+
+async function pair(tls: TlsKeys) {
+  const refusals: string[] = [];
+  const events = { refused: (_place: string, why: Error) => void refusals.push(why.message) };
+  const listener = new NetworkTransport({ endpoint: endpointOfNode(1), instance: "1", tls: keys, gate });
+  const caller = new NetworkTransport({ endpoint: endpointOfNode(2), instance: "2", tls, gate, events });
+  onTestFinished(() => [listener, caller].forEach((end) => end.close()));
+  const place = await listener.listen({ host: "127.0.0.1", port: 0 });
+  return { listener, caller, place, refusals, connected: () => expect.poll(() => caller.connected.size).toBe(1) };
+}
+
+test("an address is dialled again after an attempt with invalid keys", async () => {
+  const { caller, place, connected } = await pair({ ...keys, key: others.key });
+  expect(() => caller.dial(place)).toThrow("mismatch");
+  caller.renew(keys);
+  caller.dial(place);
+  await connected();
+});
+
+test("keys with which no connection can succeed do not replace the present ones", async () => {
+  const { listener, caller, place, connected } = await pair(keys);
+  expect(() => listener.renew({ ...keys, authority: "authority.pem" })).toThrow("contains no certificate");
+  expect(() => listener.renew({ ...keys, key: undefined })).toThrow("has no key");
+  caller.dial(place);
+  await connected();
+});
+
+test("an empty authority does not stand for the public authorities", async () => {
+  const usual = getCACertificates();
+  onTestFinished(() => setDefaultCACertificates(usual));
+  setDefaultCACertificates([keys.authority]);
+  const { caller, place, refusals } = await pair({ ...keys, authority: "" });
+  caller.dial(place);
+  await expect.poll(() => refusals[0]).toContain("another authority");
+});
