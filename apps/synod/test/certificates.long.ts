@@ -3,7 +3,7 @@ import { checkCertificateFiles } from "@synod/node/internal";
 import { loadNodeConfigPromise, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, copyFileSync, cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { followEtcdKeys, keysOf } from "../src/etcd/certificates.ts";
@@ -75,6 +75,44 @@ test("renew names each file that it changes, and refuses a key that is not the a
   expect((await certificate("renew", far)).stdout).not.toContain("authority.pem");
   writeFileSync(join(dir, "authority", "key.pem"), earlierKey);
   expect(await certificate("renew")).toMatchObject({ code: 1, stderr: expect.stringContaining("not the key of") });
+});
+
+test("the commands notice what an interrupted one has left, and name the one that completes it", async () => {
+  const dir = join(newFolder(), "D");
+  const certificate = (...words: string[]) => runHere(["certificate", ...words, "--dir", dir]);
+  const refusal = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
+  await runHere(["init", "--dir", dir]);
+  const [folder, file] = [join(dir, "node3"), join(dir, "node3", "certificate.pem")];
+  /** Runs a command as if it were killed before it wrote the certificate. */
+  const killed = async (...words: string[]): Promise<void> => {
+    const before = readFileSync(file);
+    await certificate(...words);
+    writeFileSync(file, before);
+  };
+  await killed("renew", folder, "--new-key");
+  expect(await certificate("renew")).toMatchObject(refusal(`renew ${folder} --new-key`));
+  await certificate("renew", folder, "--new-key");
+  await certificate("rotate", "trust");
+  await killed("rotate", "sign", "--force");
+  expect(await certificate("rotate", "finish", "--force")).toMatchObject(refusal("certificate rotate sign"));
+  for (const step of ["sign", "finish"]) expect((await certificate("rotate", step, "--force")).code).toBe(0);
+});
+
+test("a new key keeps the owner of the old one, and revoking the folder names the old one", async () => {
+  const dir = join(newFolder(), "D");
+  const certificate = (...words: string[]) => runHere(["certificate", ...words, "--dir", dir]);
+  await runHere(["init", "--dir", dir, "--host", `1=127.0.0.1:${(await freePorts(1))[0]}`]);
+  await startNode(dir, 1);
+  await certificate("client", "billing", "--may", "read");
+  const [folder, key] = [join(dir, "client-billing"), join(dir, "client-billing", "key.pem")];
+  // Only root can write the files of another user.
+  const owner = process.getuid?.() || 1000;
+  chownSync(key, owner, -1);
+  await certificate("renew", folder, "--new-key");
+  expect(statSync(key).uid).toBe(owner);
+  const [, former = ""] = /^(.*): this earlier key/m.exec((await certificate("revoke", folder)).stdout) ?? [];
+  expect(await certificate("revoke", former)).toMatchObject({ code: 0 });
+  expect((await certificate("revoke", folder)).stdout).not.toContain("earlier key");
 });
 
 test.each([

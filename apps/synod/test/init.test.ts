@@ -27,7 +27,9 @@ test("synod init prepares nodes for separate machines, and synod certificate add
 
   const again = await runHere(["init", "--dir", dir]);
   expect(again).toMatchObject({ code: 1, stdout: "" });
-  expect(again.stderr).toBe(`(error) ${dir}/authority: cannot be written: it exists, and is not overwritten\n`);
+  expect(again.stderr).toBe(
+    `(error) ${dir}/authority: cannot be written: it exists, and is not overwritten; if a killed command has left it unfinished, remove it first\n`,
+  );
 
   const client = await runHere(["certificate", "client", "billing", "--may", "write", "--dir", dir]);
   expect(client.stdout).toBe(

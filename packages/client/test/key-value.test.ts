@@ -126,13 +126,14 @@ test("a call with several steps says that it had no effect only if none of its w
   /** A signal that aborts as soon as the next call of this method has begun. */
   const abortedAfter = (method: "delete" | "transact"): AbortSignal => {
     const ending = new AbortController();
-    const spy = vi.spyOn(client, method).mockImplementation((...given: never[]) => {
+    const spy = vi.spyOn(client, method).mockImplementation((...given: unknown[]) => {
       spy.mockRestore();
       return Reflect.apply(client[method], client, given).finally(() => ending.abort());
     });
     return ending.signal;
   };
-  const [before, during] = [false, true].map((mayTakeEffect) => ({ _tag: "Cancelled", mayTakeEffect }));
+  const before = { _tag: "Cancelled", mayTakeEffect: false };
+  const during = { ...before, mayTakeEffect: true };
   const aborted = { signal: AbortSignal.abort() };
   await expect(client.deletePrefix("", aborted)).rejects.toMatchObject(before);
   await expect(client.barrier("start", { size: 2, ...aborted })).rejects.toMatchObject(before);

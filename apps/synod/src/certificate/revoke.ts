@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import { createPublicKey, type X509Certificate } from "node:crypto";
-import { statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { failWith, ProgramError, readInput } from "@synod/cli/failure";
 import { pathArgument } from "@synod/cli/path-flag";
@@ -25,6 +25,7 @@ interface Named extends RevokedKey {
 }
 
 const whileRevoked = "the others tell it nothing while it has the revoked key, so start it only with a new one";
+const formerStillValid = "this earlier key of the folder is still accepted; if it is the leaked one, revoke this file";
 const withoutMajority =
   "no majority of the members has the list yet, so the others could serve the key: keep a node that has it running while you start them";
 
@@ -41,6 +42,7 @@ export const revokeCommand = Command.make(
   Effect.fnUntraced(
     function* ({ files, dir, ...flags }) {
       const given = yield* Effect.forEach(files, (file) => readInput(file, () => readNamed(file)));
+      const formers = (yield* Effect.forEach(files, (file) => readInput(file, () => formersIn(file)))).flat();
       yield* lockAuthority(dir);
       const asked = yield* askNodes(dir, flags);
       const named = given.map((each) => withHolder(each, asked));
@@ -54,6 +56,8 @@ export const revokeCommand = Command.make(
       if (confirmed.length === 0) return yield* new ProgramError({ message: failures.join("; ") });
       for (const { key, name } of named)
         yield* Console.log(`the key ${key.slice(0, 16)} of ${name} is revoked on node ${confirmed.join(", ")}`);
+      for (const { file, key } of formers)
+        if (!all.some((each) => each.key === key)) yield* Console.log(`${file}: ${formerStillValid}`);
       if (hasAuthority) yield* keepRevoked(dir, all);
       else if (named.some(({ certificate }) => certificate && identityOf(certificate)))
         yield* Console.log(
@@ -84,6 +88,12 @@ function readNamed(path: string): Named {
     throw new Error("expected a certificate, or a key without a passphrase, in PEM");
   const name = certificate === undefined ? "an unknown holder" : holderOf(certificate);
   return { file, certificate, name, key: keyIdOf(certificate ?? createPublicKey(text)), atMs: Date.now() };
+}
+
+/** The certificates that `renew --new-key` has kept in a folder. @throws Error */
+function formersIn(path: string): readonly Named[] {
+  const names = statSync(path).isDirectory() ? readdirSync(path) : [];
+  return names.filter((name) => /^former-\w+\.pem$/.test(name)).map((name) => readNamed(join(path, name)));
 }
 
 /** A key alone does not say whose it is, but a node may show it. */

@@ -1,13 +1,15 @@
 /** Creates folders with files for operators to copy. Existing files are never overwritten. */
 import { ConfigurationError } from "@synod/cluster";
-import { errorCode } from "@synod/storage";
+import { errorCode, isThere } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { lchown, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { showCause } from "../config/sources.ts";
 
 /** File names and their contents. */
 export type Files = Readonly<Record<string, string>>;
+
+const notOverwritten = "it exists, and is not overwritten; if a killed command has left it unfinished, remove it first";
 
 /** Fails when the folder exists. */
 export function writeNewFolder(folder: string, files: Files): Effect.Effect<void, ConfigurationError> {
@@ -32,8 +34,19 @@ export function replaceFile(folder: string, name: string, text: string): Effect.
     // A file that exists would keep its mode, which may let others read a key.
     await rm(`${path}.new`, { force: true });
     await writeFile(`${path}.new`, text, { flag: "wx", mode: modeOf(name), flush: true });
+    await keepOwner(path, `${path}.new`);
     await rename(`${path}.new`, path);
   });
+}
+
+/** After `sudo`, a key would belong to root, and its node could not read it. A new file gets the owner of its folder. */
+async function keepOwner(path: string, replacement: string): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  const { uid, gid } = await stat(isThere(path) ? path : dirname(path));
+  if (uid === 0) return;
+  await lchown(replacement, uid, gid).catch((cause: unknown) =>
+    process.emitWarning(`${path} now belongs to root: ${showCause(cause)}; give it back to its owner`, "SynodWarning"),
+  );
 }
 
 export function renameFile(folder: string, from: string, to: string): Effect.Effect<void, ConfigurationError> {
@@ -63,8 +76,7 @@ function attempt(folder: string, work: () => Promise<void>): Effect.Effect<void,
   return Effect.tryPromise({
     try: work,
     catch: (cause) => {
-      const isThere = errorCode(cause) === "EEXIST";
-      const why = isThere ? "it exists, and is not overwritten" : showCause(cause);
+      const why = errorCode(cause) === "EEXIST" ? notOverwritten : showCause(cause);
       return new ConfigurationError({ message: `${folder}: cannot be written: ${why}`, cause });
     },
   }).pipe(Effect.uninterruptible);

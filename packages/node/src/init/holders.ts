@@ -4,7 +4,8 @@ import { isThere } from "@synod/storage";
 import { identityOf } from "@synod/transports/network";
 import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
-import { X509Certificate } from "node:crypto";
+import * as Option from "effect/Option";
+import { createPublicKey, X509Certificate } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { showCause } from "../config/sources.ts";
@@ -44,6 +45,17 @@ export const updateTrust = Effect.fnUntraced(function* (folder: string, { author
   if (changed !== undefined) yield* replaceFile(folder, certificateNames.authority, changed);
   return changed === undefined ? undefined : file;
 });
+
+/** Fails if the folder has a key that does not belong to its certificate, as after a `renew --new-key` that was killed. */
+export function requireOwnKey(folder: string, certificate: X509Certificate): Effect.Effect<void, ConfigurationError> {
+  const file = join(folder, certificateNames.key);
+  const message = `${file} is not the key of the certificate beside it; run synod certificate renew ${folder} --new-key`;
+  // A renewal needs no key, so the operator may have removed or encrypted it.
+  const keyId = Effect.option(Effect.try(() => keyIdOf(createPublicKey(readTextFile(file)))));
+  return Effect.flatMap(keyId, (id) =>
+    Option.exists(id, (each) => each !== keyIdOf(certificate)) ? new ConfigurationError({ message }) : Effect.void,
+  );
+}
 
 /** The folders that contain a certificate of a node or client. */
 function holdersIn(dir: string): Effect.Effect<readonly string[], ConfigurationError> {

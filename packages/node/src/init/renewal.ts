@@ -9,7 +9,7 @@ import { renewCertificate, replaceKey } from "../certificates/authority.ts";
 import { readAuthority } from "./authority-folder.ts";
 import { certificateNames } from "./config-text.ts";
 import { namesIn, replaceFile } from "./folders.ts";
-import { readHolders, updateTrust } from "./holders.ts";
+import { readHolders, requireOwnKey, updateTrust } from "./holders.ts";
 import { readRevoked } from "./revoked-file.ts";
 
 export interface Renewed {
@@ -50,6 +50,8 @@ export const renewCertificates = Effect.fnUntraced(function* (
     const message = `${refused.file}: cannot be renewed: its key is revoked; give it a new key with --new-key`;
     return yield* new ConfigurationError({ message });
   }
+  for (const { folder, old } of newKey ? [] : holders)
+    if (!revoked.has(keyIdOf(old))) yield* requireOwnKey(folder, old);
   const renewed: Renewed[] = [];
   for (const { folder, file, identity, old } of holders) {
     const isRevoked = revoked.has(keyIdOf(old));
@@ -64,9 +66,9 @@ export const renewCertificates = Effect.fnUntraced(function* (
     const earlier = newKey ? yield* unrevokedFormers(folder, [...revoked, keyIdOf(old)]) : [];
     if (former !== undefined) yield* replaceFile(folder, former, old.toString());
     const replaced = newKey ? replaceKey(authority, old.toString()) : undefined;
-    if (replaced !== undefined) yield* replaceFile(folder, certificateNames.key, replaced.key);
     const text = replaced?.certificate ?? renewCertificate(authority, old.toString());
-    yield* replaceFile(folder, certificateNames.certificate, text);
+    const writeKey = replaced === undefined ? Effect.void : replaceFile(folder, certificateNames.key, replaced.key);
+    yield* Effect.uninterruptible(Effect.andThen(writeKey, replaceFile(folder, certificateNames.certificate, text)));
     const until = new X509Certificate(text).validTo;
     renewed.push({
       file,

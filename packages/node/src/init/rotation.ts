@@ -3,15 +3,17 @@
  * certificates work side by side in between. Each step can be repeated after an interruption.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { certificatesIn } from "@synod/transports/network/internal";
+import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
+import { X509Certificate } from "node:crypto";
 import { join, resolve } from "node:path";
 import { nextAuthority } from "../certificates/authority.ts";
-import { changeNames, readAuthority } from "./authority-folder.ts";
+import { changeNames, readAuthority, type AuthorityFolder } from "./authority-folder.ts";
 import { certificateNames } from "./config-text.ts";
 import { removeFolders, renameFile, replaceFile } from "./folders.ts";
 import { readHolders, updateTrust } from "./holders.ts";
 import { renewCertificates } from "./renewal.ts";
+import { readRevoked } from "./revoked-file.ts";
 
 /** The certificate of the new authority in PEM, and whether it signs; undefined unless a change is under way. */
 export function rotationOf(dir: string) {
@@ -43,8 +45,10 @@ export const signWithNewAuthority = Effect.fnUntraced(function* (dir: string) {
 /** No holder trusts the old authority any more. Returns the files to copy. */
 export const removeOldAuthority = Effect.fnUntraced(function* (dir: string) {
   const folder = join(dir, "authority");
-  const { authority, next, former } = yield* readAuthority(resolve(dir));
+  const ofAuthority = yield* readAuthority(resolve(dir));
+  const { authority, next, former } = ofAuthority;
   if (next?.signs !== true) return yield* tooEarly(next === undefined ? "trust" : "sign");
+  yield* requireAllSigned(dir, ofAuthority, new X509Certificate(next.certificate));
   const known = new Set(certificatesIn(`${former}${authority.trusted}`).map(String));
   known.delete(String(certificatesIn(next.certificate)[0]));
   yield* replaceFile(folder, changeNames.former, [...known].join(""));
@@ -53,6 +57,16 @@ export const removeOldAuthority = Effect.fnUntraced(function* (dir: string) {
   yield* replaceFile(folder, certificateNames.key, next.key);
   yield* removeFolders([join(folder, changeNames.signing)]);
   return files;
+});
+
+/** `sign` may have been interrupted. */
+const requireAllSigned = Effect.fnUntraced(function* (dir: string, ofAuthority: AuthorityFolder, by: X509Certificate) {
+  const revoked = new Set((yield* readRevoked(resolve(dir))).map(({ key }) => key));
+  const holders = yield* readHolders(dir, [], ofAuthority);
+  const left = holders.find(({ old }) => !old.verify(by.publicKey) && !revoked.has(keyIdOf(old)));
+  if (left === undefined) return;
+  const message = `the new authority has not signed ${left.file}; the next step is: synod certificate rotate sign`;
+  return yield* new ConfigurationError({ message });
 });
 
 const updateAll = Effect.fnUntraced(function* (dir: string) {
