@@ -70,3 +70,12 @@ test("Effect programs campaign in a scope, and see the leaders as a stream", asy
   pass(ttlMs);
   expect(await answerTo(Effect.runPromise(election.leader))).toBe(undefined);
 });
+
+test("the leaders end when the signal fires while the caller handles one", async () => {
+  using store = newStore();
+  const ending = new AbortController();
+  const leaders = store.election("leader").leaders({ signal: ending.signal });
+  expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
+  ending.abort();
+  expect(await leaders.next()).toEqual({ done: true, value: undefined });
+});

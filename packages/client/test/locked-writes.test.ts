@@ -70,3 +70,18 @@ test("a transaction as a function stores values that need a store with revisions
   await store.atomically(async (attempt) => attempt.put("a", value));
   expect(await store.get("a")).toBe(value);
 });
+
+test("a call with several steps keeps its lock if the caller changes the options meanwhile", async () => {
+  using store = new KeyValueClient(connectToOneNode().connection);
+  const lock = await store.lock("jobs");
+  await Promise.all([store.put("a", "1"), store.delete("jobs")]);
+  const options: { lock?: typeof lock } = { lock };
+  const calls = [
+    store.update("a", () => "2", options),
+    store.atomically(async (attempt) => attempt.put("a", "3"), options),
+    store.deletePrefix("a", options),
+  ];
+  delete options.lock;
+  const lost = { status: "rejected", reason: expect.any(LockLost) };
+  expect(await Promise.allSettled(calls)).toEqual([lost, lost, lost]);
+});

@@ -203,3 +203,18 @@ test.each([undefined, 7.5, -4, NaN])("%o is not a valid size or count", async (g
   await expect(publisher.sendEach(1, given as number, () => undefined)).rejects.toThrow("sizeBytes: expected a whole");
   await expect(publisher.sendEach(given as number, 1, () => undefined)).rejects.toThrow("count: expected a whole");
 });
+
+test("a signal that fires between two messages ends the call, which does not claim that nothing was sent", async () => {
+  const { publisher, sent } = scripted(new MessageMemory());
+  const [all, each] = [new AbortController(), new AbortController()];
+  function* messages(): Generator<Uint8Array> {
+    yield new Uint8Array(mib - 8);
+    all.abort();
+    yield* [new Uint8Array(mib - 8), new Uint8Array(mib - 8)];
+  }
+  await expect(publisher.sendAll(messages(), { signal: all.signal })).rejects.toThrow("may still take effect");
+  await setImmediate();
+  expect(sent.length).toBeLessThanOrEqual(1);
+  const sending = publisher.sendEach(3, mib - 8, () => each.abort(), { signal: each.signal });
+  await expect(sending).rejects.toThrow("may still take effect");
+});

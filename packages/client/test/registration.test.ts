@@ -90,6 +90,27 @@ test("an update keeps its deadline while the entry cannot be made again", async 
   expect(await failureOf(entry.update("late", { deadlineMs: 500 }))).toBeInstanceOf(Timeout);
 });
 
+test("an update keeps its deadline and signal while the cluster answers, but has no room for the entry", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  vi.spyOn(store, "grantLease").mockRejectedValue(new Overloaded({ message: "no room", mayTakeEffect: false }));
+  await answerTo(store.deletePrefix("billing/"));
+  expect(await failureOf(entry.update("late", { deadlineMs: 500 }))).toBeInstanceOf(Timeout);
+  const ending = new AbortController();
+  const cancelled = failureOf(entry.update("cancelled", { deadlineMs: Infinity, signal: ending.signal }));
+  await after(ttlMs);
+  ending.abort();
+  expect(await cancelled).toMatchObject({ _tag: "Cancelled", mayTakeEffect: true });
+});
+
+test("an entry with a long time to live ends soon after its client", async () => {
+  const store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs: 3_600_000 }));
+  store.close();
+  await after(1100);
+  expect(entry.signal.reason).toBeInstanceOf(Closed);
+});
+
 test("Effect programs have an entry until their scope closes", async () => {
   using store = newStore();
   const effects = KeyValue.over(store);

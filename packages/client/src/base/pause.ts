@@ -2,6 +2,9 @@
 import { answerTo, promiseOf, type Routine } from "./routine.ts";
 import type { Time } from "./time.ts";
 
+/** The longest delay of a timer. Node treats a longer one as 0. */
+const maxPauseMs = 2 ** 31 - 1;
+
 /** Waits for this many milliseconds, or until the signal fires. */
 export function pause(
   { time }: { readonly time: Time },
@@ -14,7 +17,7 @@ export function pause(
       signal?.removeEventListener("abort", end);
       resolve();
     };
-    const stop = time.every(milliseconds, end);
+    const stop = time.every(Math.min(milliseconds, maxPauseMs), end);
     signal?.addEventListener("abort", end);
     if (signal?.aborted === true) end();
   });

@@ -7,8 +7,6 @@ import type { Connection } from "../session/connection.ts";
 
 const renewalsOfTtl = 3;
 const retryMs = 250;
-/** The longest delay of a timer. Node treats a longer one as 0. */
-const maxPauseMs = 2 ** 31 - 1;
 
 /** Rejects if the lease has ended. */
 export async function keepLease(
@@ -26,6 +24,6 @@ export async function keepLease(
       if (failure instanceof Cancelled || failure instanceof Closed) return;
       if (!(failure instanceof Overloaded || failure instanceof SessionExpired)) throw failure;
     }
-    await passed(Math.min(pauseMs, maxPauseMs), connection.time, over);
+    await passed(pauseMs, connection.time, over);
   }
 }

@@ -134,24 +134,24 @@ export class KeyValueClient extends CoordinationClient {
     // Listing without a prefix would give all keys.
     if (prefix === undefined)
       throw new TypeError('prefix: expected a string or bytes, got undefined; "" means all keys');
-    const ownPrefix = copyOf(prefix);
+    const [ownPrefix, own] = [copyOf(prefix), { ...options }];
     let count = 0;
     let after: Uint8Array | undefined;
     let hasBegun = false;
     try {
       do {
-        const page = await this.keysBytes(ownPrefix, { ...options, after, staleMs: 0 });
+        const page = await this.keysBytes(ownPrefix, { ...own, after, staleMs: 0 });
         hasBegun = true;
-        const removed = await Promise.all(page.keys.map((key) => this.delete(key, options)));
+        const removed = await Promise.all(page.keys.map((key) => this.delete(key, own)));
         count += removed.filter(Boolean).length;
         after = page.next;
       } while (after !== undefined);
     } catch (failure) {
       throw hasBegun ? afterEarlierSteps(failure) : failure;
     }
-    if (count === 0 && options?.lock !== undefined) {
+    if (count === 0 && own.lock !== undefined) {
       // Without a key to delete, nothing has compared the lock yet.
-      await this.transact(nothingToDo, options);
+      await this.transact(nothingToDo, own);
     }
     return count;
   }

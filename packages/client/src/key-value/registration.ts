@@ -2,12 +2,12 @@
  * An entry in a registry, such as the address of a service. It exists as long as its client. If the client could not
  * reach the cluster for so long that its entry was deleted, it makes a new one as soon as it can.
  */
-import type { CallOptions } from "../base/admission.ts";
+import { admit, afterEarlierSteps, type CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
 import { passed } from "../base/pause.ts";
-import { Overloaded } from "../errors.ts";
+import { Cancelled, Overloaded, Timeout } from "../errors.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
@@ -88,19 +88,36 @@ export class Registration implements AsyncDisposable {
   async #write(value: Data, options: CallOptions | undefined): Promise<void> {
     for (let waitsForEntry = this.#isEntering; ; waitsForEntry = true) {
       this.signal.throwIfAborted();
-      const entry = await this.#entryFor(options);
-      // During that wait, a later update may have overtaken this one.
-      if (await entry.write(waitsForEntry ? this.#value : value, options)) return;
+      try {
+        const entry = await (this.#isEntering ? this.#nextEntry(options) : this.#entry);
+        // During that wait, a later update may have overtaken this one.
+        if (await entry.write(waitsForEntry ? this.#value : value, options)) return;
+      } catch (failure) {
+        // A new entry is made with the newest value, which may be this one.
+        throw waitsForEntry ? afterEarlierSteps(failure) : failure;
+      }
     }
   }
 
-  /** A new entry is made without a deadline. So a read beside it fails for the caller if the cluster does not answer. */
-  async #entryFor(options: CallOptions | undefined): Promise<LeasedKey> {
-    const [entry] = await Promise.all([
-      this.#entry,
-      this.#isEntering && this.#store.store.transact(nothingToDo, options),
-    ]);
-    return entry;
+  /** A new entry is made without a deadline, but the caller waits for it only until its own. */
+  async #nextEntry(options: CallOptions | undefined): Promise<LeasedKey> {
+    const { store, time } = this.#store;
+    const [afterMs, signal] = [admit(options), options?.signal];
+    const waiting = new AbortController();
+    const late = passed(afterMs, time, AbortSignal.any(signal ? [waiting.signal, signal] : [waiting.signal]));
+    try {
+      // If the cluster does not answer, this read fails with the reason.
+      const read = store.transact(nothingToDo, options);
+      const [entry] = await Promise.all([Promise.race([this.#entry, late.then(() => undefined)]), read]);
+      if (entry !== undefined) return entry;
+      if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason });
+      throw new Timeout({
+        afterMs,
+        reason: `the entry has ended, and was not made again in ${afterMs} ms; the store may be full`,
+      });
+    } finally {
+      waiting.abort();
+    }
   }
 
   async #enter(signal = this.#over.signal): Promise<LeasedKey> {

@@ -204,15 +204,16 @@ export class StoreClient {
    */
   async atomically<Result>(run: (attempt: Attempt) => Promise<Result>, options?: WriteOptions): Promise<Result> {
     requireKnown("atomically", options, storeOptions);
+    const own = { ...options };
     for (let conflicts = 0; ; conflicts++) {
-      const attempt = new Attempt(this, options);
+      const attempt = new Attempt(this, own);
       try {
         const result = await run(attempt);
         if (await attempt.commit()) return result;
       } catch (failure) {
         if (!isCompactedAttempt(failure)) throw failure;
       }
-      await passed(backoffMs(conflicts), this.#connection.time, options?.signal);
+      await passed(backoffMs(conflicts), this.#connection.time, own.signal);
     }
   }
 

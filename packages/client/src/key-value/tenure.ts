@@ -36,6 +36,9 @@ export interface TenureOptions {
 /** After these errors, the client tries to confirm it again. */
 const mayPass = [Timeout, NoQuorum, Overloaded, SessionExpired];
 
+/** A tick notices that the client has closed. Until then, its timer keeps the process alive. */
+const maxTickMs = 1000;
+
 export class Tenure {
   readonly #options: TenureOptions;
   readonly #over = new AbortController();
@@ -51,7 +54,7 @@ export class Tenure {
     this.#options = options;
     this.#until = since + ttlMs;
     this.#nextBeat = since + ttlMs / beatsOfTtl;
-    this.#stopTicks = time.every(ttlMs / (10 * beatsOfTtl), () => this.#tick());
+    this.#stopTicks = time.every(Math.min(ttlMs / (10 * beatsOfTtl), maxTickMs), () => this.#tick());
   }
 
   get signal(): AbortSignal {

@@ -72,9 +72,10 @@ export class Updates {
   async run<Value>(
     given: Data,
     change: (value: Bytes | undefined) => Promise<Changed<Value>>,
-    options: WriteOptions | undefined,
+    asked: WriteOptions | undefined,
   ): Promise<Value> {
-    const key = encodeKey(given);
+    // The caller may change its key and options meanwhile.
+    const [key, options] = [encodeKey(given), { ...asked }];
     const name = byteString(key);
     const { time } = this.#connection;
     let queue = this.#queues.get(name);

@@ -26,6 +26,7 @@ export function* writtenOrAfter(
   const end = (): void => over.abort();
   const stop = time.every(milliseconds, end);
   signal?.addEventListener("abort", end, { once: true });
+  if (signal?.aborted === true) end();
   try {
     const changes = store.watch(key, { from, signal: over.signal });
     const name = byteString(encodeKey(key));

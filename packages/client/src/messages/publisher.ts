@@ -6,7 +6,7 @@ import { addressOf, limits } from "@synod/protocol";
 import type { Delivered, Follow, PlainMessage, Publish } from "@synod/protocol/derecho";
 import { isBytes } from "@synod/machines";
 import { setImmediate } from "node:timers";
-import { defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
+import { afterEarlierSteps, defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";
 import { Cancelled, Closed, Overloaded, Timeout, type NotPermitted } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
@@ -135,6 +135,7 @@ export class Publisher {
     requireWanted(options?.signal);
     const underWay: Sent[] = [];
     for (const message of messages) {
+      requireStillWanted(options?.signal);
       let sizeBytes = sizeOf([message]);
       let batch = this.#join(sizeBytes, this.#togetherBytes, options);
       if (batch === undefined) {
@@ -146,7 +147,7 @@ export class Publisher {
       }
       const { draft, call } = batch;
       writeMessages(draft.chunk, draft.end - sizeBytes, [message]);
-      if (draft !== underWay.at(-1)?.draft) underWay.push(handled({ draft, sent: call.wait(options?.signal) }));
+      if (draft !== underWay.at(-1)?.draft) underWay.push(batchOfCall(draft, call.wait(options?.signal)));
     }
     this.#close();
     for (const { sent } of underWay) await sent;
@@ -157,6 +158,7 @@ export class Publisher {
     requireWhole("sizeBytes", sizeBytes);
     const eachBytes = wordBytes + sizeBytes;
     requireFit(eachBytes);
+    requireWanted(options?.signal);
     const together = Math.max(this.#isPlaced ? largeTogether : 1, Math.floor(this.#togetherBytes / eachBytes));
     const underWay: Sent[] = [];
     this.#close();
@@ -170,7 +172,7 @@ export class Publisher {
         this.#drop(draft.chunk);
         throw failure;
       }
-      underWay.push(handled({ draft, sent: this.#publish(draft, options) }));
+      underWay.push(batchOfCall(draft, this.#publish(draft, options)));
     }
     for (const { sent } of underWay) await sent;
   }
@@ -193,6 +195,7 @@ export class Publisher {
   async #proceed(underWay: Sent[], options: CallOptions | undefined): Promise<void> {
     await this.#room(underWay, options);
     if (this.#isFull(underWay)) await underWay.shift()?.sent;
+    requireStillWanted(options?.signal);
   }
 
   /** Waits while readers are far behind, or while other calls have many messages under way. Rejects at the deadline. */
@@ -202,7 +205,7 @@ export class Publisher {
     for (const since = context.now(); isHeldUp(); await this.#memory.progress()) {
       const afterMs = Math.round(context.now() - since);
       if (this.#isClosed) throw new Closed();
-      if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason });
+      requireStillWanted(signal);
       if (afterMs < deadlineMs) continue;
       if (!this.#memory.isCrowded) throw notSentFor(node, this.#hindrance, afterMs);
       const reason = `the readers were too far behind for ${afterMs} ms, and the rest was not sent; try again later`;
@@ -360,10 +363,17 @@ function requireWhole(name: string, number: number): void {
   throw new RangeError(`${name}: expected a whole number from 0, got ${number}`);
 }
 
-/** Prevents an unhandled rejection: the caller may still wait for an earlier batch, and reads this result later. */
-function handled(together: Sent): Sent {
-  together.sent.catch(() => undefined);
-  return together;
+/** One of the batches of a call. Its other batches may be delivered although this one is refused. */
+function batchOfCall(draft: Draft, published: Promise<void>): Sent {
+  const sent = published.catch((failure: unknown) => Promise.reject(afterEarlierSteps(failure)));
+  // The caller may still wait for an earlier batch, and reads this result later.
+  sent.catch(() => undefined);
+  return { draft, sent };
+}
+
+/** For a call that has begun to send. @throws Cancelled */
+function requireStillWanted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason });
 }
 
 function sizeOfAll(underWay: readonly Sent[]): number {
