@@ -1,7 +1,9 @@
 /** etcd's locks and elections. The names of the keys are those of `concurrency` in etcd's Go client. */
-import { StoreError } from "@synod/client";
+import { Overloaded, StoreError, Timeout } from "@synod/client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { LockRequest, LockResponse } from "../src/messages/lease.ts";
 import { base64, post } from "./json-calls.ts";
+import { RawClient } from "./raw-client.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
 let server: SynodServer;
@@ -57,6 +59,33 @@ test("waiters get the lock in the order of their calls, and one that gives up le
   expect((await second).header?.revision).toBe(unlocked.header?.revision);
   const again = await post(server, "lock/unlock", { key: (await second)["key"] });
   expect((await third).header?.revision).toBe(again.header?.revision);
+});
+
+const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
+
+test.for([
+  ["a refused call leaves no key", refused, 0, 0],
+  ["a holder keeps its lock if a repetition of its call is refused", refused, 1, 1],
+  ["a call with an unknown outcome keeps the lock, which a repetition may have got", new Timeout({ afterMs: 1 }), 0, 1],
+] as const)("%s", async ([name, failure, earlierCalls, keys]) => {
+  const request = { name: base64(name), lease: await grant() };
+  if (earlierCalls > 0) await post(server, "lock/lock", request);
+  const range = server.store.range.bind(server.store);
+  const reads = vi.spyOn(server.store, "range");
+  onTestFinished(() => reads.mockRestore());
+  reads.mockImplementation((asked, options) => (asked.order ? Promise.reject(failure) : range(asked, options)));
+  expect(await post(server, "lock/lock", request)).toHaveProperty("error");
+  expect(await server.store.count(`${name}/`)).toBe(keys);
+});
+
+test("a waiter leaves the queue at its deadline, also if its client does not cancel the call", async () => {
+  await post(server, "lock/lock", { name: base64("deadline"), lease: await grant() });
+  const client = new RawClient(server.port);
+  onTestFinished(() => client.close());
+  const request = { name: Buffer.from("deadline"), lease: BigInt(String(await grant())) };
+  const waiting = client.call("/v3lockpb.Lock/Lock", [LockRequest, LockResponse], request, { "grpc-timeout": "1S" });
+  await expect(waiting).rejects.toThrow("4: context deadline exceeded");
+  await queued("deadline", 1);
 });
 
 test("a leader stays on its lease, also when a proclamation names none, and campaigns again with a new value", async () => {

@@ -5,6 +5,7 @@
  * Semaphores, barriers and registries are such queues, and so are etcd's locks and elections.
  */
 import { StoreError, type KeyRange, type KeyRecord, type Operation, type RevisionChanges } from "@synod/machines";
+import type { Transaction } from "@synod/machines";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { ChangesOptions } from "./changes.ts";
@@ -130,6 +131,13 @@ export class LeaseQueue {
     return this.#ifExists(entry, [{ kind: "delete", key: entry.key }], options);
   }
 
+  /** Deletes the entry only if an older one exists. */
+  async leaveUnlessFirst(entry: QueueEntry, options?: CallOptions): Promise<void> {
+    const compare = [{ ...this.#range, target: "createRevision", is: "greater", operand: entry.token - 1 }] as const;
+    const transaction = whileExists(entry, [{ kind: "delete", key: entry.key }]);
+    await this.#store.transact({ compare, success: [], failure: [{ kind: "transaction", transaction }] }, options);
+  }
+
   /**
    * The changes of one key, or of the whole queue. They end with the signal, with the client, and when the next ones are
    * compacted. The caller then reads the queue again, which fails in the first two cases.
@@ -147,15 +155,19 @@ export class LeaseQueue {
     for await (const { changes } of this.changes(watched)) if (changes.length > 0) return;
   }
 
-  async #ifExists({ key, token }: QueueEntry, success: Operation[], options?: CallOptions): Promise<EntryReply> {
-    // Tokens of etcd's clients may be any number, and a missing key would match the token 0.
-    const compare = [
-      { key, target: "createRevision", is: "equal", operand: Math.max(token, 0) },
-      { key, target: "version", is: "greater", operand: 0 },
-    ] as const;
-    const { succeeded, revision } = await this.#store.transact({ compare, success, failure: [] }, options);
+  async #ifExists(entry: QueueEntry, success: Operation[], options?: CallOptions): Promise<EntryReply> {
+    const { succeeded, revision } = await this.#store.transact(whileExists(entry, success), options);
     return { exists: succeeded, revision };
   }
+}
+
+function whileExists({ key, token }: QueueEntry, success: Operation[]): Transaction {
+  // Tokens of etcd's clients may be any number, and a missing key would match the token 0.
+  const compare = [
+    { key, target: "createRevision", is: "equal", operand: Math.max(token, 0) },
+    { key, target: "version", is: "greater", operand: 0 },
+  ] as const;
+  return { compare, success, failure: [] };
 }
 
 type Watched = Pick<ChangesOptions, "from" | "only" | "signal"> & { readonly key?: Uint8Array };

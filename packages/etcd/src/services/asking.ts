@@ -10,6 +10,9 @@ import type { CallOptions } from "../store.ts";
  */
 const longestMs = 7000;
 
+/** Node treats a longer delay as 0. */
+export const maxTimerMs = 2 ** 31 - 1;
+
 export function optionsOf({ timeoutMs = longestMs }: Call): CallOptions {
   return { deadlineMs: Math.min(timeoutMs, longestMs) };
 }

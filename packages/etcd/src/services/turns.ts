@@ -3,10 +3,11 @@
  * client, so programs that use that client and programs that call the services respect each other.
  */
 import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
+import { clearTimeout, setTimeout } from "node:timers";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, grpcErrorOf, maxTimerMs, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 
 /** The length of the lease that the server grants to a client without one, in seconds. */
@@ -25,7 +26,7 @@ export function queueOf(store: EtcdStore, name: Uint8Array): LeaseQueue {
 
 /**
  * Resolves when no client is ahead in the queue; with undefined if the lease has ended meanwhile. If the call fails or is
- * cancelled, the client leaves the queue. Without a `value`, an entry that exists keeps its own.
+ * cancelled while it waits, the client leaves the queue. Without a `value`, an entry that exists keeps its own.
  */
 export async function takeTurn(
   backing: Backing,
@@ -40,17 +41,28 @@ export async function takeTurn(
   const id = BigInt.asIntN(64, lease).toString(16);
   const joining = { lease: BigInt.asUintN(64, lease), id, value: value ?? new Uint8Array() };
   const { earlierValue, ...entry } = await asked(queue.join(joining, options));
+  const late = new AbortController();
+  // A client that is frozen or cut off does not cancel its call at its deadline.
+  const timer =
+    call.timeoutMs === undefined ? undefined : setTimeout(() => late.abort(), Math.min(call.timeoutMs, maxTimerMs));
+  const signal = AbortSignal.any([call.signal, late.signal]);
   try {
     if (value !== undefined && earlierValue !== undefined && Buffer.compare(value, earlierValue) !== 0) {
       await asked(queue.write(entry, value, options));
     }
-    await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal: call.signal }));
+    await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal }));
     // The user may have lost its permission while it waited.
     const { exists, revision } = await asked(queueOf(await backing.storeFor(call), name).confirm(entry, options));
     return exists ? { ...entry, lease, revision } : undefined;
   } catch (failure) {
-    await queue.leave(entry).catch(leaveToLease);
-    throw call.signal.aborted ? new GrpcError(codes.cancelled, "context canceled") : failure;
+    // An earlier call with this lease may hold the lock. So may a later one, if the client does not learn the outcome of this one.
+    const isOutcomeUnknown = signal.aborted || grpcErrorOf(failure).code === codes.unavailable;
+    const mayBeHeld = given !== 0n && (earlierValue !== undefined || isOutcomeUnknown);
+    await (mayBeHeld ? queue.leaveUnlessFirst(entry) : queue.leave(entry)).catch(leaveToLease);
+    if (call.signal.aborted) throw new GrpcError(codes.cancelled, "context canceled");
+    throw late.signal.aborted ? new GrpcError(codes.deadlineExceeded, "context deadline exceeded") : failure;
+  } finally {
+    clearTimeout(timer);
   }
 }
 

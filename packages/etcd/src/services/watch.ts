@@ -14,7 +14,7 @@ import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { answerWith, bytesOf } from "../watch/events.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
-import { grpcErrorOf } from "./asking.ts";
+import { grpcErrorOf, maxTimerMs } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
 import type { Backing } from "./backing.ts";
 
@@ -26,9 +26,6 @@ const noWatch = -1;
  * Kubernetes.
  */
 const defaultProgressMs = 5000;
-
-/** Node treats a longer delay as 0. */
-const maxTimerMs = 2 ** 31 - 1;
 
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
 const maxCreating = 256;
