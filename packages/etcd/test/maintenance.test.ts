@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Access } from "../src/auth/access.ts";
 import type { Call } from "../src/server/method.ts";
 import { Backing } from "../src/services/backing.ts";
@@ -8,6 +8,7 @@ import type { EtcdStore } from "../src/store.ts";
 const store = {
   range: async () => ({ revision: 7, records: [], more: false, count: 0 }),
   async *changes() {},
+  leases: async () => [],
 } as unknown as EtcdStore;
 const view = async () => ({ leader: 1n, term: 1, index: 1, appliedIndex: 1, storedBytes: 0 });
 const backing = new Backing(store, { clusterId: 7n, memberId: 1n, view }, new Access(store));
@@ -41,4 +42,19 @@ test.each([
 
 test("to cancel a downgrade succeeds as in etcd, although none is under way", async () => {
   expect(await ask("Downgrade", { action: "CANCEL" })).toMatchObject({ version: "3.6" });
+});
+
+test("a snapshot and a hash stop reading when their caller has gone", async () => {
+  const reads = vi.spyOn(store, "range");
+  onTestFinished(() => reads.mockRestore());
+  await ask("Hash", {});
+  const snapshot = maintenanceMethods(backing).find(({ path }) => path.endsWith("/Snapshot"));
+  if (snapshot?.kind !== "stream") throw new Error("there is no method Snapshot");
+  const readsOfKeys = () => reads.mock.calls.filter(([{ limit }]) => limit !== undefined);
+  await snapshot.callBinary(
+    async () => undefined,
+    () => undefined,
+    call,
+  );
+  expect(readsOfKeys().map(([, options]) => options?.signal === call.signal)).toEqual([true, true]);
 });

@@ -91,7 +91,9 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     stream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
       await backing.access.requireAdministration(call);
-      const { revision, sizeBytes, parts } = await asked(snapshotOf(backing, backing.access.accounts));
+      const { revision, sizeBytes, parts } = await asked(
+        snapshotOf(backing, backing.access.accounts, { signal: call.signal }),
+      );
       let left = sizeBytes;
       for (const blob of joined(parts)) {
         if (call.signal.aborted) return;
@@ -157,7 +159,7 @@ function* joined(parts: Iterable<Buffer>): Generator<Buffer, void> {
 /** A checksum of all keys at a revision, or now for revision 0. All members return the same one. */
 async function hashAt(backing: Backing, at: number, call: Call) {
   let [hash, hashed] = [0, at];
-  const pages = pagesOf(backing, optionsOf(call), at > 0 ? at : undefined);
+  const pages = pagesOf(backing, { ...optionsOf(call), signal: call.signal }, at > 0 ? at : undefined);
   await asked(
     (async () => {
       for await (const { revision, records } of pages) {
