@@ -108,11 +108,11 @@ export class Supervisor {
         Effect.sync(() => new Signers(signing)),
         (opened) => Effect.promise(() => opened.close()),
       ));
-    const supervisor = new Supervisor(settings, yield* Effect.scope, signers);
-    // This runs after the threads have ended.
-    yield* Effect.addFinalizer(() =>
-      Effect.sync(() => supervisor.#children.forEach((child) => (child.running = undefined))),
-    );
+    // In the caller's scope, a thread that starts later would end before the finalizers that still need it.
+    const ofThreads = yield* Scope.make();
+    const supervisor = new Supervisor(settings, ofThreads, signers);
+    const forgetThreads = Effect.sync(() => supervisor.#children.forEach((child) => (child.running = undefined)));
+    yield* Effect.addFinalizer((exit) => Effect.ensuring(Scope.close(ofThreads, exit), forgetThreads));
     const failures = yield* eachWithLock([...supervisor.#children], (child) => supervisor.#begin(child));
     if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);

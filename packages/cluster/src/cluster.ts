@@ -283,13 +283,14 @@ export class Cluster implements AsyncDisposable {
   /** Starts a killed node, or one of its roles, again. */
   async restart(node: number, role?: NodeRole): Promise<void> {
     this.#checkRole(role);
+    if (this.#isClosed) throw new Closed();
     await runPromise(this.#supervisor.restart(node, role));
   }
 
   /**
    * Starts a new node and makes it a member, while the cluster continues to work. The number must be higher than all
    * numbers used before. Resolves when the change is in force. Rejects with ChangeRefused, ActorError or StorageError,
-   * or like a client with NoQuorum, Timeout or Cancelled.
+   * or like a client with NoQuorum, Timeout or Cancelled. After a failure, call it again, or `remove` the node.
    */
   add(node: number, options?: CallOptions): Promise<ChangeMade> {
     return this.#change({ add: node, remove: 0 }, options);

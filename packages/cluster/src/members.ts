@@ -4,7 +4,8 @@
  */
 import { runPromise, type Joiners, type Supervisor } from "@synod/actors";
 import { admit, ChangeRefused, type AdministratorClient, type CallOptions, type ChangeMade } from "@synod/client";
-import type { Change } from "@synod/protocol";
+import { standingOf } from "@synod/client/internal";
+import type { Change, NodeRole } from "@synod/protocol";
 import { inspect } from "node:util";
 import type { Roster } from "./roster.ts";
 
@@ -76,8 +77,19 @@ export class Members {
       }
       throw failure;
     });
-    if (remove !== 0) await runPromise(supervisor.leaves(remove));
+    if (remove !== 0) await this.#removed(remove);
     return made;
+  }
+
+  /** A node whose addition was cancelled has never been a member, so no other node tells it of its removal. */
+  async #removed(node: number): Promise<void> {
+    const { supervisor } = this.#options;
+    const own = (await runPromise(supervisor.report)).filter((report) => report.node === node);
+    const statusOf = (role: NodeRole) => own.find((report) => report.role === role)?.status ?? {};
+    if (standingOf(node, statusOf) === "no member" && statusOf("learner")["delivered"] === 0) {
+      await runPromise(supervisor.rejects(node, "it has never been a member"));
+    }
+    await runPromise(supervisor.leaves(node));
   }
 
   /** Refuses changes that are impossible in any case, without asking the cluster. @throws ChangeRefused */

@@ -1,0 +1,37 @@
+/** A cluster writes snapshots when it closes, so that the next start may have another version of the machine. */
+import { Cancelled, jsonCodec } from "@synod/client";
+import { expect, test } from "vitest";
+import { Cluster } from "../src/index.ts";
+import { newFolder } from "./folders.ts";
+import { changed, nodesOf, patient } from "./load.ts";
+
+const url = new URL("./machines.ts", import.meta.url).href;
+
+async function cancelAndRemove(cluster: Cluster): Promise<void> {
+  const ending = new AbortController();
+  const adding = cluster.add(4, { signal: ending.signal });
+  ending.abort();
+  await expect(adding).rejects.toBeInstanceOf(Cancelled);
+  await changed(() => cluster.remove(4, patient));
+  expect(await nodesOf(cluster)).toEqual([1, 2, 3]);
+}
+
+test.each<[string, (cluster: Cluster) => Promise<unknown>]>([
+  ["a restart of a node", (cluster) => cluster.kill(2).then(() => cluster.restart(2))],
+  ["the removal of a node whose addition was cancelled", cancelAndRemove],
+])("the machine can change its version after %s", async (_, change) => {
+  const options = { data: newFolder(), placement: "node", onNotice: () => undefined } as const;
+  const start = (factory: string) => Cluster.start({ ...options, machine: { url, factory } });
+  await using first = await start("newCounter");
+  await first.machineClient(jsonCodec()).command(2, patient);
+  await change(first);
+  const slotsOfLearners = async () =>
+    (await first.status()).roles
+      .filter(({ role }) => role === "learner")
+      .map(({ report }) => report?.status["delivered"]);
+  await expect.poll(async () => new Set(await slotsOfLearners()).size).toBe(1);
+  await first.close();
+  await expect(first.restart(1)).rejects.toMatchObject({ _tag: "Closed" });
+  await using second = await start("newCounterAgain");
+  expect(await second.machineClient(jsonCodec()).command(3, patient)).toBe(5);
+});
