@@ -83,6 +83,7 @@ export class EtcdServer implements AsyncDisposable {
   readonly #pages: ReadonlyMap<string, Page>;
   readonly #listeners: { readonly listener: Listener; readonly hasTls: boolean }[] = [];
   readonly #followers: readonly { close(): void }[];
+  #isClosed = false;
 
   private constructor(
     methods: readonly Method[],
@@ -156,6 +157,10 @@ export class EtcdServer implements AsyncDisposable {
       },
       onRequest: (request, response) => serveHttp1(gateway, request, response),
     });
+    if (this.#isClosed) {
+      await listener.close();
+      throw new Error("the server is closed, and cannot listen");
+    }
     this.#listeners.push({ listener, hasTls: tls !== undefined });
     return listener.port;
   }
@@ -181,6 +186,7 @@ export class EtcdServer implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     // The calls that the listener still answers need the followers.
     await Promise.all(this.#listeners.map(({ listener }) => listener.close()));
     for (const follower of this.#followers) follower.close();

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
+import { connect } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { Listener } from "../src/server/listener.ts";
 
@@ -19,3 +20,14 @@ test("an idle connection of HTTP/1.1 has no time limit, so that it cannot close 
   expect(answer.headers.connection).toBe("keep-alive");
   expect(answer.headers["keep-alive"]).toBeUndefined();
 });
+
+test("a connection that never begins its TLS handshake does not keep the listener from closing", async () => {
+  const ignore = (): void => undefined;
+  const tls = { cert: "", key: "" };
+  const listener = await Listener.open({ host: "127.0.0.1", port: 0, tls, onStream: ignore, onRequest: ignore });
+  const [silent, other] = [connect(listener.port, "127.0.0.1"), connect(listener.port, "127.0.0.1")];
+  // The listener accepts connections in order, so it has the first one when it has refused the second.
+  await once(other.end("no handshake").resume(), "close");
+  await Promise.all([listener.close(), once(silent.resume(), "close")]);
+  expect(listener.port).toBeGreaterThan(0);
+}, 60_000);

@@ -57,8 +57,11 @@ const defaultMaxConnections = 10_000;
 const maxPipelined = 128;
 
 export class Listener {
+  port = 0;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  /** The TCP connections, including those whose TLS handshake is not complete. */
+  readonly #accepted = new Set<Socket>();
   readonly #connections = new Map<Socket, Http2Connection>();
   readonly #draining = new WeakSet<Socket>();
   /** The answers of each HTTP/1.1 connection that are not yet sent, in the order of the requests. */
@@ -115,7 +118,8 @@ export class Listener {
     this.#server.on("connection", (socket) => this.#count(socket, maxConnections));
     const { judge } = options;
     if (judge !== undefined) this.#server.on("keylog", (_, socket: TLSSocket) => judge.handshaking(socket));
-    this.#server.on("tlsClientError", () => undefined);
+    // Node only reports that a handshake takes too long.
+    this.#server.on("tlsClientError", (_, socket: TLSSocket) => socket.destroy());
     this.#pinging = setInterval(() => this.#ping(), pingMs);
     this.#pinging.unref();
   }
@@ -133,13 +137,10 @@ export class Listener {
       await listener.close();
       throw failure;
     }
+    listener.port = (listener.#server.address() as AddressInfo).port;
     listener.#server.removeAllListeners("error");
     listener.#server.on("error", () => undefined);
     return listener;
-  }
-
-  get port(): number {
-    return (this.#server.address() as AddressInfo).port;
   }
 
   /** Uses other certificates for new connections. @throws Error without TLS, or for invalid keys */
@@ -177,7 +178,7 @@ export class Listener {
     }
     for (const socket of this.#sockets) if (!leaving.has(socket)) socket.destroy();
     await Promise.race([closed, wait(graceMs, undefined, { ref: false })]);
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of [...this.#sockets, ...this.#accepted]) socket.destroy();
     await closed;
   }
 
@@ -194,7 +195,9 @@ export class Listener {
     const count = this.#counts.get(address) ?? 0;
     if (count >= max) return void socket.destroy();
     this.#counts.set(address, count + 1);
+    this.#accepted.add(socket);
     socket.once("close", () => {
+      this.#accepted.delete(socket);
       const left = (this.#counts.get(address) ?? 0) - 1;
       if (left > 0) this.#counts.set(address, left);
       else this.#counts.delete(address);

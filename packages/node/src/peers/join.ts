@@ -54,9 +54,12 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   signal?.addEventListener("abort", stop);
   try {
     signal?.throwIfAborted();
-    const cluster = await connect({ ...(await peer.connection()), deadlineMs: 30_000 });
+    const connection = await peer.connection();
+    // `connect` would wait for a stopped peer until its deadline.
+    signal?.throwIfAborted();
+    signal?.removeEventListener("abort", stop);
+    const cluster = await connect({ ...connection, deadlineMs: 30_000 });
     const closeClients = cluster.close.bind(cluster);
-    // The other peers may have answered after the signal had stopped this one.
     if (signal?.aborted === true) await closeClients();
     signal?.throwIfAborted();
     return Object.assign(cluster, { close: () => closeClients().then(() => peer.close()) });
