@@ -3,10 +3,12 @@
  */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
-import { readFileSync } from "node:fs";
-import { expect, test, vi } from "vitest";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { beginCluster } from "./one-node-cluster.ts";
-import { newFolder, Program, run } from "./program.ts";
+import { newFolder, Program, program, run } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 test("a command runs while the client holds the lock, and ends when the lock is lost", async () => {
@@ -72,6 +74,10 @@ test("the programs that a command has started end before the lock is released, a
   const second = new Program(...lockFor("3000"), "sh", "-c", stubborn);
   expect(await second.line()).toBe("works");
   expect(await second.signal("SIGTERM")).toMatchObject({ code: 143 });
+  const third = new Program(...lock, "sh", "-c", "echo works; sleep 1000");
+  expect(await third.line()).toBe("works");
+  expect(await third.signal("SIGQUIT")).toMatchObject({ code: 143 });
+  expect(await run([...lock, "sh", "-c", "sleep 1000 & kill $$"])).toMatchObject({ code: 143 });
   expect(await run([...lock, "echo", "--ttl", "1", "--", "-x"])).toMatchObject({ code: 0, stdout: "--ttl 1 -- -x\n" });
   expect(await run([...lock, ""])).toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*cannot be run.*\n$/) });
 });
@@ -91,4 +97,27 @@ test("Ctrl-Z pauses the command, which does not continue if the lock was lost me
     code: 137,
     stderr: expect.stringContaining("lost during the pause"),
   });
+});
+
+test("a command ends when its lock is lost, also while nobody reads the errors of synod", async () => {
+  const cluster = await beginCluster(newFolder());
+  const script = "echo $$; exec cat /dev/zero >&2";
+  const holder = spawn(process.execPath, [
+    ...program(),
+    "lock",
+    ...cluster,
+    "--ttl",
+    "5000",
+    "jobs",
+    "sh",
+    "-c",
+    script,
+  ]);
+  onTestFinished(() => void holder.kill("SIGKILL"));
+  const closed = once(holder, "close");
+  const [pid] = await once(holder.stdout, "data");
+  await run(["delete", "jobs", ...cluster]);
+  await expect.poll(() => existsSync(`/proc/${Number(pid)}`)).toBe(false);
+  holder.stderr.resume();
+  expect(await closed).toEqual([143, null]);
 });

@@ -9,7 +9,7 @@ import { hostname } from "node:os";
 import { wholeNumber } from "@synod/cli/command-line";
 import { CommandFailed, failWith, ProgramError } from "@synod/cli/failure";
 import { place, reach, type Place } from "../remote/reach.ts";
-import { runHeld } from "./run-held.ts";
+import { interruptOnFatalSignals, runHeld } from "./run-held.ts";
 
 interface Asked extends Place {
   readonly name: string;
@@ -26,6 +26,7 @@ const graceOfTtl = 0.05;
 
 const runWithLock = Effect.fnUntraced(
   function* ({ name, command, ttl, holder, ...flags }: Asked) {
+    interruptOnFatalSignals();
     const cluster = yield* reach(flags);
     const client = KeyValue.over(cluster.client());
     const options = { ttlMs: ttl, holder: Option.getOrElse(holder, () => `${hostname()} ${process.pid}`) };

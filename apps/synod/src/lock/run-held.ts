@@ -4,6 +4,7 @@ import { errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";
+import { write } from "node:fs";
 import { constants } from "node:os";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as pause } from "node:timers/promises";
@@ -34,8 +35,6 @@ export function runHeld(
 ): Effect.Effect<number, ProgramError> {
   return Effect.callback((resume) => {
     const interrupted = new AbortController();
-    // By default this signal would end only this program, and the command would go on without the lock.
-    process.on("SIGHUP", () => interrupted.signal.aborted || process.kill(process.pid, "SIGTERM"));
     const done = run(lock, { program, words, ...times }, interrupted.signal).then(
       // If the lock was lost, the command was stopped early, so its exit code must not report success.
       (code) => resume(Effect.succeed(lock.isHeld ? code : code || 1)),
@@ -49,23 +48,40 @@ export function runHeld(
   });
 }
 
+/** By default these signals would end only this program, and its command would go on without the lock. */
+export function interruptOnFatalSignals(): void {
+  let isInterrupted = false;
+  for (const signal of ["SIGHUP", "SIGQUIT", "SIGUSR2", "SIGALRM"]) {
+    process.on(signal, () => {
+      if (!isInterrupted) process.kill(process.pid, "SIGTERM");
+      isInterrupted = true;
+    });
+  }
+}
+
+/** Writes in the background, because a full pipe or Ctrl-S would block the timer that kills the command. */
+function tell(text: string): Promise<void> {
+  // An error means that nobody reads the output.
+  return new Promise((resolve) => write(process.stderr.fd, `synod: ${text}\n`, () => resolve()));
+}
+
 interface Command extends Times {
   readonly program: string;
   readonly words: readonly string[];
 }
 
-/** Ctrl-Z reaches only this program's process group. The command must stop too, because nothing confirms its lock meanwhile. */
+/** Ctrl-Z, and a read of the terminal from the background, stop only this program's process group. The command must stop too, because nothing confirms its lock meanwhile. */
 function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void): Disposable {
   const stop = (): void => {
     send("SIGSTOP");
     // This call returns when the program continues.
     process.kill(process.pid, "SIGSTOP");
     if (lock.isHeld) return send("SIGCONT");
-    process.stderr.write(`synod: the lock ${lock.key} was lost during the pause; killing the command\n`);
     send("SIGKILL");
+    process.stderr.write(`synod: the lock ${lock.key} was lost during the pause; killing the command\n`);
   };
-  process.on("SIGTSTP", stop);
-  return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop) };
+  process.on("SIGTSTP", stop).on("SIGTTIN", stop);
+  return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop).off("SIGTTIN", stop) };
 }
 
 async function run(
@@ -83,16 +99,19 @@ async function run(
   const send = (signal: NodeJS.Signals): boolean =>
     group === undefined ? child.kill(signal) : signalGroup(group, signal);
   let killing: NodeJS.Timeout | undefined;
+  let told: Promise<void> | undefined;
   using _lost = addAbortListener(lock.signal, () => {
-    process.stderr.write(`synod: ${errorMessage(lock.signal.reason)}; ending ${program}\n`);
+    told = tell(`${errorMessage(lock.signal.reason)}; ending ${program}`);
     send("SIGTERM");
     killing = setTimeout(send, graceMs, "SIGKILL");
   });
   using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-    if (group !== undefined && (lock.signal.aborted || interrupted.aborted)) {
+    const wasAsked = lock.signal.aborted || interrupted.aborted;
+    if (group !== undefined && (wasAsked || signal !== null)) {
       // A script ends at once, while the programs that it has started may still work.
+      if (!wasAsked) send("SIGTERM");
       const until = performance.now() + (lock.signal.aborted ? graceMs : lingerMs);
       while (performance.now() < until && isGroupRunning(group)) await pause(pollMs);
       send("SIGKILL");
@@ -100,5 +119,6 @@ async function run(
     return code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
   } finally {
     clearTimeout(killing);
+    await told;
   }
 }
