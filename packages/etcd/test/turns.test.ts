@@ -1,7 +1,11 @@
 /** etcd's locks and elections. The names of the keys are those of `concurrency` in etcd's Go client. */
-import { Overloaded, StoreError, Timeout } from "@synod/client";
+import { Overloaded, StoreError } from "@synod/client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { LockRequest, LockResponse } from "../src/messages/lease.ts";
+import type { Call } from "../src/server/method.ts";
+import type { Backing } from "../src/services/backing.ts";
+import { takeTurn } from "../src/services/turns.ts";
+import type { EtcdStore } from "../src/store.ts";
 import { base64, post } from "./json-calls.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
@@ -61,21 +65,30 @@ test("waiters get the lock in the order of their calls, and one that gives up le
   expect((await third).header?.revision).toBe(again.header?.revision);
 });
 
-const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
-
 test.for([
-  ["a refused call leaves no key", refused, 0, 0],
-  ["a holder keeps its lock if a repetition of its call is refused", refused, 1, 1],
-  ["a call with an unknown outcome keeps the lock, which a repetition may have got", new Timeout({ afterMs: 1 }), 0, 1],
-] as const)("%s", async ([name, failure, earlierCalls, keys]) => {
-  const request = { name: base64(name), lease: await grant() };
-  if (earlierCalls > 0) await post(server, "lock/lock", request);
+  ["a holder keeps its lock if a repetition of its call fails", { isHolder: true, hasLease: true }, 1],
+  ["a call that fails keeps the lock, which a repetition may have got", { isHolder: false, hasLease: true }, 1],
+  ["a call without a lease cannot be repeated, and leaves no key if it fails", { isHolder: false, hasLease: false }, 0],
+] as const)("%s", async ([name, { isHolder, hasLease }, keys]) => {
+  const request = { name: base64(name), lease: hasLease ? await grant() : 0 };
+  if (isHolder) await post(server, "lock/lock", request);
   const range = server.store.range.bind(server.store);
   const reads = vi.spyOn(server.store, "range");
   onTestFinished(() => reads.mockRestore());
-  reads.mockImplementation((asked, options) => (asked.order ? Promise.reject(failure) : range(asked, options)));
+  const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
+  reads.mockImplementation((asked, options) => (asked.order ? Promise.reject(refused) : range(asked, options)));
   expect(await post(server, "lock/lock", request)).toHaveProperty("error");
   expect(await server.store.count(`${name}/`)).toBe(keys);
+});
+
+test("a call that arrives together with its cancellation takes no lock", async () => {
+  const unreachable = { transact: () => expect.unreachable() } as unknown as EtcdStore;
+  const backing = { storeFor: () => unreachable } as unknown as Backing;
+  const ending = new AbortController();
+  const call = { timeoutMs: undefined, signal: ending.signal } as Call;
+  const taking = takeTurn(backing, { name: Buffer.from("late"), lease: 1n }, call);
+  ending.abort();
+  await expect(taking).rejects.toThrow("context canceled");
 });
 
 test("a waiter leaves the queue at its deadline, also if its client does not cancel the call", async () => {

@@ -4,10 +4,11 @@
  */
 import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
 import { clearTimeout, setTimeout } from "node:timers";
+import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, grpcErrorOf, maxTimerMs, optionsOf } from "./asking.ts";
+import { asked, maxTimerMs, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 
 /** The length of the lease that the server grants to a client without one, in seconds. */
@@ -34,6 +35,9 @@ export async function takeTurn(
   call: Call,
 ): Promise<Turn | undefined> {
   const store = await backing.storeFor(call);
+  // A node that was paused reads a call together with its cancellation. The client may have finished its work meanwhile.
+  await setImmediate();
+  if (call.signal.aborted) throw cancelled();
   const queue = queueOf(store, name);
   const options = optionsOf(call);
   const lease = given === 0n ? (await asked(store.grantLease({ ttlSeconds: defaultSeconds }, options))).id : given;
@@ -55,16 +59,16 @@ export async function takeTurn(
     const { exists, revision } = await asked(queueOf(await backing.storeFor(call), name).confirm(entry, options));
     return exists ? { ...entry, lease, revision } : undefined;
   } catch (failure) {
-    // An earlier call with this lease may hold the lock. So may a later one, if the client does not learn the outcome of this one.
-    const isOutcomeUnknown = signal.aborted || grpcErrorOf(failure).code === codes.unavailable;
-    const mayBeHeld = given !== 0n && (earlierValue !== undefined || isOutcomeUnknown);
-    await (mayBeHeld ? queue.leaveUnlessFirst(entry) : queue.leave(entry)).catch(leaveToLease);
-    if (call.signal.aborted) throw new GrpcError(codes.cancelled, "context canceled");
+    // Another call with the client's lease may have got the lock: an earlier one, or a repetition on another node.
+    await (given === 0n ? queue.leave(entry) : queue.leaveUnlessFirst(entry)).catch(leaveToLease);
+    if (call.signal.aborted) throw cancelled();
     throw late.signal.aborted ? new GrpcError(codes.deadlineExceeded, "context deadline exceeded") : failure;
   } finally {
     clearTimeout(timer);
   }
 }
+
+const cancelled = (): GrpcError => new GrpcError(codes.cancelled, "context canceled");
 
 /** The store for a call that changes the key which its request names. */
 export async function storeForKey(backing: Backing, key: Uint8Array, call: Call): Promise<EtcdStore> {
