@@ -75,13 +75,15 @@ test("a call with several steps keeps its lock if the caller changes the options
   using store = new KeyValueClient(connectToOneNode().connection);
   const lock = await store.lock("jobs");
   await Promise.all([store.put("a", "1"), store.delete("jobs")]);
-  const options: { lock?: typeof lock } = { lock };
+  const inherited: { lock?: typeof lock } = { lock };
+  const options: typeof inherited = Object.create(inherited);
   const calls = [
     store.update("a", () => "2", options),
     store.atomically(async (attempt) => attempt.put("a", "3"), options),
     store.deletePrefix("a", options),
+    store.put("a", "4", Object.create({ lock, ttlMs: 1000 })),
   ];
-  delete options.lock;
+  delete inherited.lock;
   const lost = { status: "rejected", reason: expect.any(LockLost) };
-  expect(await Promise.allSettled(calls)).toEqual([lost, lost, lost]);
+  expect(await Promise.allSettled(calls)).toEqual([lost, lost, lost, lost]);
 });

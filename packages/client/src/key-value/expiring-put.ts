@@ -29,7 +29,8 @@ export const putOptions: Known<PutOptions> = { ttlMs: true, lease: true, ...stor
 
 /** @throws TypeError, RangeError before anything is sent */
 export async function putExpiring(store: StoreClient, key: Data, value: Data, options: PutOptions): Promise<void> {
-  const { ttlMs, lease, ...writing } = options;
+  const { ttlMs, lease, ...rest } = options;
+  const writing = { ...rest, lock: options.lock };
   const put = putOf(key, value);
   if (ttlMs === undefined) {
     await store.transact({ success: [{ ...put, lease: idOf(lease) }] }, writing);

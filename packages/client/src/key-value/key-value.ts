@@ -34,7 +34,7 @@ import { putExpiring, putOptions, type PutOptions } from "./expiring-put.ts";
 import { mostOf, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
-import { nothingToDo, storeOptions, type WriteOptions } from "./write-options.ts";
+import { nothingToDo, ownOptions, storeOptions, type WriteOptions } from "./write-options.ts";
 import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
@@ -134,7 +134,7 @@ export class KeyValueClient extends CoordinationClient {
     // Listing without a prefix would give all keys.
     if (prefix === undefined)
       throw new TypeError('prefix: expected a string or bytes, got undefined; "" means all keys');
-    const [ownPrefix, own] = [copyOf(prefix), { ...options }];
+    const [ownPrefix, own] = [copyOf(prefix), ownOptions(options)];
     let count = 0;
     let after: Uint8Array | undefined;
     let hasBegun = false;

@@ -63,7 +63,7 @@ import {
   type TransactionRequest,
   type WithKeys,
 } from "./requests.ts";
-import { nothingToDo, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
+import { ownOptions, nothingToDo, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
 
 /** A range can also be read from a replica that is slightly behind. */
 export interface RangeQuery extends RangeRequest {
@@ -204,7 +204,7 @@ export class StoreClient {
    */
   async atomically<Result>(run: (attempt: Attempt) => Promise<Result>, options?: WriteOptions): Promise<Result> {
     requireKnown("atomically", options, storeOptions);
-    const own = { ...options };
+    const own = ownOptions(options);
     for (let conflicts = 0; ; conflicts++) {
       const attempt = new Attempt(this, own);
       try {

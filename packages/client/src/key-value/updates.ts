@@ -14,7 +14,7 @@ import { rareTickMs } from "../base/time.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 import { backoffMs } from "./backoff.ts";
-import type { WriteOptions } from "./write-options.ts";
+import { ownOptions, type WriteOptions } from "./write-options.ts";
 import type { StoreClient } from "./store.ts";
 
 type Data = string | Uint8Array;
@@ -74,8 +74,7 @@ export class Updates {
     change: (value: Bytes | undefined) => Promise<Changed<Value>>,
     asked: WriteOptions | undefined,
   ): Promise<Value> {
-    // The caller may change its key and options meanwhile.
-    const [key, options] = [encodeKey(given), { ...asked }];
+    const [key, options] = [encodeKey(given), ownOptions(asked)];
     const name = byteString(key);
     const { time } = this.#connection;
     let queue = this.#queues.get(name);

@@ -27,6 +27,12 @@ export interface WriteOptions extends CallOptions {
  */
 export const storeOptions: Known<QueryOptions & WriteOptions> = { ...queryOptions, lock: true };
 
+/** A copy for a call with several steps, during which the caller may change its object. It includes getters and inherited options. */
+export function ownOptions(options: WriteOptions | undefined): WriteOptions {
+  const { deadlineMs, signal, lock } = options ?? {};
+  return { ...options, ...(deadlineMs !== undefined && { deadlineMs }), ...(signal && { signal }), lock };
+}
+
 /** A transaction that runs the given one only if the lock has this holder. @throws RangeError */
 export function underLock(lock: LockToken, transaction: Transaction): Transaction {
   return { compare: comparisonsOf(lock), success: [{ kind: "transaction", transaction }], failure: [] };
