@@ -56,8 +56,9 @@ export const revokeCommand = Command.make(
       if (confirmed.length === 0) return yield* new ProgramError({ message: failures.join("; ") });
       for (const { key, name } of named)
         yield* Console.log(`the key ${key.slice(0, 16)} of ${name} is revoked on node ${confirmed.join(", ")}`);
-      for (const { file, key } of formers)
-        if (!all.some((each) => each.key === key)) yield* Console.log(`${file}: ${formerStillValid}`);
+      for (const file of formers)
+        if (!all.some(({ key }) => file.endsWith(`former-${key.slice(0, 16)}.pem`)))
+          yield* Console.log(`${file}: ${formerStillValid}`);
       if (hasAuthority) yield* keepRevoked(dir, all);
       else if (named.some(({ certificate }) => certificate && identityOf(certificate)))
         yield* Console.log(
@@ -90,10 +91,10 @@ function readNamed(path: string): Named {
   return { file, certificate, name, key: keyIdOf(certificate ?? createPublicKey(text)), atMs: Date.now() };
 }
 
-/** The certificates that `renew --new-key` has kept in a folder. @throws Error */
-function formersIn(path: string): readonly Named[] {
+/** The files of the certificates that `renew --new-key` has kept in a folder. Each has its key's id in its name. @throws Error */
+function formersIn(path: string): readonly string[] {
   const names = statSync(path).isDirectory() ? readdirSync(path) : [];
-  return names.filter((name) => /^former-\w+\.pem$/.test(name)).map((name) => readNamed(join(path, name)));
+  return names.filter((name) => /^former-\w+\.pem$/.test(name)).map((name) => join(path, name));
 }
 
 /** A key alone does not say whose it is, but a node may show it. */
