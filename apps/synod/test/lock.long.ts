@@ -4,8 +4,8 @@
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { beginCluster } from "./one-node-cluster.ts";
 import { newFolder, Program, program, run } from "./program.ts";
@@ -101,23 +101,16 @@ test("Ctrl-Z pauses the command, which does not continue if the lock was lost me
 
 test("a command ends when its lock is lost, also while nobody reads the errors of synod", async () => {
   const cluster = await beginCluster(newFolder());
-  const script = "echo $$; exec cat /dev/zero >&2";
-  const holder = spawn(process.execPath, [
-    ...program(),
-    "lock",
-    ...cluster,
-    "--ttl",
-    "5000",
-    "jobs",
-    "sh",
-    "-c",
-    script,
-  ]);
-  onTestFinished(() => void holder.kill("SIGKILL"));
-  const closed = once(holder, "close");
-  const [pid] = await once(holder.stdout, "data");
+  const lock = [process.execPath, ...program(), "lock", ...cluster, "--ttl", "5000", "jobs"];
+  const noisy = ["sh", "-c", "echo $$; exec cat /dev/zero >&2"];
+  // The errors go into a pipe whose reader first waits for a line of input.
+  const pipeline = `exec 3>&1 4<&0; "$@" 2>&1 >&3 </dev/null | { read line <&4; tr -d '\\0'; }`;
+  const shell = spawn("sh", ["-c", pipeline, "sh", ...lock, ...noisy]);
+  onTestFinished(() => void shell.stdin.end());
+  const lines = createInterface(shell.stdout)[Symbol.asyncIterator]();
+  const { value: pid } = await lines.next();
   await run(["delete", "jobs", ...cluster]);
-  await expect.poll(() => existsSync(`/proc/${Number(pid)}`)).toBe(false);
-  holder.stderr.resume();
-  expect(await closed).toEqual([143, null]);
+  await expect.poll(() => existsSync(`/proc/${pid}`)).toBe(false);
+  shell.stdin.write("read\n");
+  expect((await lines.next()).value).toContain("the lock jobs is lost");
 });

@@ -1,6 +1,6 @@
 /** Runs a command of the system while a lock is held. */
 import type { Lock } from "@synod/client";
-import { errorMessage } from "@synod/storage";
+import { errorCode, errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";
@@ -61,8 +61,14 @@ export function interruptOnFatalSignals(): void {
 
 /** Writes in the background, because a full pipe or Ctrl-S would block the timer that kills the command. */
 function tell(text: string): Promise<void> {
-  // An error means that nobody reads the output.
-  return new Promise((resolve) => write(process.stderr.fd, `synod: ${text}\n`, () => resolve()));
+  const line = `synod: ${text}\n`;
+  return new Promise((resolve) =>
+    write(process.stderr.fd, line, (failure) => {
+      // A full pipe that does not block: the stream queues the line. After any other error, nobody reads the output.
+      if (errorCode(failure) === "EAGAIN") process.stderr.write(line);
+      resolve();
+    }),
+  );
 }
 
 interface Command extends Times {
