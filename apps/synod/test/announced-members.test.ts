@@ -13,13 +13,14 @@ function membersWith(
   remove?: (node: number) => Promise<unknown>,
   voters = nodes,
   storeAddresses = async () => undefined,
+  add?: (node: number) => Promise<unknown>,
 ): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
   const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
-  const cluster = { clientOf: () => log, remove } as unknown as RemoteCluster;
+  const cluster = { clientOf: () => log, add, remove } as unknown as RemoteCluster;
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
-  const report = () => ({ status: { membership: 0, members: voters.join() } });
+  const report = () => ({ status: { membership: 0, members: voters.join(), delivered: 1 } });
   const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });
   return new AnnouncedMembers(cluster, { cluster: "one", first, id: 1 } as never, status as never, storeAddresses);
 }
@@ -47,6 +48,14 @@ test("the node of a member that does not vote yet is removed, too, because it ma
   const members = membersWith(async (node) => removed.push(node), [1, 2]);
   await members.remove(memberOf(3));
   expect([removed, await keysOf(members)]).toEqual([[3], ["1", "2"]]);
+});
+
+test("a learner that is removed during its promotion does not keep its vote", async () => {
+  const voters = new Set([1, 2]);
+  const add = (node: number) => members.remove(memberOf(node)).then(() => voters.add(node));
+  const members: AnnouncedMembers = membersWith(async (node) => voters.delete(node), [1, 2], undefined, add);
+  await expect(members.promote(memberOf(3))).rejects.toThrow("member not found");
+  expect([...voters]).toEqual([1, 2]);
 });
 
 test("of learners that are added at the same time, only the first one stays", async () => {

@@ -75,7 +75,7 @@ export class AnnouncedMembers implements Membership {
     await this.#storeAddresses();
   }
 
-  async promote({ node }: MemberView): Promise<void> {
+  async promote({ key, node }: MemberView): Promise<void> {
     const { roles } = await this.#status();
     const slotOf = (field: string, among: typeof roles): number =>
       Math.max(0, ...among.map(({ report }) => Number(report?.status[field] ?? 0)));
@@ -83,6 +83,11 @@ export class AnnouncedMembers implements Membership {
     const applied = slotOf("delivered", own);
     if (applied === 0 || applied < readyPart * slotOf("commitPoint", roles)) throw etcdError("learnerNotReady");
     await this.#cluster.add(node, changing);
+    // A removal at the same time may have found no node to remove yet.
+    const announced = await this.#log.announced(this.#ofCluster, changing);
+    if (announced.some(({ id }) => id === Number(key))) return;
+    await this.#cluster.remove(node, changing);
+    throw etcdError("memberNotFound");
   }
 
   async remove({ key, node }: MemberView): Promise<void> {
