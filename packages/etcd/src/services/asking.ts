@@ -1,5 +1,6 @@
 /** Calls the store for clients of etcd, and converts its errors to those of etcd. */
 import { forwarded } from "@synod/client/internal";
+import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError, unexpected, type EtcdErrorName } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { CallOptions } from "../store.ts";
@@ -57,6 +58,17 @@ const failures: Readonly<Record<string, EtcdErrorName>> = {
   NotPermitted: "permissionDenied",
   Closed: "stopped",
 };
+
+export const cancelled = (): GrpcError => new GrpcError(codes.cancelled, "context canceled");
+
+/**
+ * A node that was paused reads a call together with its cancellation. Such a call could undo what its client has done meanwhile.
+ * This waits until all that has arrived was read, and rejects if the call is cancelled by then.
+ */
+export async function requireWanted({ signal }: Call): Promise<void> {
+  await setImmediate();
+  if (signal.aborted) throw cancelled();
+}
 
 /** Waits for an answer of the store. Rejects with a GrpcError that explains why there is none. */
 export function asked<Answer>(answer: Promise<Answer>): Promise<Answer> {

@@ -14,8 +14,8 @@ import {
   type Member,
 } from "../messages/cluster.ts";
 import type { Draft } from "../protobuf/message.ts";
-import { unary, type Method } from "../server/method.ts";
-import { asked } from "./asking.ts";
+import { unary, type Call, type Method } from "../server/method.ts";
+import { asked, requireWanted } from "./asking.ts";
 import type { Administration, Backing, MemberView } from "./backing.ts";
 
 const path = "/etcdserverpb.Cluster";
@@ -23,6 +23,7 @@ const path = "/etcdserverpb.Cluster";
 export function clusterMethods(backing: Backing): readonly Method[] {
   const { membership } = backing.cluster;
   const members = async () => ({ header: backing.header(), members: (await backing.members()).map(messageOf) });
+  const admit = (call: Call) => backing.access.requireAdministration(call).then(() => requireWanted(call));
   const memberOf = async (id: bigint): Promise<MemberView> => {
     const member = (await backing.members()).find((each) => each.id === id);
     if (member === undefined) throw etcdError("memberNotFound");
@@ -39,7 +40,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MemberAddRequest,
       MemberAddResponse,
       async ({ peerURLs, isLearner }, call) => {
-        await backing.access.requireAdministration(call);
+        await admit(call);
         if (membership !== undefined) {
           const key = await asked(membership.add(checked(peerURLs), isLearner));
           const all = await backing.members();
@@ -67,7 +68,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MemberRemoveRequest,
       MembersResponse,
       async ({ ID: id }, call) => {
-        await backing.access.requireAdministration(call);
+        await admit(call);
         const member = await memberOf(id);
         await asked(membership?.remove(member) ?? administrationOf(backing).remove(member.node));
         return members();
@@ -79,7 +80,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MemberUpdateRequest,
       MembersResponse,
       async ({ ID: id, peerURLs }, call) => {
-        await backing.access.requireAdministration(call);
+        await admit(call);
         const member = await memberOf(id);
         if (membership !== undefined) return asked(membership.update(member, checked(peerURLs))).then(members);
         const { peerUrls } = member;
@@ -93,7 +94,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       MemberPromoteRequest,
       MembersResponse,
       async ({ ID: id }, call) => {
-        await backing.access.requireAdministration(call);
+        await admit(call);
         const member = await memberOf(id);
         if (membership === undefined || member.isLearner !== true) throw etcdError("memberNotLearner");
         await asked(membership.promote(member));

@@ -19,7 +19,7 @@ import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import type { LeaseRecord } from "../store.ts";
-import { asked, forwardingOf, grpcErrorOf, optionsOf } from "./asking.ts";
+import { asked, forwardingOf, grpcErrorOf, optionsOf, requireWanted } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
 
@@ -55,6 +55,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseRevokeResponse,
       async ({ ID: id }, call) => {
         const store = await backing.storeFor(call);
+        await requireWanted(call);
         return { header: backing.header(await asked(store.revokeLease(id, optionsOf(call)))) };
       },
     ),

@@ -4,11 +4,10 @@
  */
 import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
 import { clearTimeout, setTimeout } from "node:timers";
-import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, maxTimerMs, optionsOf } from "./asking.ts";
+import { asked, cancelled, maxTimerMs, optionsOf, requireWanted } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 
 /** The length of the lease that the server grants to a client without one, in seconds. */
@@ -35,9 +34,7 @@ export async function takeTurn(
   call: Call,
 ): Promise<Turn | undefined> {
   const store = await backing.storeFor(call);
-  // A node that was paused reads a call together with its cancellation. The client may have finished its work meanwhile.
-  await setImmediate();
-  if (call.signal.aborted) throw cancelled();
+  await requireWanted(call);
   const queue = queueOf(store, name);
   const options = optionsOf(call);
   const lease = given === 0n ? (await asked(store.grantLease({ ttlSeconds: defaultSeconds }, options))).id : given;
@@ -67,8 +64,6 @@ export async function takeTurn(
     clearTimeout(timer);
   }
 }
-
-const cancelled = (): GrpcError => new GrpcError(codes.cancelled, "context canceled");
 
 /** The store for a call that changes the key which its request names. */
 export async function storeForKey(backing: Backing, key: Uint8Array, call: Call): Promise<EtcdStore> {
