@@ -283,7 +283,6 @@ export class Cluster implements AsyncDisposable {
   /** Starts a killed node, or one of its roles, again. */
   async restart(node: number, role?: NodeRole): Promise<void> {
     this.#checkRole(role);
-    if (this.#isClosed) throw new Closed();
     await runPromise(this.#supervisor.restart(node, role));
   }
 

@@ -31,7 +31,6 @@ test.each<[string, (cluster: Cluster) => Promise<unknown>]>([
       .map(({ report }) => report?.status["delivered"]);
   await expect.poll(async () => new Set(await slotsOfLearners()).size).toBe(1);
   await first.close();
-  await expect(first.restart(1)).rejects.toMatchObject({ _tag: "Closed" });
   await using second = await start("newCounterAgain");
   expect(await second.machineClient(jsonCodec()).command(3, patient)).toBe(5);
 });
