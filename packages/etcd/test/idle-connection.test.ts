@@ -1,7 +1,9 @@
+import { Cluster } from "@synod/cluster";
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { EtcdServer } from "../src/index.ts";
 import { Listener } from "../src/server/listener.ts";
 
 test("an idle connection of HTTP/1.1 has no time limit, so that it cannot close during the next request", async () => {
@@ -31,3 +33,12 @@ test("a connection that never begins its TLS handshake does not keep the listene
   await Promise.all([listener.close(), once(silent.resume(), "close")]);
   expect(listener.port).toBeGreaterThan(0);
 }, 60_000);
+
+test("an address that opens while the server closes does not stay open", async () => {
+  await using nodes = await Cluster.start({ nodes: 1, placement: "cluster" });
+  const view = async () => ({ leader: 1n, term: 1, index: 1, appliedIndex: 1, storedBytes: 0 });
+  const address = { host: "127.0.0.1", port: 0 };
+  const cluster = { clusterId: 1n, memberId: 1n, view };
+  const server = await EtcdServer.start({ store: nodes.client(), cluster, ...address });
+  await Promise.all([expect(server.listen(address)).rejects.toThrow("the server is closed"), server.close()]);
+});

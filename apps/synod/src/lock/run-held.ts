@@ -76,7 +76,10 @@ interface Command extends Times {
   readonly words: readonly string[];
 }
 
-/** Ctrl-Z, and a read of the terminal from the background, stop only this program's process group. The command must stop too, because nothing confirms its lock meanwhile. */
+/**
+ * Ctrl-Z, and a read of the terminal from the background, stop only this program's process group. The command must stop too,
+ * because nothing confirms its lock meanwhile.
+ */
 function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void): Disposable {
   const stop = (): void => {
     send("SIGSTOP");

@@ -26,7 +26,7 @@ export function queueOf(store: EtcdStore, name: Uint8Array): LeaseQueue {
 
 /**
  * Resolves when no client is ahead in the queue; with undefined if the lease has ended meanwhile. If the call fails or is
- * cancelled while it waits, the client leaves the queue. Without a `value`, an entry that exists keeps its own.
+ * cancelled behind another client, it leaves the queue. Without a `value`, an entry that exists keeps its own.
  */
 export async function takeTurn(
   backing: Backing,
