@@ -34,6 +34,14 @@ test("keys with which no connection can succeed do not replace the present ones"
   await connected();
 });
 
+test("an authority in the form that `openssl x509 -trustout` writes can be renewed", async () => {
+  const tls = { ...keys, authority: keys.authority.replaceAll(" CERTIFICATE", " TRUSTED CERTIFICATE") };
+  const { caller, place, connected } = await pair(tls);
+  caller.renew(tls);
+  caller.dial(place);
+  await connected();
+});
+
 test("an empty authority does not stand for the public authorities", async () => {
   const usual = getCACertificates();
   onTestFinished(() => setDefaultCACertificates(usual));

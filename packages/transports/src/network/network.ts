@@ -18,7 +18,7 @@ import { askGate, type Admission, type Gate, type Peer } from "./gate.ts";
 import { Refused } from "./hello.ts";
 import { PortSocket, type AnySocket } from "./port-socket.ts";
 import { callerOf, secureContextOf, showPlace, unbelievedOf, type Place, type TlsKeys } from "./sockets.ts";
-import { certificatesIn, Trust } from "./trust.ts";
+import { Trust } from "./trust.ts";
 
 export interface NetworkOptions {
   /** The endpoint at this end. */
@@ -181,7 +181,7 @@ export class NetworkTransport implements Transport {
   renew(tls: TlsKeys): void {
     secureContextOf(tls);
     // OpenSSL accepts these, and then no connection would succeed.
-    if (certificatesIn(tls.authority).length === 0) throw new Error("the authority contains no certificate");
+    if (!tls.authority.includes("CERTIFICATE-----")) throw new Error("the authority contains no certificate");
     if (tls.certificate !== undefined && tls.key === undefined) throw new Error("the certificate has no key");
     const issuer = this.#trust.ownIssuer;
     this.#trust.renew(tls);
