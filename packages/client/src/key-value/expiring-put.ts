@@ -47,9 +47,10 @@ export async function putExpiring(store: StoreClient, key: Data, value: Data, op
     store.grantLease({ id, ttlSeconds }, leasing).catch(unless("leaseExists")),
     store.transact({ success: [{ ...put, lease: id }] }, writing),
   ]);
-  const failures = outcomes.filter((outcome) => outcome.status === "rejected");
-  const [first] = failures;
-  if (first !== undefined) throw failures.length < outcomes.length ? afterEarlierSteps(first.reason) : first.reason;
+  const failures = outcomes.flatMap((outcome): unknown[] => (outcome.status === "rejected" ? [outcome.reason] : []));
+  if (failures.length === 0) return;
+  const unsent = failures.filter((failure) => Object(failure).mayTakeEffect === false);
+  throw unsent.length === outcomes.length ? failures[0] : afterEarlierSteps(failures[0]);
 }
 
 function idOf(lease: PutOptions["lease"]): bigint {
