@@ -262,16 +262,19 @@ test("a scope waits for the finalizers of a handler that has lost its job", asyn
   await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
   const queue = queueOf<number>(own, "finalizers");
   const [started, ended] = [Promise.withResolvers<void>(), [] as string[]];
+  const closed = started.promise.then(() => own.close());
+  // The finalizer ends a round trip after the program has begun to close its scope.
+  const finalizer = Effect.promise(() => closed.then(() => cluster.queue("effects").counts()));
   const handle = () =>
     Effect.sync(started.resolve).pipe(
       Effect.andThen(Effect.never),
-      Effect.onInterrupt(() => Effect.sync(() => ended.push("handler")).pipe(Effect.delay(300))),
+      Effect.onInterrupt(() => Effect.map(finalizer, () => ended.push("handler"))),
     );
   const program = Effect.gen(function* () {
     yield* Effect.addFinalizer(() => Effect.sync(() => ended.push("resource")));
     yield* queue.add(1);
     yield* queue.work(handle, { onError: ignore });
-    yield* Effect.promise(() => started.promise.then(() => own.close()));
+    yield* Effect.promise(() => closed);
   });
   await Effect.runPromise(Effect.scoped(program));
   expect(ended).toEqual(["handler", "resource"]);

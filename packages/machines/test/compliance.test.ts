@@ -50,12 +50,15 @@ const brokenMachines: Readonly<Record<string, Broken>> = {
       },
     }),
   ),
-  "changes the reply of an earlier command": broken("a reply is added to what was written before it", (good) => ({
-    apply(command, reply) {
-      if (reply.length > 0) reply.setU8(0, 0);
-      good.apply(command, reply);
-    },
-  })),
+  "overwrites the first byte of an earlier command's reply": broken(
+    "a reply is added to what was written before it",
+    (good) => ({
+      apply(command, reply) {
+        if (reply.length > 0) reply.setU8(0, 0);
+        good.apply(command, reply);
+      },
+    }),
+  ),
   "saves its state late if it may overwrite parts": broken(
     "a snapshot contains the state at the time of the call, even if later commands run",
     (good) => ({
