@@ -46,7 +46,7 @@ test("clients ask no witness, even if it is the only node that they reach", asyn
   const { endpoints } = await newNode("cheap", { nodes, access: { ...leaderAccess([2]), witnesses: [1] } });
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
   onTestFinished(() => network.close());
-  expect(network.nodes).toEqual([1, 2]);
+  expect(network.nodes.all).toEqual([1, 2]);
   expect(network.access).toMatchObject({ nodes: [2], reachable: [2] });
 });
 

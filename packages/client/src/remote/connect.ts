@@ -102,7 +102,7 @@ export class RemoteCluster implements AsyncDisposable {
 
   /** The addresses of the nodes, as `HOST:PORT`. */
   get nodes(): ReadonlyMap<number, string> {
-    return this.#network.addresses;
+    return this.#network.nodes.addresses;
   }
 
   /** The name that the cluster got when it was created. */
@@ -174,7 +174,7 @@ export class RemoteCluster implements AsyncDisposable {
    */
   multicast(node: number): MulticastClient {
     const { protocol, access } = this.#network.cluster;
-    const { nodes } = this.#network;
+    const nodes = this.#network.nodes.all;
     requireMember(node, nodes, protocol, access);
     const messages = { memory: this.#messages, carries: true, sendRefusal: this.#writeRefusal };
     return this.#join((place) => new MulticastClient({ node, nodes, ...messages, ...place }));
@@ -214,7 +214,7 @@ export class RemoteCluster implements AsyncDisposable {
     return leavable((signal) =>
       takeBackup({
         may,
-        nodes: this.#network.replicas,
+        nodes: this.#network.nodes.replicas,
         connect: (learner) => this.#connection({ learner }),
         questions: this.#network.questions,
         signal,
@@ -225,7 +225,7 @@ export class RemoteCluster implements AsyncDisposable {
   /** The reports of its nodes. A node that does not answer counts as down. */
   async status(): Promise<ClusterStatus> {
     const role = this.#network.cluster.access.requests === "member" ? "learner" : "proposer";
-    const answers = this.#network.nodes.map((node) =>
+    const answers = this.#network.nodes.all.map((node) =>
       this.ask(node, "status").then(readRoles, (failure: unknown) => [unseen(node, role, failure)]),
     );
     return clusterStatusOf((await Promise.all(answers)).flat());
@@ -268,8 +268,8 @@ export class RemoteCluster implements AsyncDisposable {
    */
   async #requireOfAll(ability: string): Promise<void> {
     const { nodes } = this.#network;
-    const members = membersIn((await this.status()).roles) ?? nodes;
-    for (const node of new Set([...members, ...this.#network.reachable])) {
+    const members = membersIn((await this.status()).roles) ?? nodes.all;
+    for (const node of new Set([...members, ...nodes.reachable])) {
       const { abilities } = Object(await this.ask(node, "status"));
       if (Array.isArray(abilities) && abilities.includes(ability)) continue;
       throw new StoreError("noRevisions", 0, `node ${node} runs an earlier release`);
@@ -283,7 +283,7 @@ export class RemoteCluster implements AsyncDisposable {
       throw new ChangeRefused({ reason: `the protocol ${protocol} cannot change its members or its leader` });
     }
     const administrator = this.#join(
-      (place) => new AdministratorClient({ nodes: () => this.#network.reachable, ...place }),
+      (place) => new AdministratorClient({ nodes: () => this.#network.nodes.reachable, ...place }),
     );
     try {
       return await ask(administrator);

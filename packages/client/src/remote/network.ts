@@ -13,9 +13,7 @@ import {
   networkEndpointOf,
   NetworkTransport,
   parsePlace,
-  readPlace,
   Refused,
-  showPlace,
   type Gate,
   type TlsKeys,
 } from "@synod/transports/network";
@@ -24,12 +22,13 @@ import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
-import { setImmediate, setTimeout } from "node:timers";
+import { setImmediate } from "node:timers";
 import type { MessagePort } from "node:worker_threads";
 import type { ClientHost, ClientPlace } from "../base/client-base.ts";
 import { whenLate } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
 import { Unreachable } from "./errors.ts";
+import { KnownNodes } from "./known-nodes.ts";
 import { loadLayout } from "./layouts.ts";
 import { hostBeside, type LocalNode } from "./local-node.ts";
 import { RefusalWarning } from "./refusal-warning.ts";
@@ -49,18 +48,11 @@ export interface NetworkSettings {
   readonly generation?: number | undefined;
 }
 
-type Order = Pick<ClientNetwork, "nodes" | "replicas" | "reachable">;
-
 /**
  * After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is
  * the leader, and the status contains all of them.
  */
 const othersMs = 500;
-/**
- * If a node that was connected does not return at the same address within this many milliseconds, other addresses are
- * tried.
- */
-const elsewhereMs = 1000;
 /** How long a congested connection still counts as one after the last bytes of a slow frame. */
 const congestedMs = 2 * slowFrameMs;
 /** The longest delay of a timer. Node treats a longer one as 0. */
@@ -70,17 +62,12 @@ const longestMs = 2 ** 31 - 1;
  * With more requests, each would contain fewer calls, and each request costs every node a message and a sync.
  */
 const mostUnderWay = 2;
-/** More than the number of nodes at any time, including those that have left. */
-const manyNodes = 1024;
 
 export class ClientNetwork {
+  readonly nodes: KnownNodes;
   readonly questions: Questions;
   readonly #settings: NetworkSettings;
   readonly #transport: NetworkTransport;
-  /** The addresses of the nodes. */
-  readonly #nodes = new Map<number, string>();
-  /** Each read needs it, so it is kept until a node or a connection comes or goes. */
-  #order: Order | undefined;
   readonly #failures = new Map<string, string>();
   readonly #refusal = new RefusalWarning();
   readonly #firstNumber = drawClientNumbers(Math.random);
@@ -112,19 +99,17 @@ export class ClientNetwork {
       portTo: (place) => settings.local && this.#portTo(place, settings.local),
       events: {
         opened: (endpoint) => {
-          this.#order = undefined;
-          this.#failures.delete(this.#nodes.get(nodeOf(endpoint)) ?? "");
+          this.nodes.connected();
+          this.#failures.delete(this.nodes.addresses.get(nodeOf(endpoint)) ?? "");
           this.#refusal.connected();
           this.questions.arrived(nodeOf(endpoint));
           this.#pathChanged(endpoint, true);
-          this.#dialMissing();
           this.#changed();
         },
         closed: (endpoint) => {
-          this.#order = undefined;
+          this.nodes.disconnected(nodeOf(endpoint));
           this.questions.left(nodeOf(endpoint));
           this.#pathChanged(endpoint, false);
-          setTimeout(() => this.#seek(nodeOf(endpoint)), elsewhereMs).unref();
           // The nodes may return at new addresses. The first endpoints may be names that lead to them.
           if (this.#transport.connected.size === 0) this.#dialFirst();
         },
@@ -144,9 +129,10 @@ export class ClientNetwork {
         },
       },
     });
+    this.nodes = new KnownNodes(this.#transport, (node) => this.#known?.access.witnesses?.includes(node) === true);
     this.questions = new Questions(
       (node, text) => this.#transport.say(endpointOfNode(node), text),
-      (node) => this.#failures.get(this.#nodes.get(node) ?? ""),
+      (node) => this.#failures.get(this.nodes.addresses.get(node) ?? ""),
     );
   }
 
@@ -171,38 +157,8 @@ export class ClientNetwork {
     return this.#known;
   }
 
-  /** The known nodes, beginning with the connected ones. */
-  get nodes(): readonly number[] {
-    return (this.#order ??= this.#sorted()).nodes;
-  }
-
-  /** The same without witnesses. */
-  get replicas(): readonly number[] {
-    return (this.#order ??= this.#sorted()).replicas;
-  }
-
-  /**
-   * The connected replicas, or all known ones when none is connected, because nodes that have left the cluster remain
-   * known.
-   */
-  get reachable(): readonly number[] {
-    return (this.#order ??= this.#sorted()).reachable;
-  }
-
-  #sorted(): Order {
-    const all = [...this.#nodes.keys()].sort((one, other) => one - other);
-    const nodes = [...all.filter((node) => this.#isConnected(node)), ...all.filter((node) => !this.#isConnected(node))];
-    const replicas = nodes.filter((node) => this.#known?.access.witnesses?.includes(node) !== true);
-    const connected = replicas.filter((node) => this.#isConnected(node));
-    return { nodes, replicas, reachable: connected.length > 0 ? connected : replicas };
-  }
-
   get local(): LocalNode | undefined {
     return this.#settings.local;
-  }
-
-  get addresses(): ReadonlyMap<number, string> {
-    return this.#nodes;
   }
 
   /** Whether the protocol has messages of a kind. */
@@ -221,8 +177,7 @@ export class ClientNetwork {
 
   /** How clients use the protocol, with the present nodes. */
   get access(): Access {
-    const nodes = (): readonly number[] => this.replicas;
-    const reachable = (): readonly number[] => this.reachable;
+    const { nodes } = this;
     const { access } = this.cluster;
     return {
       ...access,
@@ -234,10 +189,10 @@ export class ClientNetwork {
         return now < this.#isSlowUntil || (lateMs < congestedMs && now - this.#receivedPartAt < slowFrameMs);
       },
       get nodes() {
-        return nodes();
+        return nodes.replicas;
       },
       get reachable() {
-        return reachable();
+        return nodes.reachable;
       },
     };
   }
@@ -308,8 +263,8 @@ export class ClientNetwork {
     const { local } = this.#settings;
     this.#host = local === undefined ? host : hostBeside(local, host);
     const isSettled = ([node, place]: readonly [number, string]): boolean =>
-      this.#isConnected(node) || this.#failures.has(place);
-    await this.#until(() => [...this.#nodes].every(isSettled), othersMs);
+      this.nodes.isConnected(node) || this.#failures.has(place);
+    await this.#until(() => [...this.nodes.addresses].every(isSettled), othersMs);
     return !this.#taken;
   }
 
@@ -350,7 +305,7 @@ export class ClientNetwork {
         }
         this.#checkGeneration(welcome.about["generation"] ?? 0);
         this.#known ??= known;
-        this.#learn(welcome.about["nodes"], nodeOf(welcome.endpoint));
+        this.nodes.learn(welcome.about["nodes"], nodeOf(welcome.endpoint));
       },
     };
   }
@@ -369,51 +324,17 @@ export class ClientNetwork {
     for (const endpoint of this.#transport.connected.keys()) this.#transport.disconnect(endpoint, why);
   }
 
-  /** Tries the known address of a disconnected node again, because the last used address may be outdated. */
-  #seek(node: number): void {
-    if (!this.#isConnected(node)) this.#dialNode(node);
-  }
-
-  /** The transport gives up the earlier address of a node that has moved. Another node may be there now. */
-  #dialMissing(): void {
-    const taken = new Set([...this.#nodes].filter(([node]) => this.#isConnected(node)).map(([, place]) => place));
-    for (const [node, place] of this.#nodes) if (!taken.has(place)) this.#dialNode(node);
-  }
-
-  #dialNode(node: number): void {
-    const place = this.#nodes.get(node);
-    if (place !== undefined) this.#transport.dial(parsePlace(place));
-  }
-
   #portTo(place: string, { node, openPort }: LocalNode): Promise<MessagePort> | undefined {
-    const isLocal = this.#settings.endpoints.includes(place) || this.#nodes.get(node) === place;
+    const isLocal = this.#settings.endpoints.includes(place) || this.nodes.addresses.get(node) === place;
     return isLocal ? Promise.resolve(openPort()) : undefined;
-  }
-
-  #isConnected(node: number): boolean {
-    return this.#transport.isConnected(endpointOfNode(node));
   }
 
   /** A node reports the addresses of the nodes or revoked keys, or answers a question. */
   #hear(node: number, text: string): void {
     const { nodes, revoked, ...answer } = readObject(text);
-    if (nodes !== undefined) this.#learn(nodes);
+    if (nodes !== undefined) this.nodes.learn(nodes);
     else if (revoked !== undefined) this.#transport.revoke(readRevokedKeys(revoked).map(({ key }) => key));
     else this.questions.hear(node, answer);
-  }
-
-  /**
-   * @param present the node that sent the report, while its connection is not complete; the client must not dial this
-   *   node again
-   */
-  #learn(nodes: unknown, present = 0): void {
-    for (const [node, address] of Object.entries(Object(nodes)).slice(0, manyNodes)) {
-      const place = readPlace(address);
-      if (!/^[1-9]\d{0,8}$/.test(node) || place === undefined) continue;
-      this.#nodes.set(Number(node), showPlace(place));
-      this.#order = undefined;
-      if (Number(node) !== present && !this.#isConnected(Number(node))) this.#dialNode(Number(node));
-    }
   }
 }
 

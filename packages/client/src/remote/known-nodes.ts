@@ -1,0 +1,97 @@
+/** The nodes of which a client knows: where they are, in which order to ask them, and when to call them again. */
+import { endpointOfNode, parsePlace, readPlace, showPlace, type NetworkTransport } from "@synod/transports/network";
+import { setTimeout } from "node:timers";
+
+type Order = Pick<KnownNodes, "all" | "replicas" | "reachable">;
+
+/**
+ * If a node that was connected does not return at the same address within this many milliseconds, other addresses are
+ * tried.
+ */
+const elsewhereMs = 1000;
+/** More than the number of nodes at any time, including those that have left. */
+const manyNodes = 1024;
+
+export class KnownNodes {
+  readonly #transport: NetworkTransport;
+  readonly #isWitness: (node: number) => boolean;
+  readonly #addresses = new Map<number, string>();
+  /** Each read needs it, so it is kept until a node or a connection comes or goes. */
+  #order: Order | undefined;
+
+  constructor(transport: NetworkTransport, isWitness: (node: number) => boolean) {
+    this.#transport = transport;
+    this.#isWitness = isWitness;
+  }
+
+  get addresses(): ReadonlyMap<number, string> {
+    return this.#addresses;
+  }
+
+  /** Begins with the connected nodes. */
+  get all(): readonly number[] {
+    return (this.#order ??= this.#sorted()).all;
+  }
+
+  /** The same without witnesses. */
+  get replicas(): readonly number[] {
+    return (this.#order ??= this.#sorted()).replicas;
+  }
+
+  /**
+   * The connected replicas, or all known ones when none is connected, because nodes that have left the cluster remain
+   * known.
+   */
+  get reachable(): readonly number[] {
+    return (this.#order ??= this.#sorted()).reachable;
+  }
+
+  isConnected(node: number): boolean {
+    return this.#transport.isConnected(endpointOfNode(node));
+  }
+
+  /**
+   * Takes the addresses that a node has reported, and calls the nodes that are not connected.
+   *
+   * @param reporter the node that sent the report, while its connection is not complete; the client must not dial this
+   *   node again
+   */
+  learn(reported: unknown, reporter = 0): void {
+    for (const [node, address] of Object.entries(Object(reported)).slice(0, manyNodes)) {
+      const place = readPlace(address);
+      if (!/^[1-9]\d{0,8}$/.test(node) || place === undefined) continue;
+      this.#addresses.set(Number(node), showPlace(place));
+      this.#order = undefined;
+      if (Number(node) !== reporter) this.#dial(Number(node));
+    }
+  }
+
+  /** The transport gives up the earlier address of a node that has moved. Another node may be there now. */
+  connected(): void {
+    this.#order = undefined;
+    const taken = new Set([...this.#addresses].filter(([node]) => this.isConnected(node)).map(([, place]) => place));
+    for (const [node, place] of this.#addresses) if (!taken.has(place)) this.#dial(node);
+  }
+
+  /** Tries the known address again after a while, because the last used address may be outdated. */
+  disconnected(node: number): void {
+    this.#order = undefined;
+    setTimeout(() => this.#dial(node), elsewhereMs).unref();
+  }
+
+  #dial(node: number): void {
+    const place = this.#addresses.get(node);
+    if (place !== undefined && !this.isConnected(node)) this.#transport.dial(parsePlace(place));
+  }
+
+  #sorted(): Order {
+    const sorted = [...this.#addresses.keys()].sort((one, other) => one - other);
+    const all = [
+      ...sorted.filter((node) => this.isConnected(node)),
+      ...sorted.filter((node) => !this.isConnected(node)),
+    ];
+    const replicas = all.filter((node) => !this.#isWitness(node));
+    const connected = replicas.filter((node) => this.isConnected(node));
+    return { all, replicas, reachable: connected.length > 0 ? connected : replicas };
+  }
+}
