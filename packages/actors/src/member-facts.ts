@@ -78,4 +78,10 @@ export class MemberFacts {
   greeted(node: number, facts: Facts): void {
     this.#greeted?.set(node, facts);
   }
+
+  /** The facts of a node that is down still count, but it may return with other code. */
+  setConnected(node: number, isConnected: boolean): void {
+    const facts = this.#greeted?.get(node);
+    if (facts !== undefined) this.#greeted?.set(node, { ...facts, isDown: !isConnected });
+  }
 }

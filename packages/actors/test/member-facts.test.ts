@@ -1,5 +1,5 @@
 import { defineMachine, newKeyValueMachine, newStore } from "@synod/machines";
-import { StoreWithMachines } from "@synod/machines/internal";
+import { StoreWithMachines, Versions } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { MemberFacts } from "../src/member-facts.ts";
 
@@ -36,4 +36,21 @@ test("a node with corrected code does not begin a version while another member h
   expect(second.dueBeside(first)).toEqual([]);
   expect(start(1, corrected).dueBeside(second)).toEqual([]);
   expect(start(1, corrected).dueBeside(start(2, corrected))).toEqual(["version 1 of machine"]);
+});
+
+test("a member that is down delays the next version, although it had the code", () => {
+  const base = { name: "machine", initial: () => ({}), commands: {}, queries: {} };
+  const first = defineMachine(import.meta, { ...base, version: 1 });
+  const second = defineMachine(import.meta, { ...base, version: 2, previous: first, migrate: () => ({}) });
+  const facts = new MemberFacts(undefined, 1);
+  facts.has([second]);
+  facts.setMembers([1, 2]);
+  facts.greeted(2, { ...facts.greeting, node: 2 });
+  const versions = new Versions([second]);
+  facts.setConnected(2, false);
+  expect(versions.next("machine", 1, facts.all)).toBeUndefined();
+  expect(versions.whyNot("machine", 2, facts.all)).toBe("node 2 is down; start it, or remove it");
+  expect(versions.next("machine", 0, facts.all)).toBe(second);
+  facts.setConnected(2, true);
+  expect(versions.next("machine", 1, facts.all)).toBe(second);
 });

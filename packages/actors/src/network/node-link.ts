@@ -154,6 +154,7 @@ export class NodeLink {
         opened: (endpoint) => {
           this.#revocations.send(endpoint);
           if (roleOf(endpoint) === "client") return;
+          options.facts?.setConnected(nodeOf(endpoint), true);
           this.slow?.opened(endpoint);
           // This is sent before any frame, and the other end stores it before it relies on later messages.
           this.transport.say(endpoint, JSON.stringify({ start: this.#starts.latest }));
@@ -162,8 +163,9 @@ export class NodeLink {
         },
         closed: (endpoint, why) => {
           this.#gate.forgetClient(endpoint);
-          if (roleOf(endpoint) !== "client")
-            this.#reportEvent(`node ${nodeOf(endpoint)}`, `is disconnected: ${why}`, "disconnected");
+          if (roleOf(endpoint) === "client") return;
+          options.facts?.setConnected(nodeOf(endpoint), false);
+          this.#reportEvent(`node ${nodeOf(endpoint)}`, `is disconnected: ${why}`, "disconnected");
         },
         hungUp: (endpoint, why) => {
           this.#reportEvent(`the client ${this.#gate.clientAt(endpoint)?.name}`, `was disconnected: ${why}`, "refused");

@@ -30,12 +30,13 @@ export class Versions {
   }
 
   /**
-   * The version that follows the running one, if all members have it. A new machine begins with the newest version that
-   * all have.
+   * The version that follows the running one, if all members have it and none is down, because an operator may be
+   * returning that node to the old code. A new machine begins with the newest version that all have.
    *
    * @param running 0 for a new machine
    */
   next(name: string, running: number, members: DueHost["members"]): MachineDefinition | undefined {
+    if (running > 0 && members.some(isDown)) return undefined;
     const candidates = this.#byName.get(name)?.filter(({ previous }) => running === 0 || previous?.version === running);
     return candidates?.find(({ version }) => members.length > 0 && members.every((facts) => has(facts, name, version)));
   }
@@ -46,12 +47,18 @@ export class Versions {
     const failing = members.find((facts) => hasFailed(facts, name, version));
     if (failing !== undefined)
       return `it has failed to begin on node ${failing["node"]}; restart that node with the correction`;
+    const down = members.find(isDown);
+    if (lacking.length === 0 && down !== undefined) return `node ${down["node"]} is down; start it, or remove it`;
     if (lacking.length === 0) return "it is about to begin; try again";
     if (lacking.includes(undefined))
       return "a machine begins only when all members have been connected; start them all";
     const nodes = lacking.flatMap((facts) => facts?.["node"] ?? []).join(" and ");
     return `${nodes === "" ? "a node" : `node ${nodes}`} lacks its code; add it to the option machines of all nodes`;
   }
+}
+
+function isDown(facts: NodeFacts | undefined): boolean {
+  return facts?.["isDown"] === true;
 }
 
 export function factOf(name: string, version: number): string {
