@@ -22,9 +22,10 @@ test.each([0, 64, 999])(
       { leases: [], leaseOf: () => Promise.reject(new Error("no key has a lease")), records: records() },
       {
         hasKeys: async () => false,
-        grant: async () => undefined,
-        put: async (batch) =>
-          batch.every(({ key }) => String(key) !== `${bad}`) || Promise.reject(new Error("refused")),
+        leases: { add: async () => undefined, has: () => false },
+        put: async (batch) => {
+          if (batch.some(({ key }) => String(key) === `${bad}`)) throw new Error("refused");
+        },
       },
     );
     await expect(copying).rejects.toThrow("refused");

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { downloadSnapshot, EtcdConnection, exportToEtcd } from "../src/index.ts";
 import { RealEtcd } from "./real-etcd.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
@@ -66,4 +66,59 @@ test("a value that etcd refuses ends the export, which names its key", async () 
   const etcd = await RealEtcd.start();
   using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
   await expect(exportToEtcd(synod.store, connection)).rejects.toThrow('the value of "a large one" has 1572864 bytes');
+});
+
+test("the holder of a lock is its only holder in etcd, although its waiter has the lower key", async () => {
+  await using synod = await startSynod();
+  for (const id of [0x22n, 0x33n, 0x11n]) {
+    await synod.store.grantLease({ id, ttlSeconds: 3600 });
+    await put(synod, `lock/${id.toString(16)}`, "", id);
+  }
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await exportToEtcd(synod.store, connection);
+  const { kvs } = JSON.parse(await etcd.ctl("get lock/ --prefix -w json")) as { kvs: { create_revision: number }[] };
+  expect(kvs.map(({ create_revision }) => create_revision)).toEqual([4, 2, 3]);
+});
+
+test("a lease that is shorter than the export keeps its keys", async () => {
+  await using synod = await startSynod();
+  await synod.store.grantLease({ id: 77n, ttlSeconds: 3600 });
+  await put(synod, "a", "v", 77n);
+  await etcdctl(synod.endpoint, "user add u:secret");
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  // The lease is short only for the export, so that it needs no renewals in Synod.
+  const lease = await synod.store.lease(77n);
+  vi.spyOn(synod.store, "lease").mockResolvedValue({ ...lease, ttlSeconds: 2 });
+  const call = connection.call.bind(connection);
+  vi.spyOn(connection, "call").mockImplementation(async (path, ...rest) => {
+    if (path.endsWith("UserAdd")) {
+      const [, later = ""] = (await etcd.ctl("lease grant 3")).split(" ");
+      await expect.poll(() => etcd.ctl("lease list")).not.toContain(later);
+    }
+    return call(path, ...rest);
+  });
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl("get a")).toBe("a\nv");
+});
+
+test("a role loses no permission, and another lease with the same id is refused", async () => {
+  await using synod = await startSynod();
+  const etcd = await RealEtcd.start();
+  for (const [endpoint, x, y] of [
+    [synod.endpoint, "read", "read"],
+    [etcd.endpoint, "readwrite", "write"],
+  ] as const) {
+    await etcdctl(endpoint, "role add r");
+    await etcdctl(endpoint, `role grant-permission r ${x} x`);
+    await etcdctl(endpoint, `role grant-permission r ${y} y`);
+  }
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl("role get r")).toMatch(/Read:\s+x\s+y\s+KV Write:\s+x\s+y/);
+
+  const [, id = ""] = (await etcd.ctl("lease grant 60")).split(" ");
+  await synod.store.grantLease({ id: BigInt(`0x${id}`), ttlSeconds: 3600 });
+  await expect(exportToEtcd(synod.store, connection)).rejects.toThrow("different leases with the id");
 });

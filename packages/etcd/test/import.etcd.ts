@@ -204,3 +204,19 @@ test("following ends if etcd has lost changes that were copied", async () => {
   await etcd.run();
   await refused;
 });
+
+test("following ends if a restored etcd has reached the same revision with other changes", async () => {
+  const { etcd, synod } = await start();
+  await put(etcd, "a", "1");
+  const { seen, ended } = follow({ endpoints: [etcd.endpoint] }, synod);
+  await expect.poll(() => seen.behind).toBe(0);
+  await put(etcd, "lost", "1");
+  await expect.poll(() => stateOf(synod)).toMatchObject({ count: "2" });
+  const refused = expect(ended).rejects.toThrow("its revision 3 is not the one that was copied");
+  await etcd.kill();
+  rmSync(join(etcd.folder, "data"), { recursive: true });
+  await etcd.unreachable(async (moved) => {
+    for (const key of ["a", "new", "newer"]) await put(moved, key, "1");
+  });
+  await refused;
+});

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdStore } from "../src/index.ts";
 import { Access } from "../src/auth/access.ts";
 import { addUser } from "../src/auth/accounts.ts";
+import { importSnapshot } from "../src/copy/import-from-etcd.ts";
 import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
@@ -129,6 +130,32 @@ describe("a new store", () => {
     const newer = await snapshotOf([...history, [7, "a"], [8, "d", "1"]], { compacted: 2 ** 33 });
     expect(await imported(store, newer)).toContain('deleting 1 keys that it no longer has: "a"');
     expect(await stateOf(store)).toEqual([2 ** 33, "b=2 2 4 2", "d=1 8 8 1"]);
+  });
+
+  test("is not changed by an import during which another one advances", async () => {
+    const store = await newStore();
+    const path = await snapshotOf(history);
+    await imported(store, path);
+    const download = async (): Promise<void> => void (await imported(store, await snapshotOf([...history, [7, "a"]])));
+    await expect(importSnapshot({ path, download }, store, () => undefined)).rejects.toThrow("another import runs");
+    expect(await stateOf(store)).toEqual([7, "b=2 2 4 2"]);
+  });
+
+  test("reports other writes that a gap in the history hides, and later deletes the delayed keys", async () => {
+    const store = await newStore();
+    const first: readonly Change[] = [[2, "b", "1"]];
+    await imported(store, await snapshotOf(first));
+    for (const value of ["1", "2"]) await put(store, "b2", value);
+    await store.transact({ compare: [], success: [{ kind: "delete", key: Buffer.from("b2") }], failure: [] });
+    const second: readonly Change[] = [...first, [3, "a", "1"], [9, "c", "1"]];
+    expect(await imported(store, await snapshotOf(second, { compacted: 9 }))).toContain("other writes");
+
+    for (const value of ["2", "3"]) await put(store, "b2", value);
+    await store.transact({ compare: [], success: [{ kind: "delete", key: Buffer.from("b2") }], failure: [] });
+    const third: readonly Change[] = [...second, [10, "ghost", "1"]];
+    await imported(store, await snapshotOf(third, { compacted: 9 }));
+    const notices = await imported(store, await snapshotOf([...third, [11, "ghost"]], { compacted: 12 }));
+    expect(notices).toContain('deleting 1 keys that it no longer has: "ghost"');
   });
 
   test("gets leases with negative ids, and a short one for a key whose lease has ended", async () => {

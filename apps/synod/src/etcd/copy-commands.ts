@@ -5,14 +5,13 @@ import {
   downloadSnapshot,
   EtcdConnection,
   exportToEtcd,
-  importFromEtcd,
   NoBoltFile,
   storedAccounts,
   takeSnapshot,
   type EtcdAddress,
   type EtcdStore,
 } from "@synod/etcd";
-import { followEtcd, ImportRefused, type Followed, type FollowProgress } from "@synod/etcd/internal";
+import { followEtcd, ImportRefused, importSnapshot, type Followed, type FollowProgress } from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node";
 import { errorCode, errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
@@ -76,9 +75,9 @@ const importEtcd = Effect.fnUntraced(
     if (follow && endpoints !== undefined) {
       return yield* followUntilStopped(yield* addressOf(endpoints, flags), client, asJson, show);
     }
-    const path = endpoints === undefined ? resolve(where) : yield* download(endpoints, flags, show);
+    const file = endpoints === undefined ? { path: resolve(where) } : yield* temporarySnapshot(endpoints, flags, show);
     const copied = yield* attemptCopy(where, () =>
-      importFromEtcd(path, client, (done, keys) => show(`${done} of ${keys} keys`), { onNotice: noticeAbove(show) }),
+      importSnapshot(file, client, (done, keys) => show(`${done} of ${keys} keys`), { onNotice: noticeAbove(show) }),
     );
     const { keys, leases, users, revision } = copied;
     const text = `copied ${keys} keys, ${leases} leases and ${users} users from ${where}, as they were at revision ${revision}`;
@@ -155,20 +154,19 @@ function progressText(progress: FollowProgress): string {
   return `revision ${revision}, ${behind === 0 ? "up to date" : `${behind} behind etcd`}`;
 }
 
-/** Downloads a snapshot to a file, which is removed when the scope closes. */
-const download = Effect.fnUntraced(function* (
+/** A file for the snapshot of an etcd, which is removed when the scope closes. */
+const temporarySnapshot = Effect.fnUntraced(function* (
   endpoints: readonly string[],
   flags: Shown,
   show: (text: string) => void,
-): Effect.fn.Return<string, ProgramError, Scope.Scope> {
+) {
   const etcd = yield* open(endpoints, flags);
   const folder = yield* Effect.acquireRelease(
     attempt(() => mkdtemp(join(tmpdir(), "synod-import-"))),
     (made) => Effect.promise(() => rm(made, { recursive: true, force: true })),
   );
   const path = join(folder, "snapshot.db");
-  yield* attemptCopy(etcd.endpoint, () => downloadSnapshot(etcd, path, (bytes) => show(`received ${bytes} bytes`)));
-  return path;
+  return { path, download: () => downloadSnapshot(etcd, path, (bytes) => show(`received ${bytes} bytes`)) };
 });
 
 const loginsAreOff =

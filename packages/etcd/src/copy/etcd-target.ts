@@ -2,18 +2,27 @@
 import type { Accounts } from "../auth/accounts.ts";
 import { etcdError, GrpcError, type EtcdErrorName } from "../errors.ts";
 import {
+  AuthRoleGetResponse,
   AuthRoleGrantPermissionRequest,
   AuthUserAddRequest,
   AuthUserGrantRoleRequest,
   NameRequest,
+  RoleRequest,
 } from "../messages/auth.ts";
 import { HeaderOnly } from "../messages/cluster.ts";
 import { Compare, PutRequest, RangeRequest, RangeResponse, TxnRequest, type RequestOp } from "../messages/kv.ts";
-import { LeaseGrantRequest, LeaseGrantResponse } from "../messages/lease.ts";
+import {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+} from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
+import { leaseIn } from "../remote/lease.ts";
 import type { KeyRecord } from "../store.ts";
 import type { CopyTarget } from "./copy.ts";
+import { endedDuringCopy, hexOf, type LeaseTarget } from "./renewed-leases.ts";
 
 const noOperation = {
   request_range: undefined,
@@ -22,19 +31,37 @@ const noOperation = {
   request_txn: undefined,
 };
 
-export function etcdTarget(etcd: EtcdConnection): CopyTarget {
+/** etcd raises a short time to live to a minimum that depends on its election timeout. It is assumed to be at most this. */
+const maxRaisedSeconds = 15;
+
+export function etcdLeases(etcd: EtcdConnection): LeaseTarget {
+  const service = "/etcdserverpb.Lease";
+  return {
+    grant: async ({ id, ttlSeconds }) => {
+      const grant = etcd.call(`${service}/LeaseGrant`, LeaseGrantRequest, LeaseGrantResponse, {
+        ID: id,
+        TTL: ttlSeconds,
+      });
+      if (await unless("leaseExists", grant)) return true;
+      const there = (await leaseIn(etcd, id))?.ttlSeconds ?? ttlSeconds;
+      if (there === ttlSeconds || (there > ttlSeconds && there <= maxRaisedSeconds)) return false;
+      throw new Error(`etcd and the cluster have different leases with the id ${hexOf(id)}: revoke one of them`);
+    },
+    renew: async (id) => {
+      const { TTL } = await etcd.call(`${service}/LeaseKeepAlive`, LeaseKeepAliveRequest, LeaseKeepAliveResponse, {
+        ID: id,
+      });
+      return TTL > 0 ? { id, ttlSeconds: TTL } : undefined;
+    },
+  };
+}
+
+export function etcdKeys(etcd: EtcdConnection): Omit<CopyTarget, "leases"> {
   return {
     hasKeys: async () => {
       const all = Uint8Array.of(0);
       const request = { key: all, range_end: all, count_only: true };
       return (await etcd.call("/etcdserverpb.KV/Range", RangeRequest, RangeResponse, request)).count > 0;
-    },
-    grant: async ({ id, ttlSeconds }) => {
-      const grant = etcd.call("/etcdserverpb.Lease/LeaseGrant", LeaseGrantRequest, LeaseGrantResponse, {
-        ID: id,
-        TTL: ttlSeconds,
-      });
-      await unless("leaseExists", grant);
     },
     put: async (records, isCompared) => {
       const puts = records.map(({ key, value, lease }): RequestOp => ({
@@ -45,7 +72,10 @@ export function etcdTarget(etcd: EtcdConnection): CopyTarget {
         ? { compare: records.flatMap(isThere), success: [], failure: puts }
         : { compare: [], success: puts, failure: [] };
       const written = etcd.call("/etcdserverpb.KV/Txn", TxnRequest, HeaderOnly, request);
-      return unless("leaseNotFound", written).catch((failure: unknown) => Promise.reject(withKey(failure, records)));
+      const isWritten = await unless("leaseNotFound", written).catch((failure: unknown) =>
+        Promise.reject(withKey(failure, records)),
+      );
+      if (!isWritten) throw endedDuringCopy(records[0]?.lease ?? 0n);
     },
   };
 }
@@ -60,9 +90,12 @@ export async function addAccounts(etcd: EtcdConnection, { users, roles }: Accoun
   const auth = "/etcdserverpb.Auth";
   for (const [name, grants] of Object.entries(roles)) {
     await unless("roleAlreadyExists", etcd.call(`${auth}/RoleAdd`, NameRequest, HeaderOnly, { name }));
-    for (const { type, key, end } of grants) {
-      const perm = { permType: type, key: Buffer.from(key, "base64"), range_end: Buffer.from(end, "base64") };
-      const request = { name, perm };
+    const { perm: there } = await etcd.call(`${auth}/RoleGet`, RoleRequest, AuthRoleGetResponse, { role: name });
+    for (const { type, ...range } of grants) {
+      const [key, end] = [Buffer.from(range.key, "base64"), Buffer.from(range.end, "base64")];
+      // A role has one permission for each range, and a new one replaces it.
+      const held = there.find((each) => key.equals(each.key) && end.equals(each.range_end))?.permType ?? type;
+      const request = { name, perm: { permType: held === type ? type : "READWRITE", key, range_end: end } } as const;
       await etcd.call(`${auth}/RoleGrantPermission`, AuthRoleGrantPermissionRequest, HeaderOnly, request);
     }
   }

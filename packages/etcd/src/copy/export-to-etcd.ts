@@ -6,7 +6,8 @@ import type { EtcdConnection } from "../remote/connection.ts";
 import { leaseOf, leasesOf, pagesOf, readable } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore, KeyRecord } from "../store.ts";
 import { copy } from "./copy.ts";
-import { addAccounts, etcdTarget } from "./etcd-target.ts";
+import { addAccounts, etcdKeys, etcdLeases } from "./etcd-target.ts";
+import { RenewedLeases } from "./renewed-leases.ts";
 
 export interface Exported {
   readonly keys: number;
@@ -43,9 +44,11 @@ export async function exportToEtcd(
     records: recordsOf(store, options),
     leaseOf: (id: bigint) => leaseOf(store, id, options),
   };
-  const keys = await copy(source, etcdTarget(etcd), tell);
+  using copies = new RenewedLeases(etcdLeases(etcd));
+  const keys = await copy(source, { ...etcdKeys(etcd), leases: copies }, tell);
   const accounts = await storedAccounts(store);
   const withoutPassword = await addAccounts(etcd, accounts, () => randomBytes(24).toString("base64url"));
+  await copies.renewAll();
   return { keys, leases: leases.length, users: Object.keys(accounts.users).length, withoutPassword };
 }
 

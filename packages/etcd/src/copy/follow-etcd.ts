@@ -4,18 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { crc32 } from "node:zlib";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { RangeRequest, RangeResponse } from "../messages/kv.ts";
-import {
-  LeaseLeasesRequest,
-  LeaseLeasesResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from "../messages/lease.ts";
+import { LeaseLeasesRequest, LeaseLeasesResponse } from "../messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../messages/watch.ts";
 import { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "../remote/connection.ts";
+import { leaseIn } from "../remote/lease.ts";
 import { changeOf } from "../snapshot/read-snapshot.ts";
-import { endedLease, inGroups, type Lease } from "../snapshot/read-store.ts";
+import { endedLease, inGroups } from "../snapshot/read-store.ts";
 import type { EtcdStore, KeyChange } from "../store.ts";
 import { downloadSnapshot } from "./import-from-etcd.ts";
 import { ImportRefused } from "./import-refused.ts";
@@ -82,6 +79,8 @@ class Follower {
   #needsSnapshot = true;
   #clusterId: bigint | undefined;
   #isLost = false;
+  /** The fingerprints of the changes in the last copied revision, unless that came from a snapshot. */
+  #lastChanges: ReadonlySet<number> | undefined;
   /** The end of the last write. The watch and the poll take turns, so that no lease is revoked as it gets a key. */
   #written: Promise<void> = Promise.resolve();
 
@@ -138,8 +137,12 @@ class Follower {
     const folder = await mkdtemp(join(tmpdir(), "synod-import-"));
     try {
       const path = join(folder, "snapshot.db");
-      await downloadSnapshot(etcd, path, (receivedBytes) => onProgress?.({ phase: "downloading", receivedBytes }));
-      await this.#importer.copySnapshot(path, (copied, keys) => onProgress?.({ phase: "copying", copied, keys }));
+      await this.#importer.copySnapshot(
+        path,
+        (copied, keys) => onProgress?.({ phase: "copying", copied, keys }),
+        () => downloadSnapshot(etcd, path, (receivedBytes) => onProgress?.({ phase: "downloading", receivedBytes })),
+      );
+      this.#lastChanges = undefined;
       this.#needsSnapshot = false;
     } finally {
       await rm(folder, { recursive: true, force: true });
@@ -163,7 +166,11 @@ class Follower {
       }
       if (end !== undefined) throw new GrpcError(codes.unavailable, `etcd has ended the watch: ${end.cancel_reason}`);
       for (const { type, kv } of answers.flatMap(({ events }) => events)) {
-        if (kv !== undefined && kv.mod_revision > start) waiting.push(changeOf(type === "PUT" ? "put" : "delete", kv));
+        if (kv === undefined) continue;
+        const change = changeOf(type === "PUT" ? "put" : "delete", kv);
+        if (kv.mod_revision > start) waiting.push(change);
+        else if (this.#lastChanges?.has(fingerprintOf(change)) === false)
+          throw anotherEtcd(`its revision ${start} is not the one that was copied`);
       }
       // The last revision of a fragment may continue in the next one.
       const through = (waiting.at(-1)?.record.modRevision ?? 0) - (answers.at(-1)?.fragment === true ? 1 : 0);
@@ -174,6 +181,8 @@ class Follower {
       await this.#inTurn(async () => {
         await this.#addLeases(etcd, leases);
         await this.#importer.write(complete, through);
+        const last = complete.filter(({ record }) => record.modRevision === through);
+        this.#lastChanges = last.length === 0 ? undefined : new Set(last.map(fingerprintOf));
       });
     }
     throw new GrpcError(codes.unavailable, "etcd has ended the watch");
@@ -208,8 +217,7 @@ class Follower {
     const { revision = 0, cluster_id: clusterId = 0n } = header ?? {};
     this.#clusterId ??= clusterId;
     if (clusterId === this.#clusterId && revision >= through) return revision;
-    const what = `etcd is another cluster now, or was restored from a backup (revision ${revision}, copied ${through})`;
-    throw new ImportRefused(`${what}: import it into a new cluster`);
+    throw anotherEtcd(`revision ${revision}, copied ${through}`);
   }
 
   async #copyLeases(etcd: EtcdConnection): Promise<void> {
@@ -223,16 +231,19 @@ class Follower {
   async #addLeases(etcd: EtcdConnection, ids: Iterable<bigint>): Promise<void> {
     const { leases } = this.#importer;
     const unknown = [...new Set(ids)].filter((id) => id !== 0n && !leases.has(id));
-    const added = await inGroups(unknown, (id) => leaseOf(etcd, id));
+    const added = await inGroups(unknown, async (id) => (await leaseIn(etcd, id, answerMs)) ?? endedLease(id));
     await leases.requireNoCollision(added, () => false);
     await leases.add(added);
   }
 }
 
-async function leaseOf(etcd: EtcdConnection, id: bigint): Promise<Lease> {
-  const path = "/etcdserverpb.Lease/LeaseTimeToLive";
-  const { grantedTTL } = await etcd.call(path, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, { ID: id }, answerMs);
-  return grantedTTL > 0 ? { id, ttlSeconds: grantedTTL } : endedLease(id);
+function fingerprintOf({ record: { key, value, version } }: KeyChange): number {
+  return crc32(value, crc32(key, crc32(`${version}`)));
+}
+
+function anotherEtcd(evidence: string): ImportRefused {
+  const what = `etcd is another cluster now, or was restored from a backup (${evidence})`;
+  return new ImportRefused(`${what}: import it into a new cluster`);
 }
 
 /** Whether a new connection may help. It also gets a new token. */

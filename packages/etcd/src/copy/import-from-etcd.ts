@@ -35,14 +35,24 @@ export async function downloadSnapshot(
  * the store's revision; its other keys are kept, and so are existing users and roles. Rejects with NoBoltFile,
  * ImportRefused, or an error of the store. Calling it again, also with a newer snapshot, continues the copy.
  */
-export async function importFromEtcd(
+export function importFromEtcd(
   path: string,
   store: EtcdStore,
   tell: (copied: number, keys: number) => void = () => undefined,
   options?: ImportOptions,
 ): Promise<Imported> {
+  return importSnapshot({ path }, store, tell, options);
+}
+
+/** Like `importFromEtcd`, for a file that `download` may have to write first. */
+export async function importSnapshot(
+  { path, download }: { readonly path: string; readonly download?: () => Promise<void> },
+  store: EtcdStore,
+  tell: (copied: number, keys: number) => void,
+  options?: ImportOptions,
+): Promise<Imported> {
   using importer = new Importer(store, options);
-  const imported = await importer.copySnapshot(path, tell);
+  const imported = await importer.copySnapshot(path, tell, download);
   await importer.leases.renewAll();
   return imported;
 }

@@ -120,7 +120,9 @@ export async function planOf(
       if (record.modRevision === through + offset + 1) unfinished.set(name, fingerprintOf(record, 0));
       if (history?.sizeBytes === 0) deleted.push({ name, isImported });
       const existedAtCompaction = history !== undefined && history.firstRevision <= compacted;
-      if (compacted > through && isFromLastImport && !existedAtCompaction) staleKeys.push(name);
+      // Other writes delay the revision of an imported change, but not that of the key's creation.
+      const wasCreatedByImport = record.createRevision > offset && record.createRevision <= through + offset;
+      if (compacted > through && (isFromLastImport || wasCreatedByImport) && !existedAtCompaction) staleKeys.push(name);
     }
   }
   const isSameEtcd = last !== undefined && (isKnownEtcd || hasMatch);

@@ -43,6 +43,8 @@ export class Importer implements Disposable {
   readonly #options: CallOptions;
   readonly #notice: (text: string) => void;
   #position: Position = { source: "", offset: 0, through: 0 };
+  /** The revision of the store after the last batch. */
+  #revision = 0;
   #hasOtherWriters = false;
 
   constructor(store: EtcdStore, { onNotice = () => undefined, ...options }: ImportOptions = {}) {
@@ -64,11 +66,20 @@ export class Importer implements Disposable {
     return this.#position.through;
   }
 
-  /** Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged. */
-  async copySnapshot(path: string, tell: (copied: number, keys: number) => void): Promise<Imported> {
+  /**
+   * Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged.
+   *
+   * @param download writes the file. Another import that advances meanwhile would make the snapshot look like an old one.
+   */
+  async copySnapshot(
+    path: string,
+    tell: (copied: number, keys: number) => void,
+    download?: () => Promise<void>,
+  ): Promise<Imported> {
+    const { imported: last, quotaBytes } = await this.#status();
+    await download?.();
     using snapshot = new EtcdSnapshot(path);
     const hasChecksum = await verifyChecksum(path);
-    const { imported: last, quotaBytes } = await this.#status();
     const contents = await contentsOf(snapshot, last);
     const { keys, revision, histories, usedLeases } = contents;
     const accounts = snapshot.accounts();
@@ -123,8 +134,12 @@ export class Importer implements Disposable {
   }
 
   async #begin({ continues, isSameEtcd }: Plan, last: Position | undefined): Promise<void> {
-    if (continues && last !== undefined) this.#position = last;
-    else {
+    const { imported, revision } = await this.#status();
+    if (!isDeepStrictEqual(imported, last)) throw new ImportRefused(anotherImport);
+    if (continues && last !== undefined) {
+      this.#position = last;
+      this.#revision = revision;
+    } else {
       const source = `etcd ${randomUUID()}`;
       const { offset } = await this.#internals.importChanges({ source, changes: [], through: 0 }, this.#options);
       this.#position = { source, offset, through: 0 };
@@ -171,10 +186,13 @@ export class Importer implements Disposable {
     const written = await this.#internals
       .importChanges({ source, changes, through }, this.#options)
       .catch((failure: unknown) => Promise.reject(explained(failure, changes)));
-    if (written.offset !== offset) throw new ImportRefused("another import runs in this cluster: stop it first");
+    if (written.offset !== offset) throw new ImportRefused(anotherImport);
     this.#position = { source, offset, through: written.through };
     const expected = Math.max(written.through, changes.at(-1)?.record.modRevision ?? 0) + offset;
-    if (changes.length === 0 || written.revision <= expected || this.#hasOtherWriters) return;
+    // A gap in etcd's history lets later changes have their own revisions again, so the end of the batch does not show all.
+    const beganLate = (changes[0]?.record.modRevision ?? Infinity) + offset < this.#revision;
+    this.#revision = written.revision;
+    if (changes.length === 0 || (written.revision <= expected && !beganLate) || this.#hasOtherWriters) return;
     this.#hasOtherWriters = true;
     this.#notice(otherWriters);
   }
@@ -246,6 +264,7 @@ function shown(names: readonly string[]): string {
   return first.map((text) => JSON.stringify(text)).join(", ") + (names.length > maxShownKeys ? ", ..." : "");
 }
 
+const anotherImport = "another import runs in this cluster: stop it first";
 const noChecksum =
   "the file has no SHA-256, like a database from a data folder, so damaged values cannot be detected; it may also lack the last writes, which etcdctl snapshot save includes";
 const startsAgain =
