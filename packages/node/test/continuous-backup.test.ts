@@ -6,12 +6,14 @@ import { join, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
+import { BackupError } from "../src/backup/continuous/backup-error.ts";
 import { CautiousClock } from "../src/backup/continuous/cautious-clock.ts";
 import { BackupKey } from "../src/backup/continuous/encryption.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { lastMembership } from "../src/backup/continuous/last-membership.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
+import { requireOwnLog } from "../src/backup/continuous/own-log.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
@@ -60,6 +62,33 @@ test("files that are removed as old during a check are no problem, and other mis
   expect((await checkFiles(archive, catalog, {})).problems).toEqual([]);
   for (const path of globSync(join(folder, "**", "*.{log,part}"))) rmSync(path);
   expect((await checkFiles(archive, catalog, {})).problems).toHaveLength(4);
+});
+
+test("a snapshot that loses a part while it is written does not count as complete", async () => {
+  const folder = newFolder();
+  const archive = new Archive(new FolderTarget(folder), cluster, []);
+  const read = (): Uint8Array => {
+    rmSync(join(folder, cluster), { recursive: true, force: true });
+    return body;
+  };
+  const file = { info: { slot: 5, sizeBytes: 5_000_000 }, read };
+  const uploading = uploadSnapshot(archive, file, { ...pointOf(5), machine: "store" });
+  await expect(uploading).rejects.toThrow("000000.part has disappeared");
+  expect(await archive.newestSnapshot()).toBeUndefined();
+});
+
+test.each([
+  [{ status: 503 }, "rejected"],
+  [{ code: "EIO" }, "rejected"],
+  [{ status: 403 }, "fulfilled"],
+  [{ code: "EACCES" }, "fulfilled"],
+])("a log that cannot be read for %j is the node's own only if that will not change", async (cause, status) => {
+  const target = new FolderTarget(newFolder());
+  const failure = new BackupError("it cannot be read", { cause: Object.assign(new Error(), cause) });
+  vi.spyOn(target, "read").mockRejectedValue(failure);
+  const newest = { name: "log/1", first: 1, last: pointOf(1), since: 1 };
+  const comparing = requireOwnLog(new Archive(target, cluster, []), newest, { first: 1, bytes: body });
+  expect(await Promise.allSettled([comparing])).toMatchObject([{ status }]);
 });
 
 test("the last members are those of the newest readable snapshot, or of the log after it", async () => {

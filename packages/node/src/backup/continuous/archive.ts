@@ -80,6 +80,11 @@ export class Archive {
     return (await this.snapshots()).findLast(({ isComplete }) => isComplete);
   }
 
+  /** The names of the files in a folder. */
+  async filesIn(folder: string): Promise<readonly string[]> {
+    return (await this.#target.list(this.#path(folder))).map((name) => `${folder}/${name}`);
+  }
+
   async logFolders(): Promise<readonly number[]> {
     return logFoldersAmong(await this.#target.list(this.#path("log")));
   }

@@ -3,8 +3,9 @@
  * again from empty folders. A restore would mix the two.
  */
 import { recordsOf, type LogRecords } from "@synod/machines/internal";
+import { errorCode } from "@synod/storage";
 import type { Archive } from "./archive.ts";
-import { BackupError } from "./backup-error.ts";
+import { BackupError, BadFile } from "./backup-error.ts";
 import type { LogEntry } from "./names.ts";
 
 type Records = Pick<LogRecords, "first" | "bytes">;
@@ -29,10 +30,19 @@ export async function requireOwnLog(archive: Archive, newest: LogEntry, own: Rec
   throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${otherClusterRemedy}`);
 }
 
-/** A file that is missing, is damaged, has another key or may not be read must not stop the backup. */
+/**
+ * A file that is missing, is damaged, has another key or may not be read must not stop the backup. But a target that fails
+ * for a while does, because it hides the difference.
+ */
 async function readIfPossible(archive: Archive, name: string): Promise<Uint8Array | undefined> {
-  const [read] = await Promise.allSettled([archive.read(name)]);
-  return read.status === "fulfilled" ? read.value.body : undefined;
+  try {
+    return (await archive.read(name)).body;
+  } catch (failure) {
+    const { cause } = Object(failure);
+    const isForbidden = Object(cause).status === 403 || ["EACCES", "EPERM"].includes(errorCode(cause) ?? "");
+    if (failure instanceof BadFile || cause === undefined || isForbidden) return undefined;
+    throw failure;
+  }
 }
 
 function differ(one: Records, other: Records): boolean {

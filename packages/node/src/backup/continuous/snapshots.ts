@@ -33,6 +33,11 @@ export async function uploadSnapshot(
     await setImmediate(undefined, { signal });
     await archive.write(partName(folder, index), part);
   }
+  // The target may have been emptied or mounted meanwhile.
+  const there = new Set(await archive.filesIn(folder));
+  const lost = partsOf({ folder }, { parts }).find(({ name }) => !there.has(name));
+  if (lost !== undefined)
+    throw new BadFile(`${archive.show(lost.name)} has disappeared while the snapshot was written`);
   await archive.write(manifestName(folder), Buffer.from(JSON.stringify({ machine, version, parts })));
 }
 
@@ -44,6 +49,9 @@ export async function readManifest(archive: Archive, { folder }: SnapshotEntry):
   throw new BadFile(`${archive.show(manifestName(folder))} is damaged: it does not describe a snapshot`);
 }
 
-export function partsOf({ folder }: SnapshotEntry, { parts }: Manifest): readonly { readonly name: string }[] {
+export function partsOf(
+  { folder }: Pick<SnapshotEntry, "folder">,
+  { parts }: Pick<Manifest, "parts">,
+): readonly { readonly name: string }[] {
   return Array.from({ length: parts }, (_, index) => ({ name: partName(folder, index) }));
 }

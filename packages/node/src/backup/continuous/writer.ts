@@ -261,7 +261,7 @@ export class BackupWriter {
     if (canWrite && isDue && performance.now() >= this.#nextSnapshotAt)
       await this.#attempt("back up a snapshot", () => this.#writeSnapshot(position, stop), stop);
     const waitMs = this.#failures.has("remove old files of the backup") ? tidyAgainMs : tidyMs;
-    if (stop.aborted || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
+    if (stop.aborted || !position.isOwnLog || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
     await this.#attempt("remove old files of the backup", () => this.#tidy(position), stop);
     position.tidiedAtMs = Date.now();
   }
