@@ -21,7 +21,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (ageSeconds > patienceSeconds) {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
-  const { leader } = statusOf(seen, "proposer");
+  const { leader, missesLeader } = statusOf(seen, "proposer");
   if (leader === 0 && statusOf(seen, "acceptor").state === "recovering") {
     return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";
   }
@@ -29,6 +29,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
   const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
+  if (missesLeader === true) return `it hears nothing from the leader, node ${leader}: check the network between them`;
   if (standing === "catching up") return "it has just become a member, and is catching up";
   const { delivered, halted, machineFailure, damagedSnapshot, fetchedBytes, state, lostView } = statusOf(
     seen,

@@ -24,6 +24,7 @@ test.each([
   ["its roles have not reported yet", { ...observed(), threads: [] }],
   ["it is not a member", { ...observed(), actors: [], threads: [] }],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
+  ["it hears nothing from the leader, node 2", observed({ proposer: { leader: 2, missesLeader: true } })],
   ["its damaged log", observed({ proposer: { leader: 0 }, acceptor: { state: "recovering" } })],
   ["it is not a member", observed({ proposer: { members: "2,3,11" } })],
   ["it has just become a member, and is catching up", returned(138)],

@@ -111,6 +111,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       ballot: this.#ballot,
       fast: leading?.isFast === true,
       leader: leading !== undefined ? this.#node : this.#election.leader,
+      ...(leading === undefined && this.#election.missesLeader && { missesLeader: true }),
       commitPoint: leading?.commitPoint ?? this.#commitPoint,
       slotsInFlight: leading?.slotsInFlight ?? 0,
       queuedBytes: this.#queue.sizeBytes,

@@ -142,6 +142,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       ballot: leading !== undefined ? this.#ballot : this.#election.highest,
       fast: leading?.isClassic === false,
       leader: leading !== undefined ? this.#node : this.#election.leader,
+      ...(leading === undefined && this.#election.missesLeader && { missesLeader: true }),
       commitPoint: leading?.commitPoint ?? this.#commitPoint,
       chosen: leading?.chosen ?? 0,
       collisions: this.#collisions,

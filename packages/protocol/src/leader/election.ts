@@ -99,6 +99,11 @@ export class Election {
     return ballotOwner(this.#leaderBallot === noBallot ? this.#hearsay : this.#leaderBallot, identities);
   }
 
+  /** Whether it knows the leader only from an acceptor, and gets none of its heartbeats. */
+  get missesLeader(): boolean {
+    return this.#leaderBallot === noBallot && this.#hearsay !== noBallot;
+  }
+
   /** The number of leaderships that this proposer knows of, including its own. Each has its own ballot. */
   get leaderships(): number {
     return this.#leaderships;

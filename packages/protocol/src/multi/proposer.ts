@@ -185,6 +185,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       state: leading !== undefined ? "leading" : this.#preparation !== undefined ? "preparing" : "following",
       ballot: leading !== undefined ? this.#ballot : this.#election.highest,
       leader: leading !== undefined ? this.#node : this.#election.leader,
+      ...(leading === undefined && this.#election.missesLeader && { missesLeader: true }),
       commitPoint: leading?.commitPoint ?? this.#commitPoint,
       slotsInFlight: leading?.window.size ?? 0,
       queuedBytes: this.#queue.sizeBytes,

@@ -77,9 +77,9 @@ test("a heartbeat tells more about the leader than a promise for a higher ballot
   const election = probing();
   const heard = { kind: "ProbeReply", round: election.round, promised: 3, leaderSilent: false } as const;
   election.probed(1, heard);
-  expect(election.leader).toBe(3);
+  expect([election.leader, election.missesLeader]).toEqual([3, true]);
   election.heard(2);
-  expect([election.leader, election.isProbing]).toEqual([2, false]);
+  expect([election.leader, election.isProbing, election.missesLeader]).toEqual([2, false, false]);
   // Old answers do not count.
   const later = probing();
   later.probed(1, { ...heard, round: later.round });
