@@ -13,7 +13,8 @@ interface Query {
 /** Everything that needs no event of the system has happened. */
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test("a request for progress does not end a watch when changes of other keys were compacted", async () => {
+/** A store at revision 10, whose queries the test answers. */
+function newStore() {
   const queries: Query[] = [];
   const submitQuery: Session["submitQuery"] = (_encode, _decode, resolve, fail, options) => {
     const answer = resolve as (page: unknown) => void;
@@ -27,6 +28,11 @@ test("a request for progress does not end a watch when changes of other keys wer
       return 10;
     },
   };
+  return { queries, parts };
+}
+
+test("a request for progress does not end a watch when changes of other keys were compacted", async () => {
+  const { queries, parts } = newStore();
   const watch = new Changes({ key: Uint8Array.of(97), from: 5 }, parts);
   const told = watch[Symbol.asyncIterator]().next();
   await settled();
@@ -40,4 +46,15 @@ test("a request for progress does not end a watch when changes of other keys wer
   expect(queries.map(({ mayWait }) => mayWait)).toEqual([true, false, false]);
   queries[2]?.answer(page);
   expect(await told).toEqual({ done: false, value: { revision: 10, changes: [] } });
+});
+
+test("progress does not go back when a replica that is behind answers", async () => {
+  const { queries, parts } = newStore();
+  const reports = new Changes({ key: Uint8Array.of(97), from: 5, progressMs: 0 }, parts)[Symbol.asyncIterator]();
+  for (const revision of [10, 6]) {
+    const told = reports.next();
+    await settled();
+    queries.at(-1)?.answer({ changes: [], next: { slot: 11, index: 0 }, revision });
+    expect((await told).value).toEqual({ revision: 10, changes: [] });
+  }
 });

@@ -139,6 +139,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       /** The last revision, with the changes of it that have arrived so far. */
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;
       let toldAt = now();
+      /** The next answer may come from a replica that is further behind. */
+      let highest = 0;
       let isContinued = continuesKey in this.#options;
       let isBusy = false;
       for (;;) {
@@ -151,6 +153,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
         for (const { revision: changed, kind, record, previous } of page.changes) {
           if (last !== undefined && last.revision !== changed) yield last;
           if (last?.revision !== changed) last = { revision: changed, changes: [] };
+          highest = changed;
           last.changes.push(previous === undefined ? { kind, record } : { kind, record, previous });
         }
         place = page.next;
@@ -163,7 +166,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
         if (!isComplete(page) || !(isUrgent || (page.changes.length === 0 && now() - toldAt >= progressMs))) continue;
         if (isUrgent) this.#wantsProgress = false;
         toldAt = now();
-        yield { revision: page.revision, changes: [] };
+        highest = Math.max(highest, page.revision);
+        yield { revision: highest, changes: [] };
       }
     } catch (failure) {
       if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
