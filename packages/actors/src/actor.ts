@@ -23,6 +23,7 @@ import type { Codec } from "@synod/wire";
 import { join } from "node:path";
 import type { RoleFolder, RoleRecovery, RoleStorage, WorkerSettings } from "./control.ts";
 import type { MemberFacts } from "./member-facts.ts";
+import { lacksFiles } from "./passing-failures.ts";
 import { NodeStarts } from "./node-starts.ts";
 import type { ActorContext as RoleContext, RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
@@ -138,7 +139,8 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     log: openLog(role, storage, context, syncs),
     segmentBytes,
     failed: (failure) => failed(role, failure),
-    unreadable: findsDamage,
+    // A lack of file descriptors says nothing about the disk.
+    unreadable: (failure) => (lacksFiles(failure.message) ? damaged(role, failure) : findsDamage(failure)),
   });
   return {
     role,

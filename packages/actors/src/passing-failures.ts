@@ -5,7 +5,7 @@ export function lacksFiles(message: string): boolean {
   return /\bE[MN]FILE\b|too many open files/i.test(message);
 }
 
-/** Whether an error says that a disk could not be read or written. A network volume may come back. */
+/** Whether an error says that a disk could not be read or written. A network volume may come back, and room may be made. */
 export function isDiskError(message: string): boolean {
-  return /\bEIO\b/.test(message);
+  return /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b/.test(message);
 }

@@ -73,6 +73,8 @@ export class FileSnapshots implements SnapshotStore {
       throw new RangeError(`slot: expected at least ${this.#newest ?? 0}, got ${slot}`);
     }
     if (this.#writer !== undefined) throw new Error("another snapshot is being written");
+    // A crash may have left an older one, which could take the room for this one.
+    this.#removeSnapshots((other) => other < (this.#newest ?? 0));
     const path = join(this.#folder, unfinishedName(slot));
     const file = new BlockFile(this.#files.open(path, "create"), slot);
     const requireOpen = (): void => {
@@ -124,17 +126,21 @@ export class FileSnapshots implements SnapshotStore {
       this.#forget();
       this.#newest = slot;
       this.#damaged.clear();
-      for (const name of this.#files.list(this.#folder)) {
-        const other = snapshotSlot(name);
-        if (other === undefined || other === slot) continue;
-        const replaced = join(this.#folder, name);
-        if (this.#files.removeGradually?.(replaced) !== true) this.#files.remove(replaced);
-      }
+      this.#removeSnapshots((other) => other !== slot);
     } catch (cause) {
       if (!(cause instanceof StorageError)) throw cause;
       return cause;
     }
     return undefined;
+  }
+
+  #removeSnapshots(isReplaced: (slot: number) => boolean): void {
+    for (const name of this.#files.list(this.#folder)) {
+      const slot = snapshotSlot(name);
+      if (slot === undefined || !isReplaced(slot)) continue;
+      const path = join(this.#folder, name);
+      if (this.#files.removeGradually?.(path) !== true) this.#files.remove(path);
+    }
   }
 
   /** The slot of the newest snapshot that is not known to be damaged. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { FileSnapshots, MemorySnapshots, newMemorySnapshotArea, StorageError } from "@synod/storage";
 import { crc32c, setU32, u32 } from "@synod/wire";
 import { FaultyFiles } from "@synod/storage/faults";
@@ -201,4 +201,16 @@ test("a snapshot takes only bytes and a whole slot, in a file and in memory", ()
       expect(() => writer.append(wrong as never)).toThrow("bytes: expected a Uint8Array");
     }
   }
+});
+
+test("an older snapshot that a crash has left is removed before the next one needs its room", () => {
+  const files = saved();
+  const remove = vi.spyOn(files, "remove").mockReturnValue(undefined);
+  save(new FileSnapshots("data", files), 8, content);
+  remove.mockRestore();
+  const snapshots = () => files.list("data").filter((name) => name.endsWith(".snapshot"));
+  const store = new FileSnapshots("data", files);
+  expect(snapshots()).toHaveLength(2);
+  store.begin(9);
+  expect(snapshots()).toEqual(["0000000000000008.snapshot"]);
 });

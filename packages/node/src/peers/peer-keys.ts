@@ -1,7 +1,7 @@
 /** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
-import { errorCode, isThere, nodeFiles, writeWholeFile } from "@synod/storage";
+import { errorCode, isThere, nodeFiles } from "@synod/storage";
 import { secureContextOf } from "@synod/transports/network/internal";
-import { chmodSync } from "node:fs";
+import { chmodSync, renameSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
@@ -73,7 +73,11 @@ export class PeerKeys {
     const made = keysFromSecret(secret, [...new Set([...hosts, ...aliases])]);
     nodeFiles().createFolder(join(data, "tls"));
     chmodSync(join(data, "tls"), 0o700);
-    for (const name of ["authority", "key", "certificate"] as const) writeWholeFile(files[name], made[name] ?? "");
+    // If the disk fills up meanwhile, the old key and certificate must still belong together.
+    const names = ["authority", "key", "certificate"] as const;
+    for (const name of names) writeFileSync(`${files[name]}.new`, made[name] ?? "", { flush: true });
+    for (const name of names) renameSync(`${files[name]}.new`, files[name]);
+    nodeFiles().syncFolder(join(data, "tls"));
     this.#made = { secret, at: Date.now() };
   }
 }

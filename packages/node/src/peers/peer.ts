@@ -43,6 +43,13 @@ export interface PeerOfNode {
   readonly storeAddresses: () => Promise<void>;
 }
 
+interface Claimed {
+  readonly cluster: string;
+  readonly node: number;
+  /** Among the announced members. */
+  readonly id: number | undefined;
+}
+
 /** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
 const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
 /** A reason to wait is logged when it has lasted this long, and then again and again. */
@@ -72,6 +79,8 @@ export class Peer implements AsyncDisposable {
   /** Ends the present pause. */
   #woken = new AbortController();
   #own: OwnPlace | undefined;
+  /** A number that no node has used yet. If a failing disk took a new one in each round, the cluster would run out of them. */
+  #claimed: Claimed | undefined;
   #waiting: { readonly reason: string; readonly since: number; tellAt: number } | undefined;
   #ended: Promise<void> = Promise.resolve();
 
@@ -285,16 +294,14 @@ export class Peer implements AsyncDisposable {
         );
         return "its node is starting";
       case "claim": {
-        const { members, highest } = step.view;
-        const claim = { cluster: clusterOf(step.founders), name: own.name, members, highest };
-        const claimed = await withCluster(step.founders, places, this.#keys.keys, async (cluster) => {
-          const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
-          if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
-          const { peerUrls } = announcements.settings;
-          return client.claimAnnounced({ ...claim, ...announcements.ofCluster(step.founders), peerUrls }, { signal });
-        }).catch(errorMessage);
+        const claimed = await this.#claim(step, own, places).catch(errorMessage);
         if (typeof claimed === "string") return `the cluster has not given it a number: ${claimed}`;
-        await this.#host.create(own, step.founders, claimed.node, claimed.id);
+        this.#claimed = claimed;
+        try {
+          await this.#host.create(own, step.founders, claimed.node, claimed.id);
+        } finally {
+          if (this.#folder.record.node === claimed.node) this.#claimed = undefined;
+        }
         return "its node is starting";
       }
       case "change": {
@@ -313,6 +320,24 @@ export class Peer implements AsyncDisposable {
         return failure === undefined ? "the members have changed" : `the members have not changed yet: ${failure}`;
       }
     }
+  }
+
+  /** A text says why the cluster refuses. */
+  async #claim(
+    { founders, view }: Extract<PeerStep, { kind: "claim" }>,
+    own: OwnPlace,
+    places: readonly Place[],
+  ): Promise<Claimed | string> {
+    const claim = { cluster: clusterOf(founders), name: own.name, members: view.members, highest: view.highest };
+    if (this.#claimed?.cluster === claim.cluster && this.#claimed.node > view.highest) return this.#claimed;
+    const { signal } = this.#stopping;
+    const claimed = await withCluster(founders, places, this.#keys.keys, async (cluster) => {
+      const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
+      if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
+      const { peerUrls } = announcements.settings;
+      return client.claimAnnounced({ ...claim, ...announcements.ofCluster(founders), peerUrls }, { signal });
+    });
+    return typeof claimed === "string" ? claimed : { ...claimed, cluster: claim.cluster };
   }
 
   /** Undefined if the cluster does not answer. The role then says so. */
