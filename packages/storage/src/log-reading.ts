@@ -55,13 +55,15 @@ export class LogReading {
   /** Returns the segment for the next records. It is a new segment if the last one is damaged. */
   readLast(): CurrentSegment {
     const last = this.#last;
+    let current: CurrentSegment | undefined;
     try {
-      const current = this.#segments.openLast(last, this.#visit);
+      current = this.#segments.openLast(last, this.#visit);
       this.#count(current.reader);
       this.#tornBytes = current.tornBytes;
       this.#segments.enclose(last - this.older.length, last);
       return current;
     } catch (cause) {
+      current?.file.close();
       this.#skipDamaged(last, cause);
       this.#segments.enclose(last + 1 - this.older.length, last);
       return this.#segments.create(last + 1, [], 0);

@@ -1,5 +1,5 @@
 /** An acceptor that has lost votes must not vote as if it had them, whichever file of its log they were in. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { FileLog, StorageError } from "@synod/storage";
 import { FaultyFiles, losableSegments } from "@synod/storage/faults";
 
@@ -95,4 +95,20 @@ test.each([1, 2])("a lost record is noticed, even if the power failed while segm
     }
   }
   expect(outcomes).toEqual(new Set([written.join(), "corrupt"]));
+});
+
+test("a log whose marker files cannot be created leaves no file open, because it is opened again and again", () => {
+  const files = usedFiles(1);
+  openAsEarlierRelease(files);
+  const openFile = files.open.bind(files);
+  const closes: unknown[] = [];
+  vi.spyOn(files, "open").mockImplementation((path, mode) => {
+    if (mode === "create") throw new StorageError("io", path, "no room");
+    const file = openFile(path, mode);
+    closes.push(vi.spyOn(file, "close"));
+    return file;
+  });
+  expect(() => open(files)).toThrow("no room");
+  expect(closes).not.toHaveLength(0);
+  for (const close of closes) expect(close).toHaveBeenCalled();
 });
