@@ -231,6 +231,8 @@ async function continues({ client, synod, now, planFile }: Setting): Promise<voi
 
   const other = await synod("restore-prefix", "c/", "--revision", await now(), "--yes");
   expect(other.stderr).toContain("another restore of this prefix was interrupted");
+  const elsewhere = await synod(...restore, "--from", "another-backup");
+  expect(elsewhere.stderr).toContain("another restore of this prefix was interrupted");
   const saved = readFileSync(planFile, "utf8");
   for (const damaged of [saved.slice(0, -100), saved.replace('",0]', '",1]'), ""]) {
     writeFileSync(planFile, damaged);

@@ -10,7 +10,7 @@ export { clusterOf } from "./peers/peer-state.ts";
 export { readBackup, type Backup } from "./backup/backup-file.ts";
 export { writeNewCluster, type NewClusterOptions, type NewGeneration } from "./recovery/new-cluster.ts";
 export { planRecovery, type Findings } from "./recovery/recover.ts";
-export { foldersOf, loadTarget, withoutRemoved, type Target } from "./recovery/target.ts";
+export { clusterOfTarget, foldersOf, loadTarget, withoutRemoved, type Target } from "./recovery/target.ts";
 export { metrics } from "./observe/metrics.ts";
 export { fieldOf, only, type Metric, type Sample } from "./observe/metrics/metric.ts";
 export { histogramOf } from "./observe/metrics/storage.ts";

@@ -226,6 +226,33 @@ test("a restored peer is refused while the other peers run a cluster that they h
   expect(await restore()).toMatchObject({ cluster });
 });
 
+test("survivors are not recovered into the folder of a peer of another cluster", async () => {
+  const survivor = await nodeWith(1, [accept(1, 1, "a")]);
+  const { backup } = await plan(survivor);
+  const target = { peer: { data: newFolder(), tls: "plain" } } as const;
+  const other = cluster.replace("6", "7");
+  await Effect.runPromise(writeNewCluster({ ...backup, about: { ...backup.about, cluster: other } }, target));
+  const recovering = Effect.runPromise(planRecovery(target, { from: [survivor.data] }));
+  await expect(recovering).rejects.toThrow(`${target.peer.data} to ${other}; empty the data folders`);
+});
+
+test("revisions continue above those of the old cluster, even if these were ahead of the clock", async () => {
+  const node = await nodeWith(1, [accept(1, 1, "a")]);
+  const { backup, target } = await plan(node);
+  const highestRevision = backup.restoredSlot + 10 ** 15;
+  await Effect.runPromise(writeNewCluster(backup, target, { highestRevision }));
+  expect((await plan(node)).findings.last.revision).toBeGreaterThan(highestRevision);
+});
+
+test("a recovery that fails leaves no copy of the state", async () => {
+  const node = await nodeWith(1, [accept(1, 1, "a")]);
+  const { backup, target } = await plan(node);
+  const before = readdirSync(node.data);
+  const failing = { ...backup, state: () => JSON.parse("{") };
+  await expect(Effect.runPromise(writeNewCluster(failing, target))).rejects.toThrow("JSON");
+  expect(readdirSync(node.data)).toEqual(before);
+});
+
 test("a recovered cluster still knows which nodes were removed, so a second recovery leaves them out too", async () => {
   const nodes = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2), await nodeWith(3)] as const;
   const { backup } = await plan(...nodes);

@@ -1,5 +1,5 @@
 /** What the commands that read a continuous backup share. */
-import { BackupError, loadBackupConfig, readingVariables, type Span } from "@synod/node/internal";
+import { BackupError, loadBackupConfig, readingVariables, type Archive, type Span } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import type * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
@@ -45,6 +45,15 @@ export function working<Result>(work: (work: Work) => Promise<Result>): Effect.E
       return new ProgramError({ message: `${message}; the last good point is ${showPoint(lastGood)}: ${offer}` });
     }),
   );
+}
+
+/** Warnings that the cluster has continued in other folders of the target. */
+export function laterFolders(archive: Archive, all: readonly Archive[]): readonly string[] {
+  return all
+    .filter(({ cluster, generation }) => cluster === archive.cluster && generation > archive.generation)
+    .map(
+      ({ name }) => `the cluster was restored or recovered later, and its writes since then are in --source ${name}`,
+    );
 }
 
 export function showPoint({ atMs, revision }: Span["to"]): string {

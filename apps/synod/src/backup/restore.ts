@@ -2,6 +2,7 @@
 import {
   backupOf,
   BackupError,
+  clusterOfTarget,
   foldersOf,
   lastMembership,
   openArchive,
@@ -12,7 +13,7 @@ import {
   withoutRemoved,
   writeNewCluster,
 } from "@synod/node/internal";
-import type { Archive, Span, Target } from "@synod/node/internal";
+import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
@@ -32,7 +33,7 @@ import { showKept, showNext, showPlan } from "../recover/report.ts";
 import { targetFlags, targetOf } from "../recover/target-flags.ts";
 import { writeBackup } from "../remote/write-backup.ts";
 import { timeFlag } from "../time-flag.ts";
-import { configOf, source, showPoint, working } from "./reading.ts";
+import { configOf, laterFolders, source, showPoint, working } from "./reading.ts";
 
 const flags = {
   time: timeFlag("time").pipe(Flag.withDescription("Restore the state of this time. Default: the end"), Flag.optional),
@@ -65,14 +66,15 @@ export const restoreCommand = Command.make(
     if (output !== undefined) yield* requireReplaceable(output);
     const tell = (lines: readonly string[]) => (given.json ? Effect.void : print(lines.join("\n")));
     const named = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
+    const cluster = named && (yield* showing(() => clusterOfTarget(named)));
     const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, named));
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
-    const { latestGeneration, target, file, ...found } = yield* working(async (work) => {
+    const { used, target, file, ...found } = yield* working(async (work) => {
       const archive = await openArchive(backup, Option.getOrUndefined(given.source));
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
-      const isOwnFolder = Option.isSome(given.dir) && clusterOf(named) === archive.cluster;
+      const isOwnFolder = Option.isSome(given.dir) && cluster === archive.cluster;
       const members = isOwnFolder ? await lastMembership(newestOf(archive, all), work.signal) : undefined;
       // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
       const target =
@@ -88,13 +90,15 @@ export const restoreCommand = Command.make(
       return {
         ...{ target, file },
         ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
-        warnings: [...doubtsAbout(archive, all, target), ...replayed.warnings],
-        latestGeneration: Math.max(...all.map(({ generation }) => generation)),
+        warnings: [...doubtsAbout(archive, all, target, cluster), ...replayed.warnings],
+        used: {
+          latestGeneration: Math.max(...all.map(({ generation }) => generation)),
+          highestRevision: await highestRevisionOf(all.filter((each) => each.cluster === archive.cluster)),
+        },
       };
     });
     yield* tell([...showFound(found), ...(target === undefined ? [] : showPlan(target))]);
-    const made =
-      target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, latestGeneration);
+    const made = target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, used);
     if (given.isDryRun) yield* tell(["nothing was written, because of --dry-run"]);
     else if (target !== undefined && made !== undefined) yield* tell([...showKept(made), showNext(target)]);
     else if (output !== undefined)
@@ -139,9 +143,9 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
   return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
 }
 
-/** Undefined for a peer, whose configuration names no cluster. */
-function clusterOf(target: Target | undefined): string | undefined {
-  return target !== undefined && "nodes" in target ? target.nodes[0].cluster : undefined;
+async function highestRevisionOf(archives: readonly Archive[]): Promise<number> {
+  const ends = archives.map(async (each) => [(await each.newestLog())?.last, await each.newestSnapshot()]);
+  return Math.max(0, ...(await Promise.all(ends)).flat().map((end) => end?.revision ?? 0));
 }
 
 /** The members may have changed after the cluster was restored or recovered. */
@@ -155,25 +159,25 @@ function hasNode(target: Target, wanted: number): boolean {
 }
 
 /** Signs that the operator has named the wrong backup, or too little. */
-function doubtsAbout(archive: Archive, all: readonly Archive[], target: Target | undefined): readonly string[] {
-  const doubts = all
-    .filter(({ cluster, generation }) => cluster === archive.cluster && generation > archive.generation)
-    .map(
-      ({ name }) => `the cluster was restored or recovered later, and its writes since then are in --source ${name}`,
-    );
+function doubtsAbout(
+  archive: Archive,
+  all: readonly Archive[],
+  target: Target | undefined,
+  cluster = archive.cluster,
+): readonly string[] {
+  const doubts = [...laterFolders(archive, all)];
   if (target !== undefined && "peer" in target && (target.peer.peers ?? []).length === 0)
     doubts.push(
       "without --peers, the command may not notice old peers that still run; their later writes would be lost",
     );
-  const cluster = clusterOf(target) ?? archive.cluster;
   if (cluster === archive.cluster) return doubts;
   return [...doubts, `this is the backup of the cluster ${archive.cluster}, and the nodes belong to ${cluster}`];
 }
 
-function writeFolders(file: string, target: Target, latestGeneration: number) {
+function writeFolders(file: string, target: Target, used: NewClusterOptions) {
   return showing((onProgress) =>
     readBackup(file).pipe(
-      Effect.flatMap((backup) => writeNewCluster(backup, target, { latestGeneration, isRollback: true, onProgress })),
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRollback: true, onProgress })),
       Effect.scoped,
       Effect.tap(() => Effect.promise(() => removeStates(dirname(file))).pipe(Effect.flatMap(warn))),
       Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),

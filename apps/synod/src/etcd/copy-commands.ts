@@ -1,5 +1,5 @@
 /** `synod import` and `synod export`: copy data between a cluster and an etcd, or a snapshot of an etcd. */
-import { LimitError } from "@synod/client";
+import { CommandRefused, LimitError } from "@synod/client";
 import { visibleData } from "@synod/client/prompt";
 import {
   downloadSnapshot,
@@ -244,7 +244,7 @@ function attemptCopy<Done>(place: string, run: () => Promise<Done>): Effect.Effe
       return await run();
     } catch (failure) {
       const isFile = failure instanceof NoBoltFile || errorCode(failure) !== undefined;
-      const isFinal = isFile || failure instanceof LimitError || failure instanceof ImportRefused;
+      const isFinal = isFile || [LimitError, CommandRefused, ImportRefused].some((final) => failure instanceof final);
       const advice = isFinal ? "" : "; run the command again to continue";
       throw new Error(`${place}: ${errorMessage(failure)}${advice}`, { cause: failure });
     }

@@ -1,12 +1,12 @@
 /** The keys of a prefix as of a time or a revision, from a continuous backup. */
 import { pagesOf } from "@synod/client/internal";
 import type { KeyRange, KeyRecord } from "@synod/machines";
-import { BackupError, openArchive, readingVariables, replay } from "@synod/node/internal";
+import { BackupError, openArchive, openArchives, readingVariables, replay } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
 import { ProgramError } from "@synod/cli/failure";
-import { configOf, showPoint, source, working } from "../backup/reading.ts";
+import { configOf, laterFolders, showPoint, source, working } from "../backup/reading.ts";
 import { flagsOf } from "../node/flags.ts";
 import type { Records } from "./restore-plan.ts";
 import type { Point } from "./restore-source.ts";
@@ -27,6 +27,12 @@ export interface AskedBackup {
   readonly settings: Parameters<typeof configOf>[0];
 }
 
+/** The flags that name the backup; undefined without `--from`. */
+export function originOf({ from, source: name }: AskedBackup): string | undefined {
+  if (Option.isNone(from)) return undefined;
+  return `--from ${from.value}${Option.isSome(name) ? ` --source ${name.value}` : ""}`;
+}
+
 /** Undefined without `--from`. @param cluster the name of the running cluster */
 export const fromBackup = Effect.fnUntraced(function* (
   { from, source: name, settings }: AskedBackup,
@@ -42,11 +48,14 @@ export const fromBackup = Effect.fnUntraced(function* (
   const { backup, ...code } = yield* configOf({ ...settings, backup: from }, undefined);
   const { store, point, about, problems, warnings } = yield* working(async (work) => {
     const archive = await openArchive(backup, Option.getOrUndefined(name));
-    if (Option.isSome(name) || archive.cluster === cluster) return replay(archive, { ...code, ...work, goal });
     // The restore would delete all keys of the prefix that the other cluster lacks.
-    throw new BackupError(
-      `${backup.target} has the backup of another cluster than ${cluster}; to use it anyway, add --source ${archive.name}`,
-    );
+    if (Option.isNone(name) && archive.cluster !== cluster) {
+      throw new BackupError(
+        `${backup.target} has the backup of another cluster than ${cluster}; to use it anyway, add --source ${archive.name}`,
+      );
+    }
+    const replayed = await replay(archive, { ...code, ...work, goal });
+    return { ...replayed, warnings: [...laterFolders(archive, await openArchives(backup)), ...replayed.warnings] };
   });
   if (store?.revisions === undefined) {
     return yield* new ProgramError({ message: `${backup.target} has no store with revisions at that point` });

@@ -17,6 +17,8 @@ const Heading = Schema.Struct({
   format: Schema.Literal("synod restore plan 1"),
   /** Identifies the cluster and the prefix. */
   target: Schema.String,
+  /** The flags that named the backup, if it came from one. */
+  origin: Schema.optional(Schema.String),
   atMs: Schema.NullOr(Schema.Number),
   onlyMissing: Schema.Boolean,
   revision: Schema.Number,
@@ -34,7 +36,7 @@ const StepLine = Schema.fromJsonString(
   Schema.Tuple([Schema.String, Schema.NullOr(Schema.String), Schema.BigIntFromString, Schema.Number]),
 );
 
-export type SavedPlan = RestorePlan & Pick<typeof Heading.Type, "target" | "atMs" | "onlyMissing">;
+export type SavedPlan = RestorePlan & Pick<typeof Heading.Type, "target" | "origin" | "atMs" | "onlyMissing">;
 
 export function targetOf(cluster: string, prefix: Uint8Array): string {
   return createHash("sha256").update(`${cluster}\n`).update(prefix).digest("hex").slice(0, 16);

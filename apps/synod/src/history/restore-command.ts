@@ -20,7 +20,7 @@ import { openLine } from "@synod/cli/progress-line";
 import { attempt, explained, place, reach, refuse, type Place } from "../remote/reach.ts";
 import { timeFlag } from "../time-flag.ts";
 import { applyPlan, batchesOf, type Outcome } from "./apply-plan.ts";
-import { backupFlags, fromBackup, type AskedBackup } from "./backup-source.ts";
+import { backupFlags, fromBackup, originOf, type AskedBackup } from "./backup-source.ts";
 import { patiently } from "./past.ts";
 import { readPlan, targetOf, writePlan, type SavedPlan } from "./plan-file.ts";
 import { makePlan, type Records, type RestorePlan } from "./restore-plan.ts";
@@ -105,7 +105,8 @@ async function savedPlan({ asked, point, target, path }: Restore): Promise<Saved
   if (saved.target !== target) throw new Error(`${path} is for another cluster or prefix; name another --plan-file`);
   const isSamePoint = "revision" in point ? point.revision === saved.revision : point.atMs === saved.atMs;
   const isSamePlan = Option.getOrElse(asked.plannedAt, () => saved.plannedAt) === saved.plannedAt;
-  if (isSamePoint && isSamePlan && asked.onlyMissing === saved.onlyMissing) return saved;
+  const isSameOrigin = (originOf(asked) ?? saved.origin) === saved.origin;
+  if (isSamePoint && isSamePlan && isSameOrigin && asked.onlyMissing === saved.onlyMissing) return saved;
   const advice = `finish it with ${flagsOf(saved, saved)}, or delete ${path} to give it up`;
   throw new Error(`another restore of this prefix was interrupted: ${advice}`);
 }
@@ -167,9 +168,9 @@ const apply = Effect.fnUntraced(function* (restore: Restore, plan: RestorePlan, 
   if (needsFile) {
     show("saving the plan");
     const atMs = "atMs" in point ? point.atMs : null;
-    yield* attempt(() => writePlan(path, { ...plan, target, atMs, onlyMissing: asked.onlyMissing })).pipe(
-      Effect.mapError(({ message }) => new ProgramError({ message: `${message}; name another --plan-file` })),
-    );
+    yield* attempt(() =>
+      writePlan(path, { ...plan, target, origin: originOf(asked), atMs, onlyMissing: asked.onlyMissing }),
+    ).pipe(Effect.mapError(({ message }) => new ProgramError({ message: `${message}; name another --plan-file` })));
   }
   const kept = isSaved || needsFile ? `; the plan is in ${path}` : "";
   const advice = `to continue, run the command again with ${flagsOf(plan, asked)}${kept}`;

@@ -28,7 +28,10 @@ function showPoint({ slot, revision }: Findings["confirmed"]): string {
 function showMissing(findings: Findings): readonly string[] {
   const { isComplete, isOutdated, lostNodes, confirmed, gaps, skippedRequests } = findings;
   if (isComplete) return ["no acknowledged write is missing, because each had reached one of these nodes"];
-  const where = lostNodes.length === 0 ? "were in damaged files" : `reached only node ${lostNodes.join(" and node ")}`;
+  const where =
+    lostNodes.length === 0
+      ? "were in damaged files"
+      : `reached only node ${lostNodes.join(" and node ")}${findings.warnings.length > 0 ? ", or were in damaged files" : ""}`;
   const ranges = gaps.map(([from, through]) => (from === through ? `${from}` : `${from} to ${through}`));
   return [
     ...(isOutdated

@@ -23,13 +23,18 @@ const files = [
 const isOfCluster = (name: string): boolean =>
   [...files, "peer.json", "former"].includes(name) || /^node-\d+(\.start)?$/.test(name);
 
-/** Returns an empty folder for the new contents. The caller has the lock of `data`, as for the next two functions. */
+/** Returns an empty folder for the new contents. The caller has the lock of `data`, as for the next three functions. */
 export function beginSwap(data: string): string {
   finishSwap(data);
+  abandonSwap(data);
   const unfinished = join(data, "recovery.new");
-  rmSync(unfinished, { recursive: true, force: true });
   nodeFiles().createFolder(join(unfinished, "old"));
   return unfinished;
+}
+
+/** Frees the room of new contents that were not committed. */
+export function abandonSwap(data: string): void {
+  rmSync(join(data, "recovery.new"), { recursive: true, force: true });
 }
 
 /** Returns the folder with the old contents; undefined if there were none. */

@@ -20,7 +20,7 @@ import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { lineageOf } from "../peers/peer-state.ts";
 import { askAll } from "../peers/questions.ts";
-import { beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
+import { abandonSwap, beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
 import { formerAddresses, nodeAt } from "./former-nodes.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
 import { foldersOf, keysOf, settingsOf, type PeerTarget, type Target } from "./target.ts";
@@ -30,6 +30,8 @@ export interface NewClusterOptions {
   readonly former?: readonly string[];
   /** The latest generation that is known from elsewhere than the data folders, which may be lost. */
   readonly latestGeneration?: number;
+  /** The highest revision of the old cluster, if that is later than the backup. An import may have taken it past the clock. */
+  readonly highestRevision?: number;
   /** By default, nothing is written while a node of the old cluster runs. Nodes of a later recovery must always be stopped. */
   readonly mayReplaceRunning?: boolean | undefined;
   /** Whether the operator wants an earlier state. A peer then also replaces a cluster that works at its first start. */
@@ -51,6 +53,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   {
     former: told = [],
     latestGeneration = 0,
+    highestRevision = 0,
     mayReplaceRunning = false,
     isRollback = false,
     onProgress,
@@ -74,13 +77,16 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   yield* requireStopped(target, cluster, former, mayReplaceRunning ? latest : undefined);
   if (isPeer && !mayReplaceRunning) yield* requireNoOtherCluster(target, cluster);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
-  const generation = backup.restoredSlot > latest ? backup.restoredSlot : latest + 2 ** 40;
+  const used = Math.max(latest, highestRevision);
+  const generation = backup.restoredSlot > used ? backup.restoredSlot : used + 2 ** 40;
   const replaceable = { generation: latest, evenIfWorking: mayReplaceRunning || isRollback };
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
   let snapshots: string | undefined;
   for (const { node, data } of nodes) {
     const unfinished = yield* attempt(data, () => beginSwap(data));
+    // If this fails too, the next attempt removes the files.
+    yield* Effect.addFinalizer(() => Effect.ignore(attempt(data, () => abandonSwap(data))));
     const path = isPeer ? join(unfinished, "node-1") : unfinished;
     const { folder } = yield* Effect.scoped(openFolder(path, plan, machineName, { cluster, node, isNew: true }));
     const written = yield* writeFirstState({
@@ -99,7 +105,12 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     yield* Effect.yieldNow;
   }
   const swap = ({ node, data }: (typeof nodes)[number]) =>
-    attempt(data, () => ({ node, data, kept: commitSwap(data) }));
+    attempt(data, () => ({ node, data, kept: commitSwap(data) })).pipe(
+      Effect.mapError(
+        (cause) =>
+          new ConfigurationError({ message: `${cause.message}; run the command again before you start a node`, cause }),
+      ),
+    );
   return { cluster, generation, folders: yield* Effect.uninterruptible(Effect.forEach(nodes, swap)) };
 }, Effect.scoped) satisfies (...all: never) => Effect.Effect<NewGeneration, NodeError>;
 

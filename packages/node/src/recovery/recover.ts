@@ -15,7 +15,7 @@ import type { NodeError } from "../node.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
 import { loadMachine, replay, revisionOf, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
-import { foldersOf, settingsOf, withoutRemoved, type Target } from "./target.ts";
+import { clusterOfTarget, foldersOf, settingsOf, withoutRemoved, type Target } from "./target.ts";
 
 export interface RecoveryOptions {
   /** The data folders of the survivors; by default those of the target. */
@@ -80,10 +80,15 @@ const examine = Effect.fnUntraced(function* (
     return yield* refuse(
       `${path}: only multi and cheap can be recovered from a survivor, not ${protocol}; restore a backup`,
     );
-  if ("nodes" in target && target.nodes[0].cluster !== cluster)
-    return yield* refuse(
-      `${path} belongs to the cluster ${cluster}, and the configuration to ${target.nodes[0].cluster}`,
-    );
+  // Lost nodes that reappear would not stop for a cluster with another name.
+  const ofTarget = (yield* clusterOfTarget(target)) ?? cluster;
+  if (ofTarget !== cluster) {
+    const other =
+      "peer" in target
+        ? `${target.peer.data} to ${ofTarget}; empty the data folders of that cluster's peers`
+        : `the configuration to ${ofTarget}`;
+    return yield* refuse(`${path} belongs to the cluster ${cluster}, and ${other}`);
+  }
   if (name !== marker.machine)
     return yield* refuse(`${path} has the state of ${marker.machine}, not of ${name}; name it with --machine-module`);
   if (own !== undefined) for (const each of folders) yield* requireVersion(each.path, version);

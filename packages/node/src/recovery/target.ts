@@ -17,6 +17,7 @@ import { readSources, showCause, type Sources } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { nodeVariables, type NodeFlag } from "../config/variables.ts";
 import { readRevoked } from "../init/revoked-file.ts";
+import { readNodeFoldersIn } from "./node-folders.ts";
 
 export type PeerTarget = Pick<PeerConfig, "data" | "machine" | "machines"> & Partial<Pick<PeerConfig, "peers" | "tls">>;
 
@@ -120,3 +121,10 @@ export function withoutRemoved(target: Target, membership: Membership): Target {
   const [first, ...others] = target.nodes.filter(({ node }) => !isFormer(membership, node));
   return first === undefined ? target : { ...target, nodes: [first, ...others], highest: membership.highest };
 }
+
+/** The name that the new cluster gets; undefined for a peer without data, which takes that of the restored state. */
+export const clusterOfTarget = Effect.fnUntraced(function* (target: Target) {
+  if ("nodes" in target) return target.nodes[0].cluster;
+  const [present] = yield* readNodeFoldersIn(target.peer.data);
+  return present?.marker.cluster;
+});
