@@ -194,6 +194,20 @@ describe("a queue", () => {
     expect(await seen.promise).toBe(4);
   });
 
+  test("does not start a job that was lost while its schema checked it", async () => {
+    await cluster.queue("slow schema").add("data");
+    const [checking, checked] = [Promise.withResolvers<void>(), Promise.withResolvers<{ value: string }>()];
+    const validate = () => (checking.resolve(), checked.promise);
+    const queue = cluster.queue("slow schema", { schema: { "~standard": { validate } } as never });
+    const handler = vi.fn<() => void>();
+    const worker = queue.work(handler, { onError: ignore });
+    await checking.promise;
+    await worker.close({ deadlineMs: 0 });
+    checked.resolve({ value: "data" });
+    expect(await queue.counts()).toMatchObject({ active: 0 });
+    expect(handler).not.toHaveBeenCalled();
+  });
+
   test("names the limit or option that a call violates", async () => {
     const queue = cluster.queue<string>("limits", { maxJobs: 1, maxBytes: 100 });
     await expect(queue.add("x".repeat(100))).rejects.toThrow("100 bytes (maxBytes)");
@@ -294,4 +308,24 @@ test("a job goes on if the session of its worker has expired when it extends its
   expect(await reported.promise).toBeInstanceOf(SessionExpired);
   await hasCounts(queue, {});
   expect(signal.reason).not.toBeInstanceOf(JobLost);
+});
+
+test("a worker that holds no job lets a lease expire that covers one, as after a restore", async () => {
+  await using own = await Cluster.start({ placement: "cluster" });
+  const queue = own.queue<number>("restored", { backoffMs: 0 });
+  await queue.add(1);
+  // The worker does not learn of the job that the cluster gives it first.
+  const { submitCommand } = Session.prototype;
+  const commands = vi.spyOn(Session.prototype, "submitCommand");
+  onTestFinished(() => commands.mockRestore());
+  commands.mockImplementationOnce(function (this: Session, encode, decode, resolve, ...rest) {
+    const withoutJobs = (outcome: unknown): void => {
+      Object(outcome).answer.jobs = [];
+      resolve(outcome);
+    };
+    submitCommand.call(this, encode, decode, withoutJobs, ...rest);
+  });
+  const started = Promise.withResolvers<number>();
+  await using _ = queue.work(({ attempt }) => started.resolve(attempt), { visibilityTimeoutMs: 1500 });
+  expect(await started.promise).toBe(2);
 });

@@ -144,6 +144,8 @@ export class Queue<Data, Input = Data> {
       let job: Job<Data> | undefined;
       try {
         job = jobOf(taken, await this.#read(taken), lost);
+        // A schema may take long.
+        if (this.#schema !== undefined) lost.signal.throwIfAborted();
         requireDone(await handler(job));
         return undefined;
       } catch (failure) {

@@ -135,7 +135,8 @@ export class WorkerLoop {
       this.#taken = [...this.#taken.slice(released.length), ...jobs];
       this.#hasWaiting = hasWaiting;
       this.#extendedAt = sentAt;
-      this.#setLease(lease);
+      // After a restore, the lease may cover jobs that the worker has ended. They run again when it expires.
+      this.#setLease(this.#running.size + this.#ended.length + this.#taken.length > 0 ? lease : 0);
     } catch (failure) {
       // If the command may have run, the lease may cover jobs that the worker does not know. So the worker lets it expire.
       if (!hasNotRun(failure) && !onlyExtends) this.#loseAll("its worker has lost its session");

@@ -128,6 +128,7 @@ export class RunningMachine {
     const { timers, lastTimer } = this.#kept;
     let count = 0;
     let failure: string | undefined;
+    let others = 0;
     // A timer that these commands set waits for the next time, so that a chain of timers cannot block the replica.
     for (
       let timer = timers.earliest;
@@ -138,11 +139,13 @@ export class RunningMachine {
       const reply = new ByteWriter(16);
       const outcome = this.command(timer.command, readValue(new ByteReader(timer.input)), reply);
       timerRan?.(this.#code.name, timer, reply.view());
-      if (outcome !== undefined) failure ??= `${timer.command}: ${messageOf(outcome.thrown)}`;
+      if (outcome !== undefined && failure !== undefined) others += 1;
+      else if (outcome !== undefined) failure = `${timer.command}: ${messageOf(outcome.thrown)}`;
       if (++count === timersAtOnce) break;
     }
+    const more = others === 0 ? "" : `; ${others} more failed at the same time`;
     if (failure !== undefined)
-      failed(`a timer of the machine ${this.#code.name} failed, and is not repeated: ${failure}`);
+      failed(`a timer of the machine ${this.#code.name} failed, and is not repeated: ${failure}${more}`);
     return count > 0;
   }
 
