@@ -80,6 +80,13 @@ describe("a founder that the others have not waited for", () => {
     ],
   });
 
+  test("does not found again if all folders are from one image, and a survivor has met its node", () => {
+    const image = founders.map(({ name }) => ({ name, token: "image" }));
+    const cloned = { token: "image", listed: image };
+    const round = roundOf(fresh("a", cloned), [fresh("b", cloned), member("c", 3, { ...cloned, founders: image })]);
+    expect(newRole().step(round)).toEqual(waits("only 1 of its 3 members run"));
+  });
+
   test("founds what this process has proposed", () => {
     const role = newRole();
     role.step(roundOf(fresh("c0"), [fresh("a0"), fresh("b0")]));
@@ -137,8 +144,19 @@ describe("a peer without a node beside a cluster", () => {
 describe("a node that is no member yet", () => {
   const stays = waits("has its 3 members");
   table({
-    "replaces its former self": [roundOf(member("c1", 4), both({})), change(4, 3)],
-    "is added if it wants more members": [roundOf(member("d0", 4, { size: 4 }), both({}), silent), change(4, 0)],
+    "replaces its former self": [roundOf(member("c1", 4), both(listing("a0 b0 c1"))), change(4, 3)],
+    "is added if it wants more members": [
+      roundOf(member("d0", 4, { size: 4 }), both(listing("a0 b0 d0", 4)), silent),
+      change(4, 0),
+    ],
+    "waits if the members no longer list it": [
+      roundOf(member("d0", 4, { size: 4 }), both({}), silent),
+      waits("most members have it"),
+    ],
+    "keeps a member that runs under another name": [
+      roundOf(member("d0", 4), [member("a0", 1, listing("a0 d0 x0")), member("x0", 2, listing("a0 d0 x0"))]),
+      change(4, 3),
+    ],
     "replaces a member that most do not list": [roundOf(member("d0", 4), both(listing("a0 b0 d0"))), change(4, 3)],
     "keeps a member that only its own list lacks": [roundOf(member("d0", 4), both(listing("a0 b0 c0 d0"))), stays],
     "keeps a member that the others do not reach": [roundOf(member("d0", 4), both(listing("a0 b0 d0", 4))), stays],

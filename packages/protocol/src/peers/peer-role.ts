@@ -16,6 +16,7 @@ export interface PeerRules {
 /** A removed node may be needed until its removal is in force, which takes a moment. */
 const leavingMs = 5000;
 
+const notListed = "it joins when most members have it in their list of peers";
 const rest: PeerStep = { kind: "rest" };
 const wait = (reason: string): PeerStep => ({ kind: "wait", reason });
 
@@ -95,14 +96,12 @@ export class PeerRole {
       );
     if (working.length === 0) return wait(noMajority(round, seen[0]));
     // An old entry of its list may lead to another cluster.
-    const cluster = working.find(
-      ({ members, view }) => 2 * members.filter(({ listed }) => placeOf(own, listed) > 0).length > view.members.length,
-    );
+    const cluster = working.find((each) => isListedIn(each, own));
     if (cluster === undefined)
       return wait(
         this.#rules.isAnnounced === true
           ? "it joins when it was announced with `etcdctl member add`, and most members reach it at that address"
-          : "it joins when most members have it in their list of peers",
+          : notListed,
       );
     return { kind: "claim", founders: cluster.founders, view: cluster.view };
   }
@@ -174,6 +173,10 @@ function seenIn({ own, answers }: Round, founders: readonly Founder[]): Seen | u
   return view && { founders, view, isCurrent, running, members };
 }
 
+function isListedIn({ members, view }: Seen, peer: PeerIdentity): boolean {
+  return 2 * members.filter(({ listed }) => placeOf(peer, listed) > 0).length > view.members.length;
+}
+
 /**
  * Whether the others have begun a cluster with this peer before its restart. Its folder could also be an old copy from
  * that time, so all other founders must say that they have never met the node.
@@ -181,8 +184,9 @@ function seenIn({ own, answers }: Round, founders: readonly Founder[]): Seen | u
 function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boolean {
   const node = placeOf(own, founders);
   if (node === 0 || view.membership > 0) return false;
-  return founders.every(({ token }) => {
-    const other = answers.find((each) => each.token === token);
+  return founders.every(({ name, token }) => {
+    // Folders from one machine image have the same token.
+    const other = answers.find((each) => each.name === name && each.token === token);
     return other !== undefined && (other.founders === undefined || other.view?.met.includes(node) === false);
   });
 }
@@ -208,6 +212,8 @@ function enter(round: Round, cluster: Seen, add: number): PeerStep {
   const { own, answers, names } = round;
   const { members } = cluster.view;
   if (names === undefined || !cluster.isCurrent) return wait("the cluster does not answer");
+  // The lists may have changed since the peer got its number.
+  if (!isListedIn(cluster, own)) return wait(notListed);
   const nameOf = (node: number): string | undefined => cluster.founders[node - 1]?.name ?? names.get(node);
   const former = members.find((node) => nameOf(node) === own.name);
   if (former !== undefined) return { kind: "change", add, remove: former };
@@ -218,7 +224,9 @@ function enter(round: Round, cluster: Seen, add: number): PeerStep {
   );
   const isUnlisted = (node: number): boolean => {
     const lacksIt = (list: readonly PeerIdentity[]): boolean => !list.some(({ name }) => name === nameOf(node));
-    return lacksIt(answers) && 2 * lists.filter(lacksIt).length > members.length;
+    // A member that answers is listed, even if it has another name now.
+    const isRunning = cluster.members.some((each) => each.node === node);
+    return !isRunning && lacksIt(answers) && 2 * lists.filter(lacksIt).length > members.length;
   };
   const unlisted = lackOf(round) === undefined && members.find(isUnlisted);
   if (unlisted) return { kind: "change", add, remove: unlisted };
