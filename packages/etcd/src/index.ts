@@ -61,6 +61,8 @@ export interface ServedAddress {
 export interface EtcdServerOptions extends ServedAddress, RequestLimits {
   /** A client of the store. It stays open when the server closes. */
   readonly store: EtcdStore;
+  /** A second client, for renewals of leases. Without it, they wait behind large writes of `store`, and leases may end meanwhile. */
+  readonly renewals?: EtcdStore | undefined;
   readonly cluster: ClusterSource;
   /** Whether the common name in a client's certificate is its user; true by default. */
   readonly certificatesNameUsers?: boolean | undefined;
@@ -117,7 +119,7 @@ export class EtcdServer implements AsyncDisposable {
     const methods = [
       ...kvMethods(backing, options),
       ...watchMethods(backing, feed, options.progressMs),
-      ...leaseMethods(backing),
+      ...leaseMethods(backing, options.renewals),
       ...lockMethods(backing),
       ...electionMethods(backing),
       ...clusterMethods(backing),

@@ -1,6 +1,6 @@
 /** Passwords, logins and the permission of each method. The expected errors are those of etcd 3.7. */
 import { hashSync } from "bcryptjs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { base64, enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
@@ -43,6 +43,17 @@ test("a user that is deleted while it waits for a lock does not get it", async (
   await asRoot("auth/user/delete", { name: user.name });
   await asRoot("lock/unlock", { key: holder["key"] });
   expect([(await waiting).error, await server.store.count("guarded/")]).toEqual([invalidToken, 0]);
+});
+
+test("a renewal does not use the client of the writes, and needs the permission for the keys of its lease", async () => {
+  await asRoot("lease/grant", { ID: 501, TTL: 60 });
+  await asRoot("kv/put", { key: base64("leased"), lease: 501 });
+  onTestFinished(async () => void (await asRoot("lease/revoke", { ID: 501 })));
+  const renewLease = vi.spyOn(server.store, "renewLease");
+  onTestFinished(() => renewLease.mockRestore());
+  expect(await asRoot("lease/keepalive", { ID: 501 })).toMatchObject({ result: { TTL: "60" } });
+  expect(JSON.stringify(await post(server, "lease/keepalive", { ID: 501 }, guest))).toContain(denied);
+  expect(renewLease).not.toHaveBeenCalled();
 });
 
 const key = base64("a");

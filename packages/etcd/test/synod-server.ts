@@ -19,10 +19,11 @@ interface Limits {
 
 export async function startSynod({ history, metrics, ...quota }: Limits = {}): Promise<SynodServer> {
   const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined, ...quota });
-  const client = cluster.client();
+  const [client, renewals] = [cluster.client(), cluster.client()];
   let url = "";
   const server = await EtcdServer.start({
     store: client,
+    renewals,
     cluster: clusterSource({
       name: "test",
       node: 1,
@@ -44,6 +45,7 @@ export async function startSynod({ history, metrics, ...quota }: Limits = {}): P
     async [Symbol.asyncDispose]() {
       await server.close();
       client.close();
+      renewals.close();
       await cluster.close();
     },
   };

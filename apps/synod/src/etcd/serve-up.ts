@@ -17,13 +17,14 @@ export const serveUp = Effect.fnUntraced(function* (
   place: Place,
   history?: EtcdHistory,
 ): Effect.fn.Return<string, ProgramError, Scope.Scope> {
-  const store = yield* Effect.acquireRelease(
+  const openClient = Effect.acquireRelease(
     Effect.try({
       try: () => cluster.client(),
       catch: (failure) => new ProgramError({ message: `--etcd: ${String(failure)}` }),
     }),
     (client) => Effect.sync(() => client.close()),
   );
+  const [store, renewals] = [yield* openClient, yield* openClient];
   let url = "";
   const source = clusterSource({
     name: cluster.options.data ?? randomUUID(),
@@ -34,7 +35,7 @@ export const serveUp = Effect.fnUntraced(function* (
   });
   const server = yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: () => EtcdServer.start({ store, cluster: source, history, ...place }),
+      try: () => EtcdServer.start({ store, renewals, cluster: source, history, ...place }),
       catch: (failure) => new ProgramError({ message: refusalOf(place, failure) }),
     }),
     (started) => Effect.promise(() => started.close()),

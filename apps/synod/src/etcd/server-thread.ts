@@ -159,6 +159,7 @@ class NodeServer {
       ...{ maxRequestBytes, maxOperations, progressMs, certificatesNameUsers },
       // The node itself answers serializable reads, even if it cannot reach the others.
       store: this.#cluster.client({ replica: config.node }),
+      renewals: this.#cluster.client({ replica: config.node }),
       history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes, revisions },
       permissionOf: permissionsOf(config.isPeer ? undefined : this.#own),
       cluster: this.#source,

@@ -95,9 +95,9 @@ export class Access {
    * The store with the permissions of the caller. Usually the accounts are already known, and the result is available
    * immediately. @throws GrpcError
    */
-  storeFor(call: Call): EtcdStore | Promise<EtcdStore> {
+  storeFor(call: Call, store = this.#store): EtcdStore | Promise<EtcdStore> {
     const known = this.#known.isReady ? this.#knownCaller(this.accounts, call) : undefined;
-    return known === undefined ? this.of(call).then((caller) => this.#storeOf(caller)) : this.#storeOf(known);
+    return known === undefined ? this.of(call).then((caller) => storeOf(caller, store)) : storeOf(known, store);
   }
 
   /** Creates a token for a user with this password. */
@@ -124,10 +124,6 @@ export class Access {
     }
   }
 
-  #storeOf(caller: Caller): EtcdStore {
-    return caller.isUnrestricted ? this.#store : new GuardedStore(this.#store, caller);
-  }
-
   /**
    * Undefined if the token is unknown to these accounts, or newer than they are: clients spread their calls over all
    * nodes. @throws GrpcError for a token that has expired
@@ -146,6 +142,10 @@ export class Access {
     if (login.until <= Date.now()) throw etcdError("invalidAuthToken");
     return new Caller(accounts, login.user, permission);
   }
+}
+
+function storeOf(caller: Caller, store: EtcdStore): EtcdStore {
+  return caller.isUnrestricted ? store : new GuardedStore(store, caller);
 }
 
 /** The hash of the password of a user. @throws GrpcError if the user cannot log in */

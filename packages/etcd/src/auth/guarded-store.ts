@@ -1,5 +1,6 @@
 /** The store with the permissions of one user: each call is checked before it is made. */
 import { StoreError } from "@synod/client";
+import { inGroups } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore, Operation, Transaction } from "../store.ts";
 import type { Caller } from "./caller.ts";
 
@@ -58,7 +59,9 @@ export class GuardedStore implements EtcdStore {
     this.#caller.requireUser();
     const leases = await this.#store.leases(options);
     if (this.#caller.isRoot) return leases;
-    for (const id of leases) for (const key of await this.#keysOf(id, options)) this.#caller.requireRead({ key });
+    await inGroups(leases, async (id) => {
+      for (const key of await this.#keysOf(id, options)) this.#caller.requireRead({ key });
+    });
     return leases;
   }
 

@@ -109,8 +109,8 @@ export class Backing {
   }
 
   /** Calls the store for a caller; in the same turn if the accounts are known. @throws GrpcError for an unknown caller */
-  withStore<Answer>(call: Call, use: (store: EtcdStore) => Promise<Answer>): Promise<Answer> {
-    const store = this.access.storeFor(call);
+  withStore<Answer>(call: Call, use: (store: EtcdStore) => Promise<Answer>, client = this.store): Promise<Answer> {
+    const store = this.access.storeFor(call, client);
     return store instanceof Promise ? store.then(use) : use(store);
   }
 

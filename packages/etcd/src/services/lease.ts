@@ -29,7 +29,8 @@ const shortestSeconds = 2;
 /** How many renewals of one stream run at the same time. */
 const maxRenewals = 1024;
 
-export function leaseMethods(backing: Backing): readonly Method[] {
+/** @param renewals the client that renews leases */
+export function leaseMethods(backing: Backing, renewals = backing.store): readonly Method[] {
   const batches = new RenewalBatches();
   /** A missing lease has no revision, nor has one of an earlier store. A failed read must not hide that a grant succeeded. */
   const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
@@ -80,7 +81,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
       LeaseLeasesResponse,
       async (_, call) => {
         const store = await backing.storeFor(call);
-        const leases = await asked(store.leases(optionsOf(call)));
+        const leases = await asked(store.leases({ ...optionsOf(call), signal: call.signal }));
         return { header: await backing.headerNow(call), leases: leases.map((ID) => ({ ID })) };
       },
     ),
@@ -95,7 +96,7 @@ export function leaseMethods(backing: Backing): readonly Method[] {
           const before = backing.knownRevision || (await backing.revision(call));
           let lease: LeaseRecord | undefined;
           try {
-            lease = await backing.withStore(call, (store) => store.renewLease(id, forwardingOf(call)));
+            lease = await backing.withStore(call, (store) => store.renewLease(id, forwardingOf(call)), renewals);
           } catch (failure) {
             // A missing lease does not end the stream, because the stream renews other leases, too.
             throwUnlessGone(failure);
