@@ -148,6 +148,8 @@ test("the commands find a node that the configuration of the first client does n
   await runHere(["certificate", "node", "2", "--host", `127.0.0.1:${second}`, "--dir", dir]);
   const [replaced] = await Promise.all([1, 2].map((node) => startNode(dir, node)));
   const replace = ["members", "replace", "1", "2", "--config", join(dir, "client", "synod.yaml")];
+  const swapped = await runHere(replace.with(2, "2").with(3, "1"));
+  expect(swapped).toMatchObject({ code: 1, stderr: expect.stringContaining("node 2 has never been a member") });
   await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
   await replaced?.close();
   // The key is often kept on another machine.

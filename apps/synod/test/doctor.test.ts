@@ -105,7 +105,7 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["a disk that was slow", third({ all: { recentSyncMs: 3, meanSyncMs: 80 } }), []],
   ["a slow disk of a release without recent times", third({ all: { meanSyncMs: 80 } }), ["warning slow-disk 3"]],
   ["a slow first sync", third({ all: { syncs: 1, meanSyncMs: 80 } }), []],
-  ["a stalled disk", third({ all: { runningSyncMs: 6000 } }), ["critical slow-disk 3"]],
+  ["a stalled disk", third({ all: { runningSyncMs: 6000 } }), ["critical slow-disk 3", "warning no-tolerance 3"]],
   ["a damaged disk", third({ all: { storageDamages: 1 } }), ["warning damaged 3"]],
   ["a full disk", third({ all: { snapshotsWithoutRoom: 1 } }), ["critical full-disk 3"]],
   ["a disk that is still full", third({ all: { snapshotsWithoutRoom: 1, lacksRoom: true } }), ["critical full-disk 3"]],

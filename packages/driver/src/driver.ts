@@ -5,7 +5,16 @@
  * once. `persist` is appended and synced once. `sendAfterPersist` leaves when that sync is complete. `deliver` goes to
  * the host. A sync may complete at once or later; meanwhile only the messages that depend on it wait.
  */
-import { empty, limits, newOutput, type Address, type Envelope, type Output, type RoleMachine } from "@synod/protocol";
+import {
+  empty,
+  limits,
+  newOutput,
+  tickMilliseconds,
+  type Address,
+  type Envelope,
+  type Output,
+  type RoleMachine,
+} from "@synod/protocol";
 import type { Log, Recovery, StorageError } from "@synod/storage";
 import { ByteReader, ByteWriter, referredBytes, type Codec } from "@synod/wire";
 
@@ -80,7 +89,7 @@ export interface DriverCounters {
   messages: number;
   entries: number;
   syncs: number;
-  /** Messages that were refused because too many waited for a sync. */
+  /** Messages that were refused because too many waited for a sync, or for too long. */
   droppedMessages: number;
 }
 
@@ -88,6 +97,12 @@ const defaultSegmentBytes = 16 * 1024 * 1024;
 
 /** While the disk is stalled, a segment may grow to this multiple of its size before it is replaced. */
 const overfull = 4;
+
+/**
+ * After a sync has taken this long, the role takes no more messages. It would still answer heartbeats, and the others would count on
+ * votes that do not come.
+ */
+const hangingTicks = 5000 / tickMilliseconds;
 
 /** A sync is not delayed for more bytes than these: see `RoleMachine.syncDelayTicks`. */
 const delayedBytes = 256 * 1024;
@@ -117,6 +132,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #waiting: Envelope<Message>[] = [];
   #waitingNext: Envelope<Message>[] = [];
   #syncing = false;
+  /** The ticks since the last sync began. */
+  #syncTicks = 0;
   /** The number of appended bytes, and how many of them are known to be durable. */
   #loggedBytes = 0;
   #syncedBytes = 0;
@@ -156,7 +173,9 @@ export class Driver<Message, Entry extends Message, Delivery> {
     if (this.#stopped) return;
     const isFull =
       this.#syncing &&
-      (this.waitingMessages >= limits.waitingMessages || this.#loggedBytes - this.#syncedBytes > limits.unsyncedBytes);
+      (this.#syncTicks > hangingTicks ||
+        this.waitingMessages >= limits.waitingMessages ||
+        this.#loggedBytes - this.#syncedBytes > limits.unsyncedBytes);
     if (isFull) {
       this.counters.droppedMessages += 1;
       return;
@@ -187,12 +206,14 @@ export class Driver<Message, Entry extends Message, Delivery> {
 
   pass(ticks: number): void {
     if (this.#stopped) return;
+    this.#syncTicks += ticks;
     this.#options.role.pass?.(ticks);
     if (this.#delayTicks > 0) this.#passDelay(ticks);
     if (!this.#stopped) this.#options.ticked?.();
   }
 
   tick(): void {
+    this.#syncTicks += 1;
     this.turn(this.#tick);
     if (this.#delayTicks > 0 && !this.#stopped) this.#passDelay(1);
     if (this.#trimming > 0 && !this.#stopped) this.#trim(this.#trimming);
@@ -306,6 +327,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
     if (mayDelay && this.#loggedBytes - this.#syncedBytes < delayedBytes) return;
     this.#delayTicks = 0;
     this.#syncing = true;
+    this.#syncTicks = 0;
     this.#unsynced = false;
     const waiting = this.#waiting;
     this.#waiting = this.#waitingNext;

@@ -43,6 +43,18 @@ test("a message to be sent after persisting waits for a running sync even if its
   expect(stage.events.slice(-2)).toEqual(["send after a", "send depends on a"]);
 });
 
+test("a role whose sync has taken five seconds is silent until it ends", () => {
+  const stage = new Stage({ later: true });
+  stage.driver.pass(1000);
+  stage.turn(vote("a"));
+  stage.driver.pass(500);
+  expect(stage.turn(say("early"))).toEqual(["send early"]);
+  stage.driver.tick();
+  expect(stage.turn(say("late"))).toEqual([]);
+  stage.finishSync();
+  expect(stage.turn(say("again"))).toEqual(["send again"]);
+});
+
 test("without entries there is no sync, and no message waits", () => {
   const stage = new Stage({ later: true });
   expect(stage.turn((out) => out.sendAfterPersist.push({ to: someone, message: note("now") }))).toEqual(["send now"]);

@@ -4,6 +4,7 @@ import { limits } from "@synod/protocol";
 import { expectedMembers, reportsViews } from "../remote/expected-members.ts";
 import { highestOf, isAboutCertificate, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
 import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
+import { stalledSyncMs } from "./node-rules.ts";
 
 export interface Members {
   readonly all: readonly number[];
@@ -83,7 +84,8 @@ export function* quorumProblems(members: Members): Generator<Problem> {
 
 /** A node whose replica has stopped still votes. A node of `derecho` has no other role. */
 function votes({ status: { roles } }: AnsweringNode): boolean {
-  return (roles.find(({ role }) => role === "acceptor") ?? roles[0])?.running === true;
+  const voter = roles.find(({ role }) => role === "acceptor") ?? roles[0];
+  return voter?.running === true && Number(voter.report?.status["runningSyncMs"] ?? 0) < stalledSyncMs;
 }
 
 function knowsLeader(node: AnsweringNode): boolean {

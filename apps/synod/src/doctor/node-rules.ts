@@ -6,7 +6,7 @@ const slowSyncMs = 50;
 /** Fewer syncs are no measure of a disk, because the first ones create files. */
 const minSyncs = 10;
 /** One sync that takes this long is a stall. */
-const stalledSyncMs = 5000;
+export const stalledSyncMs = 5000;
 
 export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;

@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect";
 import { openLine } from "@synod/cli/progress-line";
 import { resolve } from "node:path";
 import { membersOf, parseNode, ShellError, showBytes, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
+import { expectedMembers } from "./expected-members.ts";
 import { writeBackup } from "./write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
@@ -80,12 +81,23 @@ async function replace(
   node: number,
   options: CallOptions | undefined,
 ): Promise<void> {
+  if (old !== 0) await requireNotSwapped(cluster, old, node);
   const copy = Effect.flatMap(openLine(`waiting for node ${node}`), (show) =>
     Effect.promise(() =>
       cluster.replace(old, node, { ...options, onProgress: (progress) => show(showCopy(node, progress)) }),
     ),
   );
   await Effect.runPromise(Effect.scoped(copy));
+}
+
+/** With the two numbers swapped, the change would seem to be made already. */
+async function requireNotSwapped(cluster: RemoteCluster, old: number, node: number): Promise<void> {
+  const { roles } = await cluster.status();
+  const highest = Math.max(...roles.map(({ report }) => Number(report?.status["highestNode"] ?? 0)));
+  if (old > highest && membersOf(roles)?.includes(node) === true)
+    throw new ShellError(
+      `node ${old} has never been a member, and node ${node} is one: expected members replace OLD NEW`,
+    );
 }
 
 function showCopy(node: number, { slot, knownSlot, fetchedBytes, sizeBytes }: CopyProgress): string {
@@ -103,7 +115,8 @@ async function showMembers(cluster: RemoteCluster): Promise<Report> {
     const isInformed = String(membersOf(own) ?? latest) === String(latest);
     return !isInformed || standingOf(node, statusOf) !== "member";
   };
-  const members = (latest ?? [...cluster.nodes.keys()]).map((node) => ({
+  const present = latest ?? [...cluster.nodes.keys()];
+  const members = [...new Set([...present, ...expectedMembers(roles, present)])].map((node) => ({
     node,
     address: cluster.nodes.get(node) ?? "unknown",
     leads: node === leader,

@@ -4,7 +4,7 @@ import { limits } from "@synod/protocol";
 import type { Observation } from "./observer.ts";
 import { statusOf } from "./statuses.ts";
 
-/** After this time without a report, a thread counts as blocked. */
+/** After this time without a report, a thread counts as blocked. So does a disk without an answer. */
 const patienceSeconds = 5;
 
 /** Undefined when the node is ready; otherwise the reason why it is not. */
@@ -21,6 +21,8 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (ageSeconds > patienceSeconds) {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
+  const syncSeconds = Math.max(0, ...seen.threads.map(({ syncs }) => syncs.acceptor?.runningSeconds ?? 0));
+  if (syncSeconds > patienceSeconds) return `its disk has not answered for ${Math.round(syncSeconds)} seconds`;
   const { leader, missesLeader } = statusOf(seen, "proposer");
   if (leader === 0 && statusOf(seen, "acceptor").state === "recovering") {
     return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";

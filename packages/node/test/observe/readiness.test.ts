@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { lagOf, whyNotReady } from "../../src/observe/readiness.ts";
-import { observed, plan } from "./observations.ts";
+import { observed, plan, threadSaying } from "./observations.ts";
 
 const returned = (chosenThrough: number) =>
   observed({ proposer: { members: "1,2,3", memberFrom: 140 }, acceptor: { chosenThrough } });
@@ -11,6 +11,7 @@ test("a node is ready when its roles run, it knows a leader, and it has applied 
   expect(whyNotReady(returned(139))).toBeUndefined();
 });
 
+const stalled = { counts: [], seconds: 0, recentSeconds: 0, runningSeconds: 6 };
 const failed = new Map([["acceptor", "the disk has failed"]] as const);
 
 test.each([
@@ -23,6 +24,10 @@ test.each([
   ["its roles have not reported for 7 seconds", observed({ ageSeconds: 7 })],
   ["its roles have not reported yet", { ...observed(), threads: [] }],
   ["it is not a member", { ...observed(), actors: [], threads: [] }],
+  [
+    "its disk has not answered for 6 seconds",
+    { ...observed(), threads: [{ ...threadSaying({}), syncs: { acceptor: stalled } }] },
+  ],
   ["it knows no leader", observed({ proposer: { leader: 0 } })],
   ["it hears nothing from the leader, node 2", observed({ proposer: { leader: 2, missesLeader: true } })],
   ["its damaged log", observed({ proposer: { leader: 0 }, acceptor: { state: "recovering" } })],
