@@ -77,18 +77,29 @@ test("a snapshot that loses a part while it is written does not count as complet
   expect(await archive.newestSnapshot()).toBeUndefined();
 });
 
-test.each([
-  [{ status: 503 }, "rejected"],
-  [{ code: "EIO" }, "rejected"],
-  [{ status: 403 }, "fulfilled"],
-  [{ code: "EACCES" }, "fulfilled"],
-])("a log that cannot be read for %j is the node's own only if that will not change", async (cause, status) => {
+test("a target that fails does not hide the log of another cluster, and one unreadable file does not stop the backup", async () => {
   const target = new FolderTarget(newFolder());
-  const failure = new BackupError("it cannot be read", { cause: Object.assign(new Error(), cause) });
-  vi.spyOn(target, "read").mockRejectedValue(failure);
+  const archive = new Archive(target, cluster, []);
+  const recordOf = (value: number): Uint8Array => {
+    const record = new ByteWriter();
+    record.integer(0);
+    record.integer(0);
+    record.bytes(Uint8Array.of(value));
+    return record.view();
+  };
   const newest = { name: "log/1", first: 1, last: pointOf(1), since: 1 };
-  const comparing = requireOwnLog(new Archive(target, cluster, []), newest, { first: 1, bytes: body });
-  expect(await Promise.allSettled([comparing])).toMatchObject([{ status }]);
+  await archive.write(newest.name, recordOf(1));
+  const compare = () => requireOwnLog(archive, newest, { first: 1, bytes: recordOf(2) });
+  const failure = new BackupError("it cannot be read", { cause: new Error("403") });
+  const read = vi.spyOn(target, "read").mockRejectedValue(failure);
+  await compare();
+  vi.spyOn(target, "list").mockRejectedValueOnce(failure);
+  await expect(compare()).rejects.toBe(failure);
+
+  read.mockReset().mockRejectedValueOnce(failure);
+  await expect(compare()).rejects.toThrow("has the log of another cluster");
+  read.mockRejectedValue(failure);
+  await expect(compare()).rejects.toBe(failure);
 });
 
 test("the last members are those of the newest readable snapshot, or of the log after it", async () => {

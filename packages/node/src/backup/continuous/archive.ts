@@ -80,6 +80,11 @@ export class Archive {
     return (await this.snapshots()).findLast(({ isComplete }) => isComplete);
   }
 
+  /** Whether a file is there, outside the folders. */
+  async has(name: string): Promise<boolean> {
+    return (await this.#target.list(this.name)).includes(name);
+  }
+
   /** The names of the files in a folder. */
   async filesIn(folder: string): Promise<readonly string[]> {
     return (await this.#target.list(this.#path(folder))).map((name) => `${folder}/${name}`);

@@ -3,7 +3,6 @@
  * again from empty folders. A restore would mix the two.
  */
 import { recordsOf, type LogRecords } from "@synod/machines/internal";
-import { errorCode } from "@synod/storage";
 import type { Archive } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
 import type { LogEntry } from "./names.ts";
@@ -21,26 +20,35 @@ export const otherClusterRemedy = "restore that backup, or give this cluster ano
  * @param own the node's records from the first slot of that file on, as far as it still has them
  */
 export async function requireOwnLog(archive: Archive, newest: LogEntry, own: Records | undefined): Promise<void> {
-  const canCompare = own !== undefined && own.first <= newest.last.slot;
-  const bytes = canCompare ? await readIfPossible(archive, newest.name) : undefined;
-  if (own !== undefined && bytes !== undefined && !differ(own, { first: newest.first, bytes })) return;
-  const isNoted = new TextDecoder().decode(await readIfPossible(archive, noteName)) === newest.name;
-  if (!isNoted && bytes === undefined) return;
+  const compare = async (): Promise<boolean | undefined> => {
+    if (own === undefined || own.first > newest.last.slot) return undefined;
+    const bytes = await readIfPossible(archive, newest.name);
+    return bytes && !differ(own, { first: newest.first, bytes });
+  };
+  let isOwn = await compare();
+  if (isOwn === true) return;
+  // This rejects while the whole target fails. So a file counts as unreadable only if it fails before and after an answer.
+  const hasNote = await archive.has(noteName);
+  isOwn ??= await compare();
+  if (isOwn === true) return;
+  const isNoted = hasNote && (await noteIn(archive)) === newest.name;
+  if (!isNoted && isOwn === undefined) return;
   if (!isNoted) await archive.write(noteName, Buffer.from(newest.name));
   throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${otherClusterRemedy}`);
 }
 
-/**
- * A file that is missing, is damaged, has another key or may not be read must not stop the backup. But a target that fails
- * for a while does, because it hides the difference.
- */
+/** A file that is missing, is damaged, has another key or may not be read must not stop the backup. */
 async function readIfPossible(archive: Archive, name: string): Promise<Uint8Array | undefined> {
+  const [read] = await Promise.allSettled([archive.read(name)]);
+  return read.status === "fulfilled" ? read.value.body : undefined;
+}
+
+/** Rejects if the target fails. A note that is damaged or has another key says nothing. */
+async function noteIn(archive: Archive): Promise<string | undefined> {
   try {
-    return (await archive.read(name)).body;
+    return new TextDecoder().decode((await archive.read(noteName)).body);
   } catch (failure) {
-    const { cause } = Object(failure);
-    const isForbidden = Object(cause).status === 403 || ["EACCES", "EPERM"].includes(errorCode(cause) ?? "");
-    if (failure instanceof BadFile || cause === undefined || isForbidden) return undefined;
+    if (failure instanceof BadFile || Object(failure).cause === undefined) return undefined;
     throw failure;
   }
 }
