@@ -141,7 +141,7 @@ describe("a new store", () => {
     expect(await stateOf(store)).toEqual([7, "b=2 2 4 2"]);
   });
 
-  test("reports other writes that a gap in the history hides, and later deletes the delayed keys", async () => {
+  test("reports other writes that a gap in the history hides, and later names the delayed keys that etcd has deleted", async () => {
     const store = await newStore();
     const first: readonly Change[] = [[2, "b", "1"]];
     await imported(store, await snapshotOf(first));
@@ -155,7 +155,8 @@ describe("a new store", () => {
     const third: readonly Change[] = [...second, [10, "ghost", "1"]];
     await imported(store, await snapshotOf(third, { compacted: 9 }));
     const notices = await imported(store, await snapshotOf([...third, [11, "ghost"]], { compacted: 12 }));
-    expect(notices).toContain('deleting 1 keys that it no longer has: "ghost"');
+    expect(notices).toContain('may have written them: "ghost"');
+    expect(await stateOf(store)).toContain("ghost=1 10 13 1");
   });
 
   test("gets leases with negative ids, and a short one for a key whose lease has ended", async () => {

@@ -1,7 +1,7 @@
 /** Copies all keys and leases into a store. An interrupted copy can be repeated: existing data is not written again. */
 import type { KeyRecord } from "../store.ts";
 import { inGroups, type Lease } from "../snapshot/read-store.ts";
-import type { RenewedLeases } from "./renewed-leases.ts";
+import { hexOf, type RenewedLeases } from "./renewed-leases.ts";
 
 export interface CopySource {
   readonly leases: readonly Lease[];
@@ -40,6 +40,7 @@ export async function copy(
     copied += batch.length;
     tell(copied);
   };
+  // Keys with a lease come last, so that the leases need few renewals.
   const leased: KeyRecord[] = [];
   async function* unleased(): AsyncGenerator<KeyRecord, void> {
     for await (const record of records) {
@@ -52,10 +53,17 @@ export async function copy(
   await target.leases.add(leases);
   const later = [...new Set(leased.map(({ lease }) => lease))].filter((id) => !target.leases.has(id));
   await target.leases.add(await inGroups(later, leaseOf));
-  // The key that was created first holds a lock. So keys of different leases keep their order, and share no revision.
-  leased.sort((one, other) => one.createRevision - other.createRevision);
-  for await (const batch of batchesOf(leased)) await put(batch);
+  await severalAtOnce(batchesOf(leased.filter((record) => !isOfLock(record))), put);
+  // The key that was created first holds the lock. So these keys keep their order, and share no revision.
+  const ofLocks = leased.filter(isOfLock).sort((one, other) => one.createRevision - other.createRevision);
+  for (const record of ofLocks) await put([record]);
   return copied;
+}
+
+/** The locks and elections of etcd's clients name each key after its lease, in hexadecimal or decimal digits. */
+function isOfLock({ key, lease }: KeyRecord): boolean {
+  const end = Buffer.from(key.subarray(-24)).toString("latin1");
+  return end.endsWith(`/${hexOf(lease)}`) || end.endsWith(`/${BigInt.asIntN(64, lease)}`);
 }
 
 async function severalAtOnce<Batch>(
@@ -74,14 +82,12 @@ async function severalAtOnce<Batch>(
   await Promise.all(underWay);
 }
 
-/** The keys of a batch have the same lease. */
 async function* batchesOf(records: CopySource["records"]): AsyncGenerator<readonly KeyRecord[], void> {
   let batch: KeyRecord[] = [];
   let sizeBytes = 0;
   for await (const record of records) {
     const recordBytes = bytesOf([record]);
-    const fits = batch.length < mostRecords && sizeBytes + recordBytes <= mostBytes && record.lease === batch[0]?.lease;
-    if (batch.length > 0 && !fits) {
+    if (batch.length === mostRecords || (batch.length > 0 && sizeBytes + recordBytes > mostBytes)) {
       yield batch;
       [batch, sizeBytes] = [[], 0];
     }

@@ -22,7 +22,7 @@ import type { EtcdConnection } from "../remote/connection.ts";
 import { leaseIn } from "../remote/lease.ts";
 import type { KeyRecord } from "../store.ts";
 import type { CopyTarget } from "./copy.ts";
-import { endedDuringCopy, hexOf, type LeaseTarget } from "./renewed-leases.ts";
+import { hexOf, type LeaseTarget } from "./renewed-leases.ts";
 
 const noOperation = {
   request_range: undefined,
@@ -31,8 +31,8 @@ const noOperation = {
   request_txn: undefined,
 };
 
-/** etcd raises a short time to live to a minimum that depends on its election timeout. It is assumed to be at most this. */
-const maxRaisedSeconds = 15;
+/** etcd raises a short time to live to one and a half election timeouts, and allows none above 50 seconds. */
+const maxRaisedSeconds = 75;
 
 export function etcdLeases(etcd: EtcdConnection): LeaseTarget {
   const service = "/etcdserverpb.Lease";
@@ -75,7 +75,7 @@ export function etcdKeys(etcd: EtcdConnection): Omit<CopyTarget, "leases"> {
       const isWritten = await unless("leaseNotFound", written).catch((failure: unknown) =>
         Promise.reject(withKey(failure, records)),
       );
-      if (!isWritten) throw endedDuringCopy(records[0]?.lease ?? 0n);
+      if (!isWritten) throw new Error("the copy of a lease has ended before its keys were written");
     },
   };
 }

@@ -87,6 +87,8 @@ export interface Plan {
   readonly ownKeys: ReadonlySet<string>;
   /** Keys that the store got during the last import, and whose deletion etcd may have compacted since. */
   readonly staleKeys: readonly string[];
+  /** The same for keys with a later change, which is that of a client, or one of the import that other writes have delayed. */
+  readonly doubtfulKeys: readonly string[];
   /** Whether the last import has written this change, although it was interrupted before the end of its revision. */
   isWritten(record: KeyRecord): boolean;
 }
@@ -105,6 +107,7 @@ export async function planOf(
   let [hasImportedKeys, hasMatch] = [false, false];
   const deleted: { readonly name: string; readonly isImported: boolean }[] = [];
   const staleKeys: string[] = [];
+  const doubtfulKeys: string[] = [];
   const unfinished = new Map<string, number>();
   for await (const { records } of pages) {
     for (const record of records) {
@@ -120,9 +123,9 @@ export async function planOf(
       if (record.modRevision === through + offset + 1) unfinished.set(name, fingerprintOf(record, 0));
       if (history?.sizeBytes === 0) deleted.push({ name, isImported });
       const existedAtCompaction = history !== undefined && history.firstRevision <= compacted;
-      // Other writes delay the revision of an imported change, but not that of the key's creation.
-      const wasCreatedByImport = record.createRevision > offset && record.createRevision <= through + offset;
-      if (compacted > through && (isFromLastImport || wasCreatedByImport) && !existedAtCompaction) staleKeys.push(name);
+      if (compacted <= through || existedAtCompaction) continue;
+      if (isFromLastImport) staleKeys.push(name);
+      else if (record.createRevision > offset && record.createRevision <= through + offset) doubtfulKeys.push(name);
     }
   }
   const isSameEtcd = last !== undefined && (isKnownEtcd || hasMatch);
@@ -132,6 +135,7 @@ export async function planOf(
     continues,
     ownKeys: new Set(deleted.filter(({ isImported }) => !(isSameEtcd && isImported)).map(({ name }) => name)),
     staleKeys: isSameEtcd ? staleKeys : staleKeys.filter((name) => !histories.has(name)),
+    doubtfulKeys: isSameEtcd ? doubtfulKeys.filter((name) => !histories.has(name)) : [],
     isWritten: (record) =>
       continues &&
       record.modRevision === through + 1 &&

@@ -163,7 +163,7 @@ export class Importer implements Disposable {
   /** The changes that make the store equal to the snapshot. */
   *#missing(
     snapshot: EtcdSnapshot,
-    { isSameEtcd, staleKeys, ownKeys, isWritten }: Plan,
+    { isSameEtcd, staleKeys, doubtfulKeys, ownKeys, isWritten }: Plan,
     counted: Counted,
   ): Generator<KeyChange, void> {
     const { offset, through } = this.#position;
@@ -171,6 +171,7 @@ export class Importer implements Disposable {
     const deletes = isSameEtcd && offset === 0;
     if (staleKeys.length > 0)
       this.#notice((deletes ? deletedKeys : isSameEtcd ? remainingKeys : unknownKeys)(staleKeys));
+    if (doubtfulKeys.length > 0) this.#notice(remainingKeys(doubtfulKeys));
     if (deletes) for (const name of staleKeys) yield deletionOf(name, through + 1);
     for (const change of snapshot.changes()) {
       if (change.record.modRevision <= through) continue;

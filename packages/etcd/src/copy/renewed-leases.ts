@@ -77,17 +77,13 @@ export class RenewedLeases implements Disposable {
     if (this.#isClosed) return;
     const renewed = await this.#target.renew(id);
     if (!this.has(id)) return;
-    if (renewed === undefined) throw endedDuringCopy(id);
+    if (renewed === undefined) throw new Error(`the copy of the lease ${hexOf(id)} has ended too early`);
     this.#schedule(renewed);
   }
 
   #schedule({ id, ttlSeconds }: Lease): void {
     this.#renewAt.set(id, performance.now() + (1000 * ttlSeconds) / renewalsPerTtl);
   }
-}
-
-export function endedDuringCopy(id: bigint): Error {
-  return new Error(`the copy of the lease ${hexOf(id)} has ended too early`);
 }
 
 /** The id as `etcdctl` shows it. */
