@@ -76,7 +76,8 @@ export class MemberFacts {
   }
 
   greeted(node: number, facts: Facts): void {
-    this.#greeted?.set(node, facts);
+    // The connection may still fail.
+    this.#greeted?.set(node, this.#greeted.get(node)?.["isDown"] === true ? { ...facts, isDown: true } : facts);
   }
 
   /** The facts of a node that is down still count, but it may return with other code. */

@@ -48,6 +48,7 @@ test("a member that is down delays the next version, although it had the code", 
   facts.greeted(2, { ...facts.greeting, node: 2 });
   const versions = new Versions([second]);
   facts.setConnected(2, false);
+  facts.greeted(2, { ...facts.greeting, node: 2 });
   expect(versions.next("machine", 1, facts.all)).toBeUndefined();
   expect(versions.whyNot("machine", 2, facts.all)).toBe("node 2 is down; start it, or remove it");
   expect(versions.next("machine", 0, facts.all)).toBe(second);
