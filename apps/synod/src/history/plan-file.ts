@@ -17,7 +17,7 @@ const Heading = Schema.Struct({
   format: Schema.Literal("synod restore plan 1"),
   /** Identifies the cluster and the prefix. */
   target: Schema.String,
-  /** The flags that named the backup, if it came from one. */
+  /** The flags that named the backup; empty for the history. Plans of earlier releases lack it. */
   origin: Schema.optional(Schema.String),
   atMs: Schema.NullOr(Schema.Number),
   onlyMissing: Schema.Boolean,

@@ -105,7 +105,7 @@ async function savedPlan({ asked, point, target, path }: Restore): Promise<Saved
   if (saved.target !== target) throw new Error(`${path} is for another cluster or prefix; name another --plan-file`);
   const isSamePoint = "revision" in point ? point.revision === saved.revision : point.atMs === saved.atMs;
   const isSamePlan = Option.getOrElse(asked.plannedAt, () => saved.plannedAt) === saved.plannedAt;
-  const isSameOrigin = (originOf(asked) ?? saved.origin) === saved.origin;
+  const isSameOrigin = saved.origin === undefined || saved.origin === (originOf(asked) ?? saved.origin);
   if (isSamePoint && isSamePlan && isSameOrigin && asked.onlyMissing === saved.onlyMissing) return saved;
   const advice = `finish it with ${flagsOf(saved, saved)}, or delete ${path} to give it up`;
   throw new Error(`another restore of this prefix was interrupted: ${advice}`);
@@ -169,7 +169,7 @@ const apply = Effect.fnUntraced(function* (restore: Restore, plan: RestorePlan, 
     show("saving the plan");
     const atMs = "atMs" in point ? point.atMs : null;
     yield* attempt(() =>
-      writePlan(path, { ...plan, target, origin: originOf(asked), atMs, onlyMissing: asked.onlyMissing }),
+      writePlan(path, { ...plan, target, origin: originOf(asked) ?? "", atMs, onlyMissing: asked.onlyMissing }),
     ).pipe(Effect.mapError(({ message }) => new ProgramError({ message: `${message}; name another --plan-file` })));
   }
   const kept = isSaved || needsFile ? `; the plan is in ${path}` : "";
