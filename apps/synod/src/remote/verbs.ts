@@ -8,7 +8,6 @@ import * as Effect from "effect/Effect";
 import { openLine } from "@synod/cli/progress-line";
 import { resolve } from "node:path";
 import { membersOf, parseNode, ShellError, showBytes, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
-import { expectedMembers } from "./expected-members.ts";
 import { writeBackup } from "./write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
@@ -115,8 +114,7 @@ async function showMembers(cluster: RemoteCluster): Promise<Report> {
     const isInformed = String(membersOf(own) ?? latest) === String(latest);
     return !isInformed || standingOf(node, statusOf) !== "member";
   };
-  const present = latest ?? [...cluster.nodes.keys()];
-  const members = [...new Set([...present, ...expectedMembers(roles, present)])].map((node) => ({
+  const members = (latest ?? [...cluster.nodes.keys()]).map((node) => ({
     node,
     address: cluster.nodes.get(node) ?? "unknown",
     leads: node === leader,
