@@ -18,6 +18,7 @@ async function start(limits?: Parameters<typeof startSynod>[0]) {
   return {
     client,
     store: server.store,
+    renewals: server.renewals,
     get: ask,
     post: (path: string, body: object = {}) => ask(`v3/${path}`, { method: "POST", body: JSON.stringify(body) }),
     put: (key: string, value: Buffer = large) =>
@@ -88,13 +89,13 @@ test("a full store raises etcd's alarm until keys are deleted", async () => {
 
 test("the answers for leases and compactions have the revision of their own command", async () => {
   await using server = await start();
-  const { store } = server;
-  /** Lets another write follow a command before its answer is sent. */
-  const followed = async <Answer>(command: Promise<Answer>): Promise<Answer> => {
-    const [answer] = await Promise.all([command, store.put("other", "")]);
-    return answer;
-  };
   for (const name of ["grantLease", "renewLease", "revokeLease", "compact"] as const) {
+    const store = name === "renewLease" ? server.renewals : server.store;
+    /** Lets another write follow a command before its answer is sent. */
+    const followed = async <Answer>(command: Promise<Answer>): Promise<Answer> => {
+      const [answer] = await Promise.all([command, store.put("other", "")]);
+      return answer;
+    };
     const call = store[name].bind(store) as (...given: unknown[]) => Promise<never>;
     vi.spyOn(store, name).mockImplementation((...given: unknown[]) => followed(call(...given)));
   }

@@ -9,6 +9,7 @@ export interface SynodServer extends AsyncDisposable {
   readonly endpoint: string;
   readonly port: number;
   readonly store: KeyValueClient;
+  readonly renewals: KeyValueClient;
 }
 
 interface Limits {
@@ -42,6 +43,7 @@ export async function startSynod({ history, metrics, ...quota }: Limits = {}): P
     endpoint,
     port,
     store: client,
+    renewals,
     async [Symbol.asyncDispose]() {
       await server.close();
       client.close();
