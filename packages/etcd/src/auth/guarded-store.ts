@@ -1,6 +1,6 @@
 /** The store with the permissions of one user: each call is checked before it is made. */
 import { StoreError } from "@synod/client";
-import { inGroups } from "../snapshot/read-store.ts";
+import { inGroups } from "../in-groups.ts";
 import type { CallOptions, EtcdStore, Operation, Transaction } from "../store.ts";
 import type { Caller } from "./caller.ts";
 

@@ -1,6 +1,7 @@
 /** Copies all keys and leases into a store. An interrupted copy can be repeated: existing data is not written again. */
 import type { KeyRecord } from "../store.ts";
-import { inGroups, type Lease } from "../snapshot/read-store.ts";
+import { inGroups } from "../in-groups.ts";
+import type { Lease } from "../snapshot/read-store.ts";
 import { hexOf, type RenewedLeases } from "./renewed-leases.ts";
 
 export interface CopySource {

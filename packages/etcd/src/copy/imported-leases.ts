@@ -1,5 +1,6 @@
 /** The copies of etcd's leases in a store. None may expire, because that would take a revision that belongs to a change of etcd. */
-import { inGroups, refusalOf, type Lease } from "../snapshot/read-store.ts";
+import { inGroups } from "../in-groups.ts";
+import { refusalOf, type Lease } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { hexOf, RenewedLeases } from "./renewed-leases.ts";

@@ -1,7 +1,8 @@
 /** The copies of leases. They are renewed while a copy runs, because their owners still talk to the source. */
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
-import { inGroups, type Lease } from "../snapshot/read-store.ts";
+import { inGroups } from "../in-groups.ts";
+import type { Lease } from "../snapshot/read-store.ts";
 
 /** The destination of the leases. */
 export interface LeaseTarget {

@@ -2,12 +2,12 @@
  * Reads a whole store, in parts.
  */
 import { internalsOf } from "@synod/client/internal";
+import { inGroups } from "../in-groups.ts";
 import { maxLeaseSeconds } from "../messages/lease.ts";
 import type { CallOptions, EtcdStore, KeyRecord, StoreInternals } from "../store.ts";
 
 /** How many keys are read at once. */
 const pageKeys = 1000;
-const maxCalls = 250;
 /** Long enough that an import can renew the lease in time on a busy machine. */
 const endedSeconds = 5;
 
@@ -63,18 +63,6 @@ export async function leasesOf(
   options?: CallOptions,
 ): Promise<readonly Lease[]> {
   return inGroups([...ids], (id) => leaseOf(store, id, options));
-}
-
-/** Makes a call for each item, with a limit on the calls that run at the same time. */
-export async function inGroups<Item, Result>(
-  items: readonly Item[],
-  call: (item: Item) => Promise<Result>,
-): Promise<readonly Result[]> {
-  const results: Result[] = [];
-  for (let start = 0; start < items.length; start += maxCalls) {
-    results.push(...(await Promise.all(items.slice(start, start + maxCalls).map(call))));
-  }
-  return results;
 }
 
 export async function leaseOf(store: Pick<EtcdStore, "lease">, id: bigint, options?: CallOptions): Promise<Lease> {
