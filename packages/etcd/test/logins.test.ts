@@ -56,6 +56,23 @@ test("a renewal does not use the client of the writes, and needs the permission 
   expect(renewLease).not.toHaveBeenCalled();
 });
 
+test("a list of leases for a user reads their keys together, and needs the permission for each", async () => {
+  const ids = [601n, 602n, 603n];
+  for (const id of ids) await server.store.grantLease({ id, ttlSeconds: 60 });
+  onTestFinished(async () => void (await Promise.all(ids.map((id) => server.store.revokeLease(id)))));
+  const lease = server.store.lease.bind(server.store);
+  let [running, maxRunning] = [0, 0];
+  const reads = vi.spyOn(server.store, "lease").mockImplementation((...asked) => {
+    maxRunning = Math.max(maxRunning, ++running);
+    return lease(...asked).finally(() => running--);
+  });
+  onTestFinished(() => reads.mockRestore());
+  expect((await post(server, "lease/leases", {}, guest)).error).toBeUndefined();
+  expect(maxRunning).toBeGreaterThanOrEqual(ids.length);
+  await asRoot("kv/put", { key: base64("leased"), lease: 603 });
+  expect((await post(server, "lease/leases", {}, guest)).error).toBe(denied);
+});
+
 const key = base64("a");
 const member = { ID: 1, peerURLs: ["http://127.0.0.1:1"] };
 
