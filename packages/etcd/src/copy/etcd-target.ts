@@ -31,7 +31,7 @@ const noOperation = {
   request_txn: undefined,
 };
 
-/** etcd raises a short time to live to one and a half election timeouts, and allows none above 50 seconds. */
+/** etcd raises a short time to live to 1.5 times its election timeout, which is at most 50 seconds. */
 const maxRaisedSeconds = 75;
 
 export function etcdLeases(etcd: EtcdConnection): LeaseTarget {

@@ -87,7 +87,7 @@ export interface Plan {
   readonly ownKeys: ReadonlySet<string>;
   /** Keys that the store got during the last import, and whose deletion etcd may have compacted since. */
   readonly staleKeys: readonly string[];
-  /** The same for keys with a later change, which is that of a client, or one of the import that other writes have delayed. */
+  /** Keys that etcd lacks, and that changed after the last imported revision. They stay, because a client may have written them. */
   readonly doubtfulKeys: readonly string[];
   /** Whether the last import has written this change, although it was interrupted before the end of its revision. */
   isWritten(record: KeyRecord): boolean;

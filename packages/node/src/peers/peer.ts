@@ -322,7 +322,7 @@ export class Peer implements AsyncDisposable {
     }
   }
 
-  /** A text says why the cluster refuses. */
+  /** Resolves with a number for the next node, or with the reason why the cluster refuses one. */
   async #claim(
     { founders, view }: Extract<PeerStep, { kind: "claim" }>,
     own: OwnPlace,

@@ -80,7 +80,7 @@ export class Archive {
     return (await this.snapshots()).findLast(({ isComplete }) => isComplete);
   }
 
-  /** Whether a file is there, outside the folders. */
+  /** Whether the top folder of this backup lists a file. */
   async has(name: string): Promise<boolean> {
     return (await this.#target.list(this.name)).includes(name);
   }
