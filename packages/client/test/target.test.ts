@@ -145,3 +145,22 @@ test("reads of any age leave a named replica that has halted", () => {
   target.avoid(2, 0);
   expect([target.anyAgeReplica(1) === 2, target.anyAgeReplica(10_000)]).toEqual([false, 2]);
 });
+
+test.for([1, 2, 3])("after late answers of learner %d and of another, the leader's one is asked again", (first) => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom());
+  target.unanswered(0, 1, 1);
+  target.unanswered(250, first, 2);
+  for (const node of [first, 2]) target.answeredLate(addressOf("proposer", 1), node);
+  expect(target.learner).toBe(2);
+  target.tick(5000);
+  expect(target.learner).toBe(1);
+});
+
+test("a client stays for a while with the learner that has answered in place of the leader's one", () => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom());
+  target.unanswered(0, 1, 1);
+  target.unanswered(250, 2, 2);
+  target.answeredLate(addressOf("proposer", 1), 2);
+  target.tick(1000);
+  expect(target.learner).toBe(2);
+});

@@ -145,7 +145,7 @@ export class Target {
     if (!this.followsLeader) return;
     this.proposer = proposer;
     this.#learnerNode = learnerNode;
-    if (this.#distrusted?.node === learnerNode) this.#distrusted = undefined;
+    if (learnerNode === nodeOf(proposer) && this.#distrusted?.node === learnerNode) this.#distrusted = undefined;
   }
 
   /** Stops asking the learner of this node for a while. */
@@ -174,7 +174,7 @@ export class Target {
     }
     // The learner beside the leader answers first, because the others must hear from the leader what is chosen. So it is asked
     // again some time after it did not answer.
-    const isTrusted = this.#distrusted !== undefined && now >= this.#distrusted.until;
+    const isTrusted = this.#distrusted === undefined || now >= this.#distrusted.until;
     if (isTrusted && this.followsLeader) this.#learnerNode = nodeOf(this.proposer);
     return false;
   }
