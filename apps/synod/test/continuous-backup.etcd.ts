@@ -61,7 +61,7 @@ test(
     await node.close();
 
     expect((await world.spans()).length).toBeGreaterThan(2);
-    await removeOldFiles(await openArchive(world.backup), Date.now(), 0);
+    await removeOldFiles(await openArchive(world.backup), Date.now(), 0, Infinity);
     expect(await world.spans()).toHaveLength(2);
     expect(globSync(join(folder, "**/*-s1.log"))).toEqual([]);
     expect(await restored({}, "city", "large/1/5")).toEqual(["Graz", "x".repeat(500_000)]);

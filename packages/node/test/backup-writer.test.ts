@@ -108,6 +108,16 @@ test("a clock that jumps a year ahead removes no snapshot", async () => {
   expect(await archive.snapshots()).toHaveLength(4);
 });
 
+test("a node that starts with a clock that is a year ahead removes no snapshot", async () => {
+  const trueMs = Date.now() - yearMs;
+  const { archive } = await leaderAfter(trueMs - 4, trueMs - 3, trueMs - 2, trueMs - 1);
+  // A removal ends with the log.
+  const [snapshots, logFolders] = [vi.spyOn(archive, "snapshots"), vi.spyOn(archive, "logFolders")];
+  const lastCall = ({ mock }: typeof snapshots | typeof logFolders): number => mock.invocationCallOrder.at(-1) ?? 0;
+  await expect.poll(() => snapshots.mock.calls.length > 2 && lastCall(logFolders) > lastCall(snapshots)).toBe(true);
+  expect(await archive.snapshots()).toHaveLength(4);
+});
+
 test("a snapshot that is dated next year does not delay the next one", async () => {
   const { source } = await leaderAfter(Date.now() + yearMs);
   const making = vi.spyOn(source.snapshots, "makeSnapshot");

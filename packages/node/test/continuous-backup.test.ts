@@ -34,7 +34,7 @@ test("old files are removed, and all of the kept period stays restorable", async
   for (const first of [1, 11, 21, 31])
     await archive.write(logName(logFolder(first), { first, last: pointOf(first + 9), since: 1 }), body);
   const left = async (today: number, keptDays: number) => {
-    await removeOldFiles(archive, today * dayMs, keptDays * dayMs);
+    await removeOldFiles(archive, today * dayMs, keptDays * dayMs, dayMs);
     const catalog = await archive.catalog();
     const spans = spansOf(catalog).map(({ from, to }) => [from.slot, to.slot]);
     return {
@@ -58,7 +58,7 @@ test("files that are removed as old during a check are no problem, and other mis
   for (const first of [1, 11, 21, 31])
     await archive.write(logName(logFolder(first), { first, last: pointOf(first + 9), since: 1 }), body);
   const catalog = await archive.catalog();
-  await removeOldFiles(archive, 400 * dayMs, dayMs);
+  await removeOldFiles(archive, 400 * dayMs, dayMs, dayMs);
   expect((await checkFiles(archive, catalog, {})).problems).toEqual([]);
   for (const path of globSync(join(folder, "**", "*.{log,part}"))) rmSync(path);
   expect((await checkFiles(archive, catalog, {})).problems).toHaveLength(4);
@@ -172,12 +172,21 @@ test("a snapshot that is dated in the future does not keep the later ones for ev
   const points = [{ ...pointOf(5), atMs: 365 * dayMs }, ...[15, 25, 35, 45].map(pointOf)];
   for (const point of points) await archive.write(manifestName(snapshotFolder(point)), body);
   const left = async (today: number) => {
-    await removeOldFiles(archive, today * dayMs, 2 * dayMs);
+    await removeOldFiles(archive, today * dayMs, 2 * dayMs, dayMs);
     return (await archive.snapshots()).map(({ slot }) => slot);
   };
   // With a clock that is behind, all of them are in the future.
   expect(await left(0)).toEqual([5, 15, 25, 35, 45]);
   expect(await left(5)).toEqual([25, 35, 45]);
+});
+
+test("a clock that stays far ahead shortens the kept period by at most the time between two snapshots", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const ahead = [50, 60].map((slot) => ({ ...pointOf(slot), atMs: pointOf(slot).atMs + 365 * dayMs }));
+  for (const point of [...[10, 20, 30, 40].map(pointOf), ...ahead])
+    await archive.write(manifestName(snapshotFolder(point)), body);
+  await removeOldFiles(archive, 371.5 * dayMs, 4 * dayMs, dayMs);
+  expect((await archive.snapshots()).map(({ slot }) => slot)).toEqual([20, 30, 40, 50, 60]);
 });
 
 test("old files are removed by a clock that has jumped forward only after six hours", () => {

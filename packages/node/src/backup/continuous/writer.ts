@@ -311,7 +311,8 @@ export class BackupWriter {
   /** Also notices if somebody has emptied the target. */
   async #tidy(position: Position): Promise<void> {
     position.snapshot = await position.archive.newestSnapshot();
-    await removeOldFiles(position.archive, this.#clock.now(), (this.#config.keepHours ?? defaultKeepHours) * hourMs);
+    const { keepHours = defaultKeepHours, snapshotHours = defaultSnapshotHours } = this.#config;
+    await removeOldFiles(position.archive, this.#clock.now(), keepHours * hourMs, snapshotHours * hourMs);
   }
 
   #tell(what: string, event: NoticeEvent): void {
