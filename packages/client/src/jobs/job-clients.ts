@@ -11,11 +11,13 @@ import { startSchedule, type Schedule, type ScheduledRun, type ScheduleOptions }
 export class JobClients {
   readonly #machines: MachineClients;
   readonly #connect: () => Connection;
+  readonly #generation: Link["generation"];
   #link: Link | undefined;
 
-  constructor(machines: MachineClients, connect: () => Connection) {
+  constructor(machines: MachineClients, connect: () => Connection, generation?: Link["generation"]) {
     this.#machines = machines;
     this.#connect = connect;
+    this.#generation = generation;
   }
 
   queue<Data, Input>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
@@ -35,6 +37,7 @@ export class JobClients {
       session,
       time,
       isClosed: () => connection.isClosed,
+      generation: this.#generation,
       requireRunning: (machine, signal) => resultOf(this.#machines.callsOf(machine).requireVersion(1, { signal })),
       soon: (run) => void setImmediate(run),
     };

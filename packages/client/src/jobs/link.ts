@@ -11,6 +11,8 @@ export interface Link {
   readonly session: Pick<Session, "submitCommand" | "submitQuery">;
   readonly time: Time;
   readonly isClosed: () => boolean;
+  /** Changes when the cluster is restored or recovered. Missing if a worker cannot outlive its cluster. */
+  readonly generation?: (() => number | undefined) | undefined;
   /** Waits until the cluster runs a machine, which a new cluster does after a moment. Throws the reason if it does not. */
   readonly requireRunning: (machine: MachineDefinition, signal: AbortSignal) => Routine<void>;
   /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */

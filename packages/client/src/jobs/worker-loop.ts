@@ -46,6 +46,8 @@ export class WorkerLoop {
   /** The number of handlers that have not returned, including those of lost jobs. */
   #busy = 0;
   #lease = 0;
+  /** The generation of the cluster that has given the lease. */
+  #generation: number | undefined;
   /** When the last answered command was sent. The lease lasts at least the timeout from then. */
   #extendedAt = 0;
   #hasWaiting = false;
@@ -99,7 +101,11 @@ export class WorkerLoop {
   }
 
   get #room(): number {
-    return this.#closing.signal.aborted ? 0 : this.#settings.concurrency - this.#busy - this.#taken.length;
+    // After a restore, the lease may cover jobs that the worker has ended. They run again only when it expires, so it gets no more.
+    const isRestored = this.#lease !== 0 && this.#generation !== this.#link.generation?.();
+    return this.#closing.signal.aborted || isRestored
+      ? 0
+      : this.#settings.concurrency - this.#busy - this.#taken.length;
   }
 
   get #leaseAge(): number {
@@ -135,7 +141,8 @@ export class WorkerLoop {
       this.#taken = [...this.#taken.slice(released.length), ...jobs];
       this.#hasWaiting = hasWaiting;
       this.#extendedAt = sentAt;
-      // After a restore, the lease may cover jobs that the worker has ended. They run again when it expires.
+      if (lease !== report.lease) this.#generation = this.#link.generation?.();
+      // A lease that covers only jobs which the worker does not know must expire.
       this.#setLease(this.#running.size + this.#ended.length + this.#taken.length > 0 ? lease : 0);
     } catch (failure) {
       // If the command may have run, the lease may cover jobs that the worker does not know. So the worker lets it expire.

@@ -86,7 +86,11 @@ export class RemoteCluster implements AsyncDisposable {
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
   readonly #machines = new MachineClients(() => this.#connection());
-  readonly #jobs = new JobClients(this.#machines, () => this.#connection());
+  readonly #jobs = new JobClients(
+    this.#machines,
+    () => this.#connection(),
+    () => this.#network.generation,
+  );
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
 

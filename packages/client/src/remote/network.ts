@@ -157,6 +157,10 @@ export class ClientNetwork {
     return this.#known;
   }
 
+  get generation(): number | undefined {
+    return this.#generation;
+  }
+
   get local(): LocalNode | undefined {
     return this.#settings.local;
   }

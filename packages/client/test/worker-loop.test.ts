@@ -1,0 +1,61 @@
+import { readPlainData } from "@synod/machines/internal";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { expect, test } from "vitest";
+import type { Link } from "../src/jobs/link.ts";
+import { WorkerLoop } from "../src/jobs/worker-loop.ts";
+
+/** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
+function scriptedWorker(generation: () => number) {
+  const sent: { readonly report: unknown; readonly resolve: (outcome: never) => void }[] = [];
+  const ends = new Map<string, () => void>();
+  const link: Link = {
+    session: {
+      submitCommand(encode, _decode, resolve) {
+        const command = new ByteWriter();
+        encode(command);
+        const reader = new ByteReader(command.view());
+        // The kind of call, the machine and the name of the command come before the input.
+        reader.u8("kind");
+        for (const field of ["machine", "name"]) reader.text(field);
+        sent.push({ report: readPlainData(reader), resolve });
+      },
+      submitQuery: (_encode, _decode, resolve) => resolve({ outcome: { answer: true } } as never),
+    },
+    time: { now: () => 0, every: () => () => undefined },
+    isClosed: () => false,
+    *requireRunning() {},
+    soon: (run) => run(),
+    generation,
+  };
+  void new WorkerLoop(link, {
+    ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError: (error) => expect.fail(String(error)) },
+    start: ({ id }, _lost, ended) => void ends.set(id, ended),
+  });
+  return {
+    end: (id: string) => ends.get(id)?.(),
+    /** Returns the report that it answers. */
+    answer(lease: number, ...ids: readonly string[]): unknown {
+      const { report, resolve } = sent.shift() ?? {};
+      const jobs = ids.map((id) => ({ id, data: "", attempt: 1 }));
+      resolve?.({ answer: { isLost: false, lease, jobs, hasWaiting: true } } as never);
+      return report;
+    },
+  };
+}
+
+test("after a restore, a busy worker ends the jobs of its lease, and takes further jobs under a new one", () => {
+  let generation = 0;
+  const { answer, end } = scriptedWorker(() => generation);
+  expect(answer(7, "a", "b")).toMatchObject({ lease: 0, wanted: 2 });
+  end("a");
+  expect(answer(7, "c")).toMatchObject({ lease: 7, completed: ["a"], wanted: 1 });
+  // In the restored state, the lease still covers the job a.
+  generation = 1;
+  end("b");
+  expect(answer(7)).toMatchObject({ lease: 7, completed: ["b"], wanted: 0 });
+  end("c");
+  expect(answer(7)).toMatchObject({ lease: 7, completed: ["c"], wanted: 0 });
+  expect(answer(8, "c", "d")).toMatchObject({ lease: 0, wanted: 2 });
+  end("c");
+  expect(answer(8)).toMatchObject({ lease: 8, wanted: 1 });
+});
