@@ -15,6 +15,7 @@ import {
   type Output,
   type RoleMachine,
 } from "@synod/protocol";
+import { stalledSyncMs } from "@synod/protocol/internal";
 import type { Log, Recovery, StorageError } from "@synod/storage";
 import { ByteReader, ByteWriter, referredBytes, type Codec } from "@synod/wire";
 
@@ -102,7 +103,7 @@ const overfull = 4;
  * After a sync has taken this long, the role takes no more messages. It would still answer heartbeats, and the others would count on
  * votes that do not come.
  */
-const hangingTicks = 5000 / tickMilliseconds;
+const hangingTicks = stalledSyncMs / tickMilliseconds;
 
 /** A sync is not delayed for more bytes than these: see `RoleMachine.syncDelayTicks`. */
 const delayedBytes = 256 * 1024;

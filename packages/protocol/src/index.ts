@@ -13,7 +13,7 @@ export * from "./output.ts";
 export * from "./quorum.ts";
 export * from "./value.ts";
 export * from "./kept-bytes.ts";
-export * from "./limits.ts";
+export { limits, tickMilliseconds, timing, type Bounds, type Timing } from "./limits.ts";
 export * from "./named-values.ts";
 export * from "./replication/index.ts";
 export * from "./reconfiguration/index.ts";

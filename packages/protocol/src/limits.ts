@@ -6,6 +6,12 @@
 /** The length of a tick. The times for elections and heartbeats below are in ticks. */
 export const tickMilliseconds = 10;
 
+/**
+ * A node counts as down once a sync of its log has taken this long: the role takes no more messages, the node is not
+ * ready, and `synod doctor` does not count its vote. The alarm `SynodDiskStalls` repeats this time.
+ */
+export const stalledSyncMs = 5000;
+
 export const limits = {
   /** Slots that a leader may have in flight: proposed, but not yet known to be chosen. */
   windowSlots: 64,

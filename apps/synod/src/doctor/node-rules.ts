@@ -1,12 +1,11 @@
 /** The problems of a single node: its roles, its state and its disk. */
+import { stalledSyncMs } from "@synod/protocol/internal";
 import { highestOf, named, nodesIn, valuesOf, type AnsweringNode, type Problem } from "./findings.ts";
 
 /** A disk is slow if its syncs take this long on average. Elections begin after 200 ms. */
 const slowSyncMs = 50;
 /** Fewer syncs are no measure of a disk, because the first ones create files. */
 const minSyncs = 10;
-/** One sync that takes this long is a stall. */
-export const stalledSyncMs = 5000;
 
 export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;

@@ -1,10 +1,11 @@
 /** Determines whether a node can serve, and the reason if it cannot. */
 import { standingOf } from "@synod/client/internal";
 import { limits } from "@synod/protocol";
+import { stalledSyncMs } from "@synod/protocol/internal";
 import type { Observation } from "./observer.ts";
 import { statusOf } from "./statuses.ts";
 
-/** After this time without a report, a thread counts as blocked. So does a disk without an answer. */
+/** After this time without a report, a thread counts as blocked. */
 const patienceSeconds = 5;
 
 /** Undefined when the node is ready; otherwise the reason why it is not. */
@@ -22,7 +23,7 @@ export function whyNotReady(seen: Observation): string | undefined {
     return `its roles have not reported for ${Math.round(ageSeconds)} seconds: check its disk and its processors`;
   }
   const syncSeconds = Math.max(0, ...seen.threads.map(({ syncs }) => syncs.acceptor?.runningSeconds ?? 0));
-  if (syncSeconds > patienceSeconds) return `its disk has not answered for ${Math.round(syncSeconds)} seconds`;
+  if (1000 * syncSeconds > stalledSyncMs) return `its disk has not answered for ${Math.round(syncSeconds)} seconds`;
   const { leader, missesLeader } = statusOf(seen, "proposer");
   if (leader === 0 && statusOf(seen, "acceptor").state === "recovering") {
     return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";
