@@ -9,6 +9,7 @@ import { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { BackupStatus } from "../backup/continuous/writer.ts";
+import { lagOf, statusOf } from "./statuses.ts";
 
 /** Identifies the node. */
 export type About = Readonly<Record<"node" | "cluster" | "protocol", string>>;
@@ -26,6 +27,8 @@ export interface Observation {
   readonly awaitsEtcd?: boolean;
   /** How long the thread has left a question for newer reports unanswered, in seconds. */
   readonly ageSeconds: number;
+  /** How long the replica has lacked chosen slots without applying one, in seconds. */
+  readonly stuckSeconds?: number;
 }
 
 export type Observed = Pick<Supervisor, "actors" | "threadReports">;
@@ -43,6 +46,8 @@ export class Observer {
   /** The time of the first question since the last answer. The time between questions says nothing about the thread. */
   #askedAt: number | undefined;
   #asking: Promise<void> | undefined;
+  /** While the replica is behind: its last applied slot, the time of the first report with it, and the time since. */
+  #behind: { readonly slot: number; readonly since: number; readonly seconds: number } | undefined;
   /** The continuous backup, if the node has one. */
   backup: { readonly status: BackupStatus } | undefined;
   awaitsEtcd = false;
@@ -81,6 +86,7 @@ export class Observer {
       backup: this.backup?.status,
       awaitsEtcd: this.awaitsEtcd,
       ageSeconds: this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
+      stuckSeconds: this.#behind?.seconds ?? 0,
     };
   }
 
@@ -92,6 +98,16 @@ export class Observer {
     if (threads.length === 0 && observed.actors.some(({ running }) => running)) return;
     this.#threads = threads;
     this.#askedAt = undefined;
+    this.#noteProgress();
+  }
+
+  /** A busy replica is a little behind in most reports, but each of them has a later slot. */
+  #noteProgress(): void {
+    const seen = { threads: this.#threads };
+    const slot = Number(statusOf(seen, "learner")["delivered"]);
+    const now = performance.now();
+    const since = this.#behind?.slot === slot ? this.#behind.since : now;
+    this.#behind = (lagOf(seen) ?? 0) > 0 ? { slot, since, seconds: (now - since) / 1000 } : undefined;
   }
 }
 

@@ -3,14 +3,14 @@ import { standingOf } from "@synod/client/internal";
 import { limits } from "@synod/protocol";
 import { stalledSyncMs } from "@synod/protocol/internal";
 import type { Observation } from "./observer.ts";
-import { statusOf } from "./statuses.ts";
+import { lagOf, statusOf } from "./statuses.ts";
 
-/** After this time without a report, a thread counts as blocked. */
+/** After this time without a report, a thread counts as blocked. So does a replica that applies no chosen slot. */
 const patienceSeconds = 5;
 
 /** Undefined when the node is ready; otherwise the reason why it is not. */
 export function whyNotReady(seen: Observation): string | undefined {
-  const { actors, ageSeconds } = seen;
+  const { actors, ageSeconds, stuckSeconds = 0 } = seen;
   if (actors === undefined) return "it is starting, and reads its log";
   for (const { plan, running, failed } of actors) {
     const [failure] = failed;
@@ -52,6 +52,9 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (lag > 0 && damagedSnapshot !== undefined) {
     return `its snapshot is damaged, and it has not received one from another node yet: ${damagedSnapshot}`;
   }
+  if (stuckSeconds > patienceSeconds) {
+    return `it is ${lag} slots behind, and has applied none for ${Math.round(stuckSeconds)} seconds: read its log`;
+  }
   // A witness has no replica, and never serves clients of etcd.
   if (seen.awaitsEtcd === true && delivered !== undefined) return "its server for clients of etcd is starting";
   return undefined;
@@ -64,15 +67,4 @@ export function hasJoined(seen: Observation): boolean {
 
 function standingIn(seen: Observation): ReturnType<typeof standingOf> {
   return standingOf(Number(seen.about.node), (role) => statusOf(seen, role));
-}
-
-/**
- * The number of slots that the node knows to be chosen but has not applied. Undefined for protocols without slots, and
- * for a node outside the view, because it does not learn how far the others are.
- */
-export function lagOf(seen: Observation): number | undefined {
-  const { delivered, known, state } = statusOf(seen, "learner");
-  if (delivered === undefined || state === "joining") return undefined;
-  const chosen = Math.max(Number(known ?? 0), Number(statusOf(seen, "proposer")["commitPoint"] ?? 0));
-  return Math.max(0, chosen - Number(delivered));
 }

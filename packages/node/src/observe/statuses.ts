@@ -1,8 +1,23 @@
-/** Finds the last report of a role. */
+/** Reads the last reports of the roles. */
+import type { ThreadReport } from "@synod/actors";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
-import type { Observation } from "./observer.ts";
+
+interface Reports {
+  readonly threads: readonly ThreadReport[];
+}
 
 /** The status of a role; empty when the role does not run. */
-export function statusOf({ threads }: Observation, role: NodeRole): RoleStatus {
+export function statusOf({ threads }: Reports, role: NodeRole): RoleStatus {
   return threads.flatMap(({ roles }) => roles).find((one) => one.role === role)?.status ?? {};
+}
+
+/**
+ * The number of slots that the node knows to be chosen but has not applied. Undefined for protocols without slots, and
+ * for a node outside the view, because it does not learn how far the others are.
+ */
+export function lagOf(seen: Reports): number | undefined {
+  const { delivered, known, state } = statusOf(seen, "learner");
+  if (delivered === undefined || state === "joining") return undefined;
+  const chosen = Math.max(Number(known ?? 0), Number(statusOf(seen, "proposer")["commitPoint"] ?? 0));
+  return Math.max(0, chosen - Number(delivered));
 }

@@ -101,6 +101,29 @@ test("a blocked thread is not ready, however often it is asked", async () => {
   }
 });
 
+test("a replica that is behind is ready only while it applies slots", async () => {
+  let learner = {};
+  const observer = new Observer(about);
+  observer.watch({
+    actors: [{ plan, running: true, failed: new Map() }],
+    threadReports: Effect.sync(() => [threadSaying({ learner })]),
+  });
+  const clock = vi.spyOn(performance, "now");
+  onTestFinished(() => clock.mockRestore());
+  const whyAt = async (seconds: number, delivered: number, known: number) => {
+    clock.mockReturnValue(1000 * seconds);
+    learner = { delivered, known };
+    return whyNotReady(await observer.look());
+  };
+  // Neither the time in which nothing was chosen counts, nor that in which the replica moves on.
+  expect(await whyAt(0, 10, 10)).toBeUndefined();
+  expect(await whyAt(60, 10, 12)).toBeUndefined();
+  expect(await whyAt(70, 20, 22)).toBeUndefined();
+  expect(await whyAt(75, 20, 22)).toBeUndefined();
+  expect(await whyAt(76, 20, 23)).toContain("it is 3 slots behind, and has applied none for 6 seconds");
+  expect(await whyAt(77, 21, 23)).toBeUndefined();
+});
+
 test.each([
   ["POST", "/healthz", 405],
   ["DELETE", "/metrics", 405],

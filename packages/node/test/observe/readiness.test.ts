@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { lagOf, whyNotReady } from "../../src/observe/readiness.ts";
+import { whyNotReady } from "../../src/observe/readiness.ts";
+import { lagOf } from "../../src/observe/statuses.ts";
 import { observed, plan, threadSaying } from "./observations.ts";
 
 const returned = (chosenThrough: number) =>

@@ -1,6 +1,6 @@
 /** Metrics of the leader and the progress of the log. */
-import { lagOf, whyNotReady } from "../readiness.ts";
-import { statusOf } from "../statuses.ts";
+import { whyNotReady } from "../readiness.ts";
+import { lagOf, statusOf } from "../statuses.ts";
 import { either, fieldOf, only, type Metric } from "./metric.ts";
 
 export const slotMetrics: readonly Metric[] = [
