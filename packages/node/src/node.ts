@@ -190,6 +190,7 @@ export class Node implements AsyncDisposable {
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.
     const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
     observer.shows(keys);
+    observer.witnesses = plan.access.witnesses ?? [];
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
     const whenStarted = Promise.withResolvers<Node>();
     const running = yield* Deferred.make<Supervisor>();

@@ -25,6 +25,8 @@ export interface Observation {
   readonly backup?: BackupStatus | undefined;
   /** Whether the node is to serve clients of etcd, and does not listen for them yet. */
   readonly awaitsEtcd?: boolean;
+  /** The nodes of `cheap` that only vote. */
+  readonly witnesses?: readonly number[];
   /** How long the thread has left a question for newer reports unanswered, in seconds. */
   readonly ageSeconds: number;
   /** How long the replica has lacked chosen slots without applying one, in seconds. */
@@ -51,6 +53,7 @@ export class Observer {
   /** The continuous backup, if the node has one. */
   backup: { readonly status: BackupStatus } | undefined;
   awaitsEtcd = false;
+  witnesses: readonly number[] = [];
 
   constructor(about: About, deadlineMs = usualDeadlineMs) {
     this.#about = about;
@@ -85,6 +88,7 @@ export class Observer {
       threads: this.#threads,
       backup: this.backup?.status,
       awaitsEtcd: this.awaitsEtcd,
+      witnesses: this.witnesses,
       ageSeconds: this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
       stuckSeconds: this.#behind?.seconds ?? 0,
     };

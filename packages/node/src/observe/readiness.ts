@@ -24,6 +24,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   }
   const syncSeconds = Math.max(0, ...seen.threads.map(({ syncs }) => syncs.acceptor?.runningSeconds ?? 0));
   if (1000 * syncSeconds > stalledSyncMs) return `its disk has not answered for ${Math.round(syncSeconds)} seconds`;
+  if (isLoneWitness(seen)) return "it is a witness, and reaches no main: start the mains, or check the network";
   const { leader, missesLeader } = statusOf(seen, "proposer");
   if (leader === 0 && statusOf(seen, "acceptor").state === "recovering") {
     return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";
@@ -58,6 +59,12 @@ export function whyNotReady(seen: Observation): string | undefined {
   // A witness has no replica, and never serves clients of etcd.
   if (seen.awaitsEtcd === true && delivered !== undefined) return "its server for clients of etcd is starting";
   return undefined;
+}
+
+/** A witness gets no heartbeats, so only its connections show whether the cluster can use it. */
+function isLoneWitness({ about, threads, witnesses = [] }: Observation): boolean {
+  const connected = threads.flatMap(({ network }) => network?.connectedNodes ?? []);
+  return [Number(about.node), ...connected].every((node) => witnesses.includes(node));
 }
 
 /** Whether the node is a member that the others can rely on. This needs no leader. */

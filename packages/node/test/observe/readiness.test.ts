@@ -1,3 +1,4 @@
+import type { NetworkReport } from "@synod/actors";
 import { expect, test } from "vitest";
 import { whyNotReady } from "../../src/observe/readiness.ts";
 import { lagOf } from "../../src/observe/statuses.ts";
@@ -60,4 +61,15 @@ test("a node waits for its server for clients of etcd, but a witness does not", 
   }));
   expect(whyNotReady(member)).toBe("its server for clients of etcd is starting");
   expect(whyNotReady({ ...member, threads })).toBeUndefined();
+});
+
+test("a witness is ready only while it is connected to a main", () => {
+  const whyWith = (connectedNodes: readonly number[], witnesses = [1, 5]) => {
+    const network = { connectedNodes } as NetworkReport;
+    return whyNotReady({ ...observed(), witnesses, threads: [{ ...threadSaying({}), roles: [], network }] });
+  };
+  expect(whyWith([])).toContain("it is a witness, and reaches no main");
+  expect(whyWith([5])).toContain("it is a witness, and reaches no main");
+  expect(whyWith([2])).toBeUndefined();
+  expect(whyWith([], [5])).toBeUndefined();
 });
