@@ -182,3 +182,25 @@ test("nodes with refused certificates are not taken for lost, and peers are told
     expect.stringContaining("the same secret"),
   ]);
 });
+
+/** Node 3 as a witness of cheap, which has only an acceptor. */
+function witness(): SeenNode {
+  const { status, ...seen } = up(3, { all: { connectedNodes: "2" }, backup: undefined });
+  return { ...seen, status: status && { ...status, roles: status.roles.filter(({ role }) => role === "acceptor") } };
+}
+
+test("a main that was left out cannot stand in for the only main", () => {
+  const all = { leader: 0, membership: 1, members: "1,3", witnesses: "3", absent: "2", connectedNodes: "3" };
+  expect(diagnose(findings([down(1), up(2, { all }), witness()])).problems).toMatchObject([
+    { kind: "no-quorum", nodes: [1], remedy: expect.stringMatching(/^Start node 1.*synod recover/) },
+    { kind: "down", nodes: [1], remedy: expect.stringContaining("synod recover") },
+  ]);
+});
+
+test("a witness is recognized when no main answers", () => {
+  expect(diagnose(findings([down(1), down(2), witness()])).problems).toMatchObject([
+    { kind: "no-quorum", remedy: expect.stringMatching(/^Start nodes 1, 2.*restore a backup/) },
+    { kind: "down", remedy: expect.stringContaining("synod members replace 1 NEW") },
+    { kind: "down", nodes: [2] },
+  ]);
+});

@@ -1,5 +1,6 @@
 /** The problems of a cluster as a whole: its members, their connections, and how many of them may still fail. */
 import { witnessesOf } from "@synod/client/internal";
+import { membersOf } from "@synod/client/prompt";
 import { limits } from "@synod/protocol";
 import { stalledSyncMs } from "@synod/protocol/internal";
 import { expectedMembers, reportsViews } from "../remote/expected-members.ts";
@@ -11,6 +12,8 @@ export interface Members {
   readonly answering: readonly AnsweringNode[];
   readonly silent: readonly SeenNode[];
   readonly witnesses: readonly number[];
+  /** With `cheap`, the main without which the cluster cannot continue, because it has left out all others. */
+  readonly onlyMain: number | undefined;
   /** With `derecho`, there is a view in place of a leader, and a member that has failed may return. */
   readonly hasViews: boolean;
 }
@@ -28,11 +31,16 @@ export function membersAmong(nodes: readonly SeenNode[]): Members {
     (node) => nodes.find((each) => each.node === node) ?? { node, address: "an unknown address", status: undefined },
   );
   const silent = seen.filter((node) => !answers(node));
-  return { all, answering: seen.filter(answers), silent, witnesses: witnessesOf(roles), hasViews: reportsViews(roles) };
+  // Only mains name the witnesses, and none of them may answer.
+  const onlyVoting = known.filter(({ status }) => status.roles.map(({ role }) => role).join() === "acceptor");
+  const witnesses = [...new Set([...witnessesOf(roles), ...onlyVoting.map(({ node }) => node)])];
+  const mains = membersOf(roles)?.filter((node) => !witnesses.includes(node));
+  const onlyMain = witnesses.length > 0 && mains?.length === 1 ? mains[0] : undefined;
+  return { all, answering: seen.filter(answers), silent, witnesses, onlyMain, hasViews: reportsViews(roles) };
 }
 
 export function* quorumProblems(members: Members): Generator<Problem> {
-  const { all, answering, witnesses, hasViews } = members;
+  const { all, answering, witnesses, onlyMain, hasViews } = members;
   const voting = answering.filter(votes).map(({ node }) => node);
   const needed = Math.max(0, ...answering.map(({ status }) => status.quorum ?? 0)) || Math.floor(all.length / 2) + 1;
   const missing = all.filter((node) => !voting.includes(node));
@@ -41,15 +49,26 @@ export function* quorumProblems(members: Members): Generator<Problem> {
   const damaged = answering
     .filter((node) => roleOf(node, "acceptor")["state"] === "recovering")
     .map(({ node }) => node);
-  if (!isServing && voting.length < needed) {
+  const isRefused = members.silent.some(({ why = "" }) => isAboutCertificate(why));
+  if (!isServing && !isRefused && onlyMain !== undefined && missing.includes(onlyMain)) {
+    yield {
+      kind: "no-quorum",
+      severity: "critical",
+      nodes: missing,
+      problem: `${count}, but only node ${onlyMain} has the newest writes, so the cluster cannot write`,
+      remedy: `Start node ${onlyMain}. Only if it is lost for good, use synod recover, which may lose the writes since the other mains were left out; docs/drills.md has the steps.`,
+    };
+  } else if (!isServing && voting.length < needed) {
+    // A witness has no state to recover from.
+    const needsBackup = hasViews || (witnesses.length > 0 && answering.every(({ node }) => witnesses.includes(node)));
     yield {
       kind: "no-quorum",
       severity: "critical",
       nodes: missing,
       problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
-      remedy: members.silent.some(({ why = "" }) => isAboutCertificate(why))
+      remedy: isRefused
         ? "Correct the certificates first. Nodes whose certificates are refused still run, and may form a majority of their own."
-        : `Start ${named(missing)}. Only if they are lost for good, ${hasViews ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
+        : `Start ${named(missing)}. Only if they are lost for good, ${needsBackup ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
     };
   } else if (!isServing && voting.length - damaged.length < needed) {
     yield {
@@ -94,13 +113,18 @@ function knowsLeader(node: AnsweringNode): boolean {
 }
 
 /** What to do about a member whose disk is lost. */
-function replacementOf(node: number, { answering, witnesses, hasViews }: Members): string {
+function replacementOf(node: number, { answering, witnesses, onlyMain, hasViews }: Members): string {
   if (hasViews) return "start it with --joining true";
   if (answering.some(({ status }) => status.isPeer === true)) return "start its peer with an empty folder";
   if (witnesses.includes(node)) return "stop all nodes and run synod recover, because a witness cannot be replaced";
-  // Roles that have stopped report nothing, so the protocol may be unknown.
+  if (node === onlyMain) return "stop all nodes and run synod recover, because no other main can take over";
+  // Roles that have stopped report nothing, so the protocol may be unknown. A witness reports no members.
   const reporting = answering.filter((each) => valuesOf(each, "connectedNodes").length > 0);
-  if (reporting.length > 0 && reporting.every((each) => valuesOf(each, "membership").length === 0))
+  if (
+    witnesses.length === 0 &&
+    reporting.length > 0 &&
+    reporting.every((each) => valuesOf(each, "membership").length === 0)
+  )
     return "start a new cluster from a backup, because this protocol cannot replace a member";
   return `replace it: synod members replace ${node} NEW`;
 }
