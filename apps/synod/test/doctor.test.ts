@@ -195,6 +195,10 @@ test("a main that was left out cannot stand in for the only main", () => {
     { kind: "no-quorum", nodes: [1], remedy: expect.stringMatching(/^Start node 1.*synod recover/) },
     { kind: "down", nodes: [1], remedy: expect.stringContaining("synod recover") },
   ]);
+  // A main whose certificate is refused still runs, so a recovery would make a second cluster.
+  const refused = { ...down(1), why: "it shows a certificate that has expired" };
+  const { problems } = diagnose(findings([refused, up(2, { all }), witness()]));
+  expect(problems.filter(({ remedy }) => remedy.includes("synod recover"))).toEqual([]);
 });
 
 test("a witness is recognized when no main answers", () => {

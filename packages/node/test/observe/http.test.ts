@@ -101,6 +101,16 @@ test("a blocked thread is not ready, however often it is asked", async () => {
   }
 });
 
+test("a witness without a connection is not ready", async () => {
+  const observer = new Observer(about);
+  observer.witnesses = [Number(about.node)];
+  observer.watch({
+    actors: [{ plan, running: true, failed: new Map() }],
+    threadReports: Effect.succeed([{ ...threadSaying({}), roles: [] }]),
+  });
+  expect(whyNotReady(await observer.look())).toContain("it is a witness, and reaches no main");
+});
+
 test("a replica that is behind is ready only while it applies slots", async () => {
   let learner = {};
   const observer = new Observer(about);
