@@ -14,10 +14,8 @@ import {
   NetworkTransport,
   parsePlace,
   Refused,
-  type Gate,
   type TlsKeys,
 } from "@synod/transports/network";
-import { slowFrameMs } from "@synod/transports/network/internal";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
 import { randomUUID } from "node:crypto";
@@ -27,13 +25,15 @@ import type { MessagePort } from "node:worker_threads";
 import type { ClientHost, ClientPlace } from "../base/client-base.ts";
 import { whenLate } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
+import { Congestion } from "./congestion.ts";
 import { Unreachable } from "./errors.ts";
+import { ClientGate } from "./gate.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import { loadLayout } from "./layouts.ts";
 import { hostBeside, type LocalNode } from "./local-node.ts";
 import { RefusalWarning } from "./refusal-warning.ts";
 import { Questions } from "./questions.ts";
-import { checkNode, readKnown, type Known } from "./welcome.ts";
+import type { Known } from "./welcome.ts";
 
 export interface NetworkSettings {
   /** `HOST:PORT` of some nodes; one that answers is enough. */
@@ -53,8 +53,6 @@ export interface NetworkSettings {
  * the leader, and the status contains all of them.
  */
 const othersMs = 500;
-/** How long a congested connection still counts as one after the last bytes of a slow frame. */
-const congestedMs = 2 * slowFrameMs;
 /** The longest delay of a timer. Node treats a longer one as 0. */
 const longestMs = 2 ** 31 - 1;
 /**
@@ -67,14 +65,12 @@ export class ClientNetwork {
   readonly nodes: KnownNodes;
   readonly questions: Questions;
   readonly #settings: NetworkSettings;
+  readonly #gate: ClientGate;
   readonly #transport: NetworkTransport;
+  readonly #congestion = new Congestion(() => performance.now());
   readonly #failures = new Map<string, string>();
   readonly #refusal = new RefusalWarning();
   readonly #firstNumber = drawClientNumbers(Math.random);
-  /** From the first node that answered. */
-  #known: Known | undefined;
-  /** The generation of the cluster that is used. Each recovery begins a later one. */
-  #generation: number | undefined;
   #host: ClientHost<{ readonly kind: string }> | undefined;
   #layout: readonly Layout[] = [];
   /** The clients that have not closed, by their numbers, and the number that was given last. */
@@ -82,20 +78,27 @@ export class ClientNetwork {
   #latest = 0;
   #changed: () => void = () => undefined;
   #taken = false;
-  #isSlowUntil = 0;
-  /** When bytes of an incomplete frame last arrived. */
-  #receivedPartAt = -Infinity;
   /** Called when a node is connected or disconnected. */
   #pathChanged: (endpoint: Endpoint, isOpen: boolean) => void = () => undefined;
 
   private constructor(settings: NetworkSettings) {
     this.#settings = settings;
-    this.#generation = settings.generation;
+    const isOfUser = settings.local === undefined && settings.generation === undefined;
+    this.#gate = new ClientGate({
+      tls: settings.tls,
+      token: settings.token,
+      generation: settings.generation,
+      keepsGeneration: !isOfUser,
+      disconnectAll: (why) => {
+        for (const endpoint of this.endpoints) this.#transport.disconnect(endpoint, why);
+      },
+      recognised: ({ about, endpoint }) => this.nodes.learn(about["nodes"], nodeOf(endpoint)),
+    });
     this.#transport = new NetworkTransport({
       endpoint: addressOf("client", this.#firstNumber),
       instance: randomUUID(),
       tls: settings.tls,
-      gate: this.#gate(),
+      gate: this.#gate,
       portTo: (place) => settings.local && this.#portTo(place, settings.local),
       events: {
         opened: (endpoint) => {
@@ -113,23 +116,20 @@ export class ClientNetwork {
           // The nodes may return at new addresses. The first endpoints may be names that lead to them.
           if (this.#transport.connected.size === 0) this.#dialFirst();
         },
-        receiving: (_, sinceMs) => {
-          this.#receivedPartAt = performance.now();
-          if (sinceMs >= slowFrameMs) this.#isSlowUntil = this.#receivedPartAt + congestedMs;
-        },
+        receiving: (_, sinceMs) => this.#congestion.receivedPart(sinceMs),
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {
           this.#failures.set(place, why.message);
-          const isShutOut = this.#known !== undefined && why instanceof Refused && this.#transport.connected.size === 0;
+          const isShutOut =
+            this.#gate.known !== undefined && why instanceof Refused && this.#transport.connected.size === 0;
           // The clients of a node or a peer have a log of their own.
-          if (isShutOut && settings.local === undefined && settings.generation === undefined)
-            this.#refusal.refused(place, why.message);
+          if (isShutOut && isOfUser) this.#refusal.refused(place, why.message);
           if (why instanceof EndpointTaken) this.#taken = true;
           this.#changed();
         },
       },
     });
-    this.nodes = new KnownNodes(this.#transport, (node) => this.#known?.access.witnesses?.includes(node) === true);
+    this.nodes = new KnownNodes(this.#transport, (node) => this.#gate.known?.access.witnesses?.includes(node) === true);
     this.questions = new Questions(
       (node, text) => this.#transport.say(endpointOfNode(node), text),
       (node) => this.#failures.get(this.nodes.addresses.get(node) ?? ""),
@@ -153,12 +153,12 @@ export class ClientNetwork {
   }
 
   get cluster(): Known {
-    if (this.#known === undefined) throw new Unreachable({ message: "no node has answered yet" });
-    return this.#known;
+    if (this.#gate.known === undefined) throw new Unreachable({ message: "no node has answered yet" });
+    return this.#gate.known;
   }
 
   get generation(): number | undefined {
-    return this.#generation;
+    return this.#gate.generation;
   }
 
   get local(): LocalNode | undefined {
@@ -187,11 +187,7 @@ export class ClientNetwork {
       ...access,
       requestsUnderWay: Math.min(access.requestsUnderWay, mostUnderWay),
       readsUnderWay: mostUnderWay,
-      isReceiving: (lateMs = Infinity) => {
-        const now = performance.now();
-        // A frame that has just begun may turn out to be slow. Many fast ones must not delay a repetition for long.
-        return now < this.#isSlowUntil || (lateMs < congestedMs && now - this.#receivedPartAt < slowFrameMs);
-      },
+      isReceiving: this.#congestion.isReceiving,
       get nodes() {
         return nodes.replicas;
       },
@@ -249,11 +245,11 @@ export class ClientNetwork {
       requireAuthority(this.#settings.tls);
       this.#dialFirst();
     });
-    if (!(await this.#until(() => this.#known !== undefined || this.#taken, deadlineMs))) {
+    if (!(await this.#until(() => this.#gate.known !== undefined || this.#taken, deadlineMs))) {
       throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures) });
     }
-    if (this.#taken || this.#known === undefined) return false;
-    this.#layout = await loadLayout(this.#known.protocol);
+    if (this.#taken || this.#gate.known === undefined) return false;
+    this.#layout = await loadLayout(this.#gate.known.protocol);
     const host = new Host({
       transport: this.#transport,
       codec: newCodec(this.#layout),
@@ -290,42 +286,6 @@ export class ClientNetwork {
       };
       this.#changed();
     });
-  }
-
-  #gate(): Gate {
-    const { token, tls } = this.#settings;
-    return {
-      introduce: () => ({ token, cluster: this.#known?.cluster }),
-      admit: () => {
-        throw new Refused("this is a client");
-      },
-      recognise: (welcome, peer) => {
-        const known = readKnown(welcome);
-        if (tls !== undefined && peer.isLocal !== true) checkNode(welcome, known.cluster, peer, tls);
-        if (this.#known !== undefined && known.cluster !== this.#known.cluster) {
-          throw new Refused(
-            `it belongs to the cluster ${known.cluster}, and other endpoints to ${this.#known.cluster}`,
-          );
-        }
-        this.#checkGeneration(welcome.about["generation"] ?? 0);
-        this.#known ??= known;
-        this.nodes.learn(welcome.about["nodes"], nodeOf(welcome.endpoint));
-      },
-    };
-  }
-
-  /**
-   * Nodes that were lost before a recovery may reappear. A user's client changes to the latest generation. The client of
-   * an old node or peer must not, because it would change the members of the new cluster according to those of the old one.
-   */
-  #checkGeneration(generation: unknown): void {
-    if (typeof generation !== "number" || generation === (this.#generation ??= generation)) return;
-    const why = "it belongs to the cluster as it was before its recovery";
-    if (generation < this.#generation) throw new Refused(why);
-    if (this.#settings.generation !== undefined || this.#settings.local !== undefined)
-      throw new Refused("the cluster was recovered without this node");
-    this.#generation = generation;
-    for (const endpoint of this.#transport.connected.keys()) this.#transport.disconnect(endpoint, why);
   }
 
   #portTo(place: string, { node, openPort }: LocalNode): Promise<MessagePort> | undefined {
