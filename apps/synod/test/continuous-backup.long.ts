@@ -222,21 +222,43 @@ test("a revision inside a batch of an import is refused, with the nearest ones",
   expect(await world.restored({ revision: 4 }, "key")).toEqual(["4"]);
 });
 
-test("a restore leaves a replaced node out, unless the folder lacks its replacement", { timeout }, async () => {
+test("a restore leaves a replaced node out if it can, and a busy worker continues after it", { timeout }, async () => {
   const backup = join(newFolder(), "backup");
-  const { dir, node, client, words, backedUp } = await backedUpNode({ backup });
+  const { dir, node, start, cluster, client, words, backedUp } = await backedUpNode({ backup });
   await runHere(["certificate", "node", "2", "--host", `127.0.0.1:${(await freePorts(1))[0]}`, "--dir", dir]);
   const sources = { file: join(dir, "node2", "node.yaml"), flags: { observe: "127.0.0.1:0", backup } };
   const second = await Node.start(await loadNodeConfigPromise(sources), { onNotice: () => undefined });
   onTestFinished(() => second.close());
   const replace = ["members", "replace", "1", "2", "--config", join(dir, "client", "synod.yaml")];
   await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
+  const queue = cluster.queue<string>("mails");
+  const jobs = new Map<string, { readonly end: (result?: unknown) => void; readonly signal: AbortSignal }>();
+  const working = { concurrency: 2, visibilityTimeoutMs: timeout, onError: () => undefined };
+  queue.work(({ data, signal }) => new Promise((end) => jobs.set(data, { end, signal })), working);
+  const untilActive = (active: number) => expect.poll(() => queue.counts(), patiently).toMatchObject({ active });
+  await Promise.all([queue.add("ended"), queue.add("long")]);
+  await vi.waitUntil(() => jobs.size === 2, patiently);
   await client.put("city", "Vienna");
-  await backedUp();
+  const revision = await backedUp();
+  await client.put("city", "Graz");
+  jobs.get("ended")?.end();
+  await untilActive(1);
   await Promise.all([node.close(), second.close()]);
   const members = async () =>
     (await runHere(["backup", "restore", "--dry-run", "--dir", dir, ...words])).stdout.match(/node \d(?= at)/g);
   expect(await members()).toEqual(["node 2"]);
   rmSync(join(dir, "node2"), { recursive: true });
   expect(await members()).toEqual(["node 1"]);
+
+  const restore = ["backup", "restore", "--dir", dir, "--revision", String(revision), ...words];
+  expect(await runHere(restore)).toMatchObject({ code: 0 });
+  await start();
+  // The restored lease of the worker covers the job that it has ended.
+  await untilActive(2);
+  // The first write of a session from before the restore may fail.
+  await vi.waitFor(() => queue.add("next", { id: "next" }), patiently);
+  await vi.waitUntil(() => jobs.has("next"), patiently);
+  expect(jobs.get("long")?.signal.aborted).toBe(false);
+  for (const { end } of jobs.values()) end();
+  await untilActive(1);
 });

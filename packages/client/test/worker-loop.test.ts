@@ -1,7 +1,8 @@
 import { readPlainData } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { expect, test } from "vitest";
-import type { Link } from "../src/jobs/link.ts";
+import { expect, test, vi } from "vitest";
+import { run } from "../src/base/routine.ts";
+import { rethrow, type Link } from "../src/jobs/link.ts";
 import { WorkerLoop } from "../src/jobs/worker-loop.ts";
 
 /** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
@@ -27,11 +28,12 @@ function scriptedWorker(generation: () => number) {
     soon: (run) => run(),
     generation,
   };
-  void new WorkerLoop(link, {
+  const loop = new WorkerLoop(link, {
     ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError: (error) => expect.fail(String(error)) },
     start: ({ id }, _lost, ended) => void ends.set(id, ended),
   });
   return {
+    loop,
     end: (id: string) => ends.get(id)?.(),
     /** Returns the report that it answers. */
     answer(lease: number, ...ids: readonly string[]): unknown {
@@ -43,7 +45,7 @@ function scriptedWorker(generation: () => number) {
   };
 }
 
-test("after a restore, a busy worker ends the jobs of its lease, and takes further jobs under a new one", () => {
+test("after a restore, a busy worker takes jobs only under a new lease, and keeps to its concurrency", () => {
   let generation = 0;
   const { answer, end } = scriptedWorker(() => generation);
   expect(answer(7, "a", "b")).toMatchObject({ lease: 0, wanted: 2 });
@@ -52,10 +54,28 @@ test("after a restore, a busy worker ends the jobs of its lease, and takes furth
   // In the restored state, the lease still covers the job a.
   generation = 1;
   end("b");
+  expect(answer(8, "d")).toMatchObject({ lease: 0, wanted: 1 });
   expect(answer(7)).toMatchObject({ lease: 7, completed: ["b"], wanted: 0 });
   end("c");
   expect(answer(7)).toMatchObject({ lease: 7, completed: ["c"], wanted: 0 });
-  expect(answer(8, "c", "d")).toMatchObject({ lease: 0, wanted: 2 });
+  expect(answer(8, "e")).toMatchObject({ lease: 8, wanted: 1 });
+  expect(answer(0)).toBeUndefined();
+});
+
+test("after a restore, close waits for the jobs of both leases", () => {
+  let generation = 0;
+  const { answer, end, loop } = scriptedWorker(() => generation);
+  answer(7, "a", "b");
+  generation = 1;
+  end("a");
+  answer(8, "c");
+  answer(7);
+  const closed = vi.fn();
+  run(loop.close(30_000), closed, rethrow);
+  end("b");
+  answer(0);
+  expect(closed).not.toHaveBeenCalled();
   end("c");
-  expect(answer(8)).toMatchObject({ lease: 8, wanted: 1 });
+  expect(answer(0)).toMatchObject({ lease: 8, completed: ["c"], wanted: 0 });
+  expect(closed).toHaveBeenCalled();
 });

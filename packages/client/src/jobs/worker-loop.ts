@@ -1,11 +1,11 @@
 /**
- * The logic of a worker. It has at most one command under way, which reports outcomes, takes jobs and extends the lease of all
+ * The logic of a worker. A loop has at most one command under way, which reports outcomes, takes jobs and extends the lease of all
  * its jobs. A worker without jobs writes nothing, and waits with a long poll.
  */
 import { jobLimits, queues, type TakenJob, type WorkerReport } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { defaultDeadlineMs } from "../base/admission.ts";
-import { answerTo, run, Wait, type Routine } from "../base/routine.ts";
+import { answerTo, both, run, Wait, type Routine } from "../base/routine.ts";
 import { Closed, CommandRefused, JobLost, Overloaded } from "../errors.ts";
 import { command, pauseMs, rethrow, until, type Link } from "./link.ts";
 
@@ -27,6 +27,14 @@ interface Attempt {
   error?: string | undefined;
 }
 
+/** What the loops of one worker share, so that together they keep to its concurrency. */
+interface Handlers {
+  /** The number of handlers that have not returned, including those of lost jobs. */
+  busy: number;
+  /** Wakes the loop that takes jobs. */
+  returned?: () => void;
+}
+
 /** This many ids and errors fit into one command, even with 6 bytes for each character. */
 const maxOutcomes = 400;
 /** A worker extends its lease this often within the timeout. */
@@ -43,8 +51,9 @@ export class WorkerLoop {
   readonly #running = new Set<Attempt>();
   /** Attempts whose outcome the cluster has not confirmed, beginning with the oldest. */
   #ended: Attempt[] = [];
-  /** The number of handlers that have not returned, including those of lost jobs. */
-  #busy = 0;
+  readonly #handlers: Handlers;
+  /** Takes the jobs after a restore. */
+  #successor: WorkerLoop | undefined;
   #lease = 0;
   /** The generation of the cluster that has given the lease. */
   #generation: number | undefined;
@@ -61,14 +70,21 @@ export class WorkerLoop {
   readonly #halted = new AbortController();
   readonly #over = new Wait();
 
-  constructor(link: Link, settings: WorkerSettings) {
+  constructor(link: Link, settings: WorkerSettings, handlers: Handlers = { busy: 0 }) {
     this.#link = link;
     this.#settings = settings;
+    this.#handlers = handlers;
+    handlers.returned = () => this.#changed.end();
     run(this.#work(), () => this.#over.end(), rethrow);
   }
 
   /** Takes no more jobs, and reports the running ones when they end. It gives up those that run longer than the deadline. */
   *close(deadlineMs: number): Routine<void> {
+    if (this.#successor === undefined) yield* this.#close(deadlineMs);
+    else yield* both(this.#close(deadlineMs), this.#successor.close(deadlineMs));
+  }
+
+  *#close(deadlineMs: number): Routine<void> {
     this.#closing.abort();
     this.#changed.end();
     const { time } = this.#link;
@@ -85,6 +101,7 @@ export class WorkerLoop {
 
   *#work(): Routine<void> {
     while (!this.#halted.signal.aborted) {
+      this.#handOverIfRestored();
       this.#changed = new Wait();
       const isClosing = this.#closing.signal.aborted;
       if (isClosing && this.#lease === 0) break;
@@ -100,12 +117,18 @@ export class WorkerLoop {
     this.#halt("its worker was closed");
   }
 
+  /**
+   * After a restore, the lease may cover jobs that the worker has ended, which run again only when it expires. So this loop only
+   * ends its running jobs, and another one takes further jobs under a new lease.
+   */
+  #handOverIfRestored(): void {
+    if (this.#closing.signal.aborted || this.#lease === 0 || this.#generation === this.#link.generation?.()) return;
+    this.#closing.abort();
+    this.#successor = new WorkerLoop(this.#link, this.#settings, this.#handlers);
+  }
+
   get #room(): number {
-    // After a restore, the lease may cover jobs that the worker has ended. They run again only when it expires, so it gets no more.
-    const isRestored = this.#lease !== 0 && this.#generation !== this.#link.generation?.();
-    return this.#closing.signal.aborted || isRestored
-      ? 0
-      : this.#settings.concurrency - this.#busy - this.#taken.length;
+    return this.#closing.signal.aborted ? 0 : this.#settings.concurrency - this.#handlers.busy - this.#taken.length;
   }
 
   get #leaseAge(): number {
@@ -188,10 +211,11 @@ export class WorkerLoop {
 
   #start(attempt: Attempt): void {
     this.#running.add(attempt);
-    this.#busy += 1;
+    this.#handlers.busy += 1;
     this.#settings.start(attempt.job, attempt.lost, (error) => {
-      this.#busy -= 1;
+      this.#handlers.busy -= 1;
       this.#end(attempt, error?.slice(0, jobLimits.errorLength));
+      this.#handlers.returned?.();
     });
   }
 
