@@ -19,10 +19,12 @@ async function recover(target: Target, from: readonly string[] = [], mayReplaceR
   return findings;
 }
 
+const readinessOf = (node: Node) => fetch(`http://127.0.0.1:${node.observedAt?.port}/readyz`);
+
 /** A main that starts late is removed for a while, and the cluster cannot rely on it until it is ready. */
-async function untilReady([first, second]: readonly Node[]): Promise<void> {
-  const statusOf = async (node?: Node) => (await fetch(`http://127.0.0.1:${node?.observedAt?.port}/readyz`)).status;
-  await expect.poll(() => Promise.all([first, second].map(statusOf)), soon).toEqual([200, 200]);
+async function untilReady(nodes: readonly Node[]): Promise<void> {
+  const statusOf = async (node: Node) => (await readinessOf(node)).status;
+  await expect.poll(() => Promise.all(nodes.map(statusOf)), soon).toEqual([200, 200, 200]);
 }
 
 const machine = { url: new URL("../../cluster/test/machines.ts", import.meta.url).href, factory: "newCounter" };
@@ -110,9 +112,11 @@ test("a cluster with a witness and a state machine of its own is recovered from 
   await expect(recover({ nodes: [first] })).rejects.toThrow("needs 3 nodes, among them the witness 3");
   await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("has no state");
   await recover({ nodes: [first, second, witness] }, [`${second.data}-copy`]);
-  const recovered = await Promise.all([1, 2, 3].map((node) => world.start(node)));
+  const lone = await world.start(3);
+  await expect.poll(async () => (await readinessOf(lone)).text(), soon).toContain("a witness, and reaches no main");
+  const recovered = await Promise.all([1, 2].map((node) => world.start(node)));
   expect(await add(2)).toBe(7);
-  await untilReady(recovered);
+  await untilReady([...recovered, lone]);
   await recovered[0]?.close();
   expect(await add(1)).toBe(8);
 });
