@@ -183,9 +183,9 @@ test("nodes with refused certificates are not taken for lost, and peers are told
   ]);
 });
 
-/** Node 3 as a witness of cheap, which has only an acceptor. */
-function witness(): SeenNode {
-  const { status, ...seen } = up(3, { all: { connectedNodes: "2" }, backup: undefined });
+/** A witness of cheap, which has only an acceptor. */
+function witness(node = 3): SeenNode {
+  const { status, ...seen } = up(node, { all: { connectedNodes: "2" }, backup: undefined });
   return { ...seen, status: status && { ...status, roles: status.roles.filter(({ role }) => role === "acceptor") } };
 }
 
@@ -199,6 +199,19 @@ test("a main that was left out cannot stand in for the only main", () => {
   const refused = { ...down(1), why: "it shows a certificate that has expired" };
   const { problems } = diagnose(findings([refused, up(2, { all }), witness()]));
   expect(problems.filter(({ remedy }) => remedy.includes("synod recover"))).toEqual([]);
+});
+
+test("a main that was left out does not count towards the quorum of five nodes", () => {
+  const all = { leader: 0, membership: 1, members: "1,2,4,5", witnesses: "4,5", absent: "3" };
+  const first = (...nodes: SeenNode[]) =>
+    diagnose(findings([down(1), up(3, { all }), witness(5), ...nodes])).problems[0];
+  expect(first(down(2), witness(4))).toMatchObject({
+    kind: "no-quorum",
+    problem: expect.stringContaining("needs 3 besides the left-out node 3"),
+    remedy: expect.stringMatching(/^Start nodes 1, 2\..*synod recover/),
+  });
+  expect(first(up(2, { all }), down(4))).toMatchObject({ kind: "no-quorum", nodes: [1, 4] });
+  expect(first(up(2, { all }), witness(4))).toMatchObject({ kind: "no-leader" });
 });
 
 test("a witness is recognized when no main answers", () => {

@@ -14,6 +14,8 @@ export interface Members {
   readonly witnesses: readonly number[];
   /** With `cheap`, the main without which the cluster cannot continue, because it has left out all others. */
   readonly onlyMain: number | undefined;
+  /** With `cheap`, the mains that were left out. They have no vote until a working cluster takes them back. */
+  readonly leftOut: readonly number[];
   /** With `derecho`, there is a view in place of a leader, and a member that has failed may return. */
   readonly hasViews: boolean;
 }
@@ -36,11 +38,12 @@ export function membersAmong(nodes: readonly SeenNode[]): Members {
   const witnesses = [...new Set([...witnessesOf(roles), ...onlyVoting.map(({ node }) => node)])];
   const mains = membersOf(roles)?.filter((node) => !witnesses.includes(node));
   const onlyMain = witnesses.length > 0 && mains?.length === 1 ? mains[0] : undefined;
-  return { all, answering: seen.filter(answers), silent, witnesses, onlyMain, hasViews: reportsViews(roles) };
+  const leftOut = witnesses.length > 0 ? all.filter((node) => membersOf(roles)?.includes(node) === false) : [];
+  return { all, answering: seen.filter(answers), silent, witnesses, onlyMain, leftOut, hasViews: reportsViews(roles) };
 }
 
 export function* quorumProblems(members: Members): Generator<Problem> {
-  const { all, answering, witnesses, onlyMain, hasViews } = members;
+  const { all, answering, witnesses, onlyMain, leftOut, hasViews } = members;
   const voting = answering.filter(votes).map(({ node }) => node);
   const needed = Math.max(0, ...answering.map(({ status }) => status.quorum ?? 0)) || Math.floor(all.length / 2) + 1;
   const missing = all.filter((node) => !voting.includes(node));
@@ -50,6 +53,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
     .filter((node) => roleOf(node, "acceptor")["state"] === "recovering")
     .map(({ node }) => node);
   const isRefused = members.silent.some(({ why = "" }) => isAboutCertificate(why));
+  const voteless = voting.filter((node) => leftOut.includes(node));
   if (!isServing && !isRefused && onlyMain !== undefined && missing.includes(onlyMain)) {
     yield {
       kind: "no-quorum",
@@ -58,14 +62,15 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       problem: `${count}, but only node ${onlyMain} has the newest writes, so the cluster cannot write`,
       remedy: `Start node ${onlyMain}. Only if it is lost for good, use synod recover, which may lose the writes since the other mains were left out; docs/drills.md has the steps.`,
     };
-  } else if (!isServing && voting.length < needed) {
+  } else if (!isServing && voting.length - voteless.length < needed) {
+    const besides = voteless.length > 0 ? ` besides the left-out ${named(voteless)}` : "";
     // A witness has no state to recover from.
     const needsBackup = hasViews || (witnesses.length > 0 && answering.every(({ node }) => witnesses.includes(node)));
     yield {
       kind: "no-quorum",
       severity: "critical",
       nodes: missing,
-      problem: `${count}, and the cluster needs ${needed}, so it cannot write`,
+      problem: `${count}, and the cluster needs ${needed}${besides}, so it cannot write`,
       remedy: isRefused
         ? "Correct the certificates first. Nodes whose certificates are refused still run, and may form a majority of their own."
         : `Start ${named(missing)}. Only if they are lost for good, ${needsBackup ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
