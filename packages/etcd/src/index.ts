@@ -3,6 +3,7 @@ import { internalsOf } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
+import { etcdError } from "./errors.ts";
 import { storageOf } from "./legacy/upgrading-accounts.ts";
 import { withLongBounds } from "./long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
@@ -85,16 +86,19 @@ export class EtcdServer implements AsyncDisposable {
   readonly #pages: ReadonlyMap<string, Page>;
   readonly #listeners: { readonly listener: Listener; readonly hasTls: boolean }[] = [];
   readonly #followers: readonly { close(): void }[];
+  readonly #waiters: Backing["waiters"];
   #isClosed = false;
 
   private constructor(
     methods: readonly Method[],
     pages: ReadonlyMap<string, Page>,
     followers: readonly { close(): void }[],
+    waiters: Backing["waiters"],
   ) {
     this.#methods = methods;
     this.#pages = pages;
     this.#followers = followers;
+    this.#waiters = waiters;
   }
 
   /**
@@ -136,7 +140,7 @@ export class EtcdServer implements AsyncDisposable {
     if (metrics)
       pages.set("/metrics", async () => ({ status: 200, body: await metrics(await stateOf(backing), calls) }));
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
-    const server = new EtcdServer(served, pages, [history, feed, access]);
+    const server = new EtcdServer(served, pages, [history, feed, access], backing.waiters);
     await server.listen(options);
     if (internals !== undefined) void history.apply(internals);
     history.beginCompacting(store);
@@ -189,8 +193,13 @@ export class EtcdServer implements AsyncDisposable {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    // A waiter must leave its queue before its connection closes. Later, it would delete the key of its client's next call.
+    const endWaits = (): boolean => {
+      for (const waiter of this.#waiters) waiter.abort(etcdError("stopped"));
+      return this.#waiters.size > 0;
+    };
     // The calls that the listener still answers need the followers.
-    await Promise.all(this.#listeners.map(({ listener }) => listener.close()));
+    await Promise.all(this.#listeners.map(({ listener }) => listener.close(endWaits)));
     for (const follower of this.#followers) follower.close();
   }
 

@@ -1,6 +1,7 @@
 /** etcd's locks and elections. The names of the keys are those of `concurrency` in etcd's Go client. */
 import { Overloaded, StoreError } from "@synod/client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { clusterSource, EtcdServer } from "../src/index.ts";
 import { LockRequest, LockResponse } from "../src/messages/lease.ts";
 import type { Call } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
@@ -99,6 +100,23 @@ test("a waiter leaves the queue at its deadline, also if its client does not can
   const waiting = client.call("/v3lockpb.Lock/Lock", [LockRequest, LockResponse], request, { "grpc-timeout": "1S" });
   await expect(waiting).rejects.toThrow("4: context deadline exceeded");
   await queued("deadline", 1);
+});
+
+test("the waiters of a server that stops leave the queue before their calls fail, and the holder stays", async () => {
+  const status = async () => ({ leader: 0, roles: [], sentMessages: 0 });
+  const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
+  const stopping = await EtcdServer.start({ store: server.store, cluster, host: "127.0.0.1", port: 0 });
+  const name = base64("stopping");
+  await post(stopping, "lock/lock", { name, lease: await grant() });
+  const waiting = ["lock/lock", "election/campaign"].map(async (route) =>
+    post(stopping, route, { name, lease: await grant() }),
+  );
+  await queued("stopping", 3);
+  const closed = stopping.close();
+  onTestFinished(() => closed);
+  const stopped = { code: 14, error: "etcdserver: server stopped" };
+  expect(await Promise.all(waiting)).toMatchObject([stopped, stopped]);
+  expect(await server.store.count("stopping/")).toBe(1);
 });
 
 test("a leader stays on its lease, also when a proclamation names none, and campaigns again with a new value", async () => {

@@ -18,7 +18,7 @@ const script = new URL(`./server-thread.${import.meta.url.endsWith(".ts") ? "ts"
 
 /** The pause before the next attempt, while the node does not run, refuses clients or is not a member yet. */
 const pause = "200 millis";
-/** How long a thread that is blocked may delay the end. The server itself waits up to 3 seconds for its calls. */
+/** How long a thread that is blocked may delay the end. The server itself waits up to 4 seconds for its calls. */
 const closing = "5 seconds";
 
 type Tell = (message: string, event: Notice["event"]) => void;

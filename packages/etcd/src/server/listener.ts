@@ -158,8 +158,12 @@ export class Listener {
     }
   }
 
-  /** Closes the port and all connections. Calls that have already arrived are answered if they are quick. */
-  async close(): Promise<void> {
+  /**
+   * Closes the port and all connections. Calls that have already arrived are answered if they are quick.
+   *
+   * @param endWaits then ends the calls that must clean up, and returns whether there are any. They get the same time again.
+   */
+  async close(endWaits?: () => boolean): Promise<void> {
     clearInterval(this.#pinging);
     const closed = new Promise((resolve) => this.#server.close(resolve));
     const leaving = new Set<Socket>();
@@ -177,7 +181,9 @@ export class Listener {
       response.once("close", () => socket.destroySoon());
     }
     for (const socket of this.#sockets) if (!leaving.has(socket)) socket.destroy();
-    await Promise.race([closed, wait(graceMs, undefined, { ref: false })]);
+    const grace = () => Promise.race([closed, wait(graceMs, undefined, { ref: false })]);
+    await grace();
+    if (endWaits?.() === true) await grace();
     for (const socket of [...this.#sockets, ...this.#accepted]) socket.destroy();
     await closed;
   }

@@ -94,6 +94,8 @@ export class Backing {
   /** Most answers have the same header as the one before. */
   #header: Draft<typeof ResponseHeader> = {};
   readonly serializableReads: SerializableReads;
+  /** The calls that wait for a lock or an election. Each fails with the reason of its abort. */
+  readonly waiters = new Set<AbortController>();
 
   constructor(store: EtcdStore, cluster: ClusterSource, access: Access, internals?: StoreInternals) {
     this.internals = internals;

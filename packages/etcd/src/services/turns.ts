@@ -43,9 +43,10 @@ export async function takeTurn(
   const joining = { lease: BigInt.asUintN(64, lease), id, value: value ?? new Uint8Array() };
   const { earlierValue, ...entry } = await asked(queue.join(joining, options));
   const late = new AbortController();
+  const expire = (): void => late.abort(new GrpcError(codes.deadlineExceeded, "context deadline exceeded"));
   // A client that is frozen or cut off does not cancel its call at its deadline.
-  const timer =
-    call.timeoutMs === undefined ? undefined : setTimeout(() => late.abort(), Math.min(call.timeoutMs, maxTimerMs));
+  const timer = call.timeoutMs === undefined ? undefined : setTimeout(expire, Math.min(call.timeoutMs, maxTimerMs));
+  backing.waiters.add(late);
   const signal = AbortSignal.any([call.signal, late.signal]);
   try {
     if (value !== undefined && earlierValue !== undefined && Buffer.compare(value, earlierValue) !== 0) {
@@ -59,8 +60,9 @@ export async function takeTurn(
     // Another call with the client's lease may have got the lock: an earlier one, or a repetition on another node.
     await (given === 0n ? queue.leave(entry) : queue.leaveUnlessFirst(entry)).catch(leaveToLease);
     if (call.signal.aborted) throw cancelled();
-    throw late.signal.aborted ? new GrpcError(codes.deadlineExceeded, "context deadline exceeded") : failure;
+    throw late.signal.aborted ? late.signal.reason : failure;
   } finally {
+    backing.waiters.delete(late);
     clearTimeout(timer);
   }
 }
