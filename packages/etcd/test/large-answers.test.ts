@@ -182,7 +182,7 @@ async function streamed(store: Pick<EtcdStore, "range">, room?: () => Promise<vo
   const messages: Buffer[] = [];
   await rangeStream.callBinary(
     async (take) => take(request),
-    (frame) => (messages.push(frame.subarray(5)), room?.()),
+    (frame) => (messages.push((frame as Buffer).subarray(5)), room?.()),
     { signal: new AbortController().signal } as Call,
   );
   return messages.map((message) => ({

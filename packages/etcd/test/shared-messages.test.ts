@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
-import { encode, shared } from "../src/protobuf/encode.ts";
+import { encode, joinFrame, shared } from "../src/protobuf/encode.ts";
 
 test("a shared part has the same bytes in each message, and a changed copy has its own", () => {
   const header = shared({ revision: 5 });
@@ -8,4 +8,18 @@ test("a shared part has the same bytes in each message, and a changed copy has i
   for (const id of [1, 2, 3])
     expect([...encode(WatchResponse, { header, watch_id: id })]).toEqual([10, 2, 24, 5, 16, id]);
   expect([...encode(WatchResponse, { header: { ...header, revision: 6 } })]).toEqual([10, 2, 24, 6]);
+});
+
+test("the frames of a long shared message refer to one copy of its bytes", () => {
+  const answer = shared({ cancel_reason: "r".repeat(5000) });
+  const [one, other] = [1, 2].map((id) => joinFrame(WatchResponse, answer, shared({ watch_id: id })) as Uint8Array[]);
+  expect(one?.[1]).toBe(other?.[1]);
+  // A frame of 5005 bytes: field 6 with 5000 bytes, then field 2 with the id.
+  const head = [0, 0, 0, 19, 141, 50, 136, 39];
+  expect(Buffer.concat(other ?? [])).toEqual(Buffer.from([...head, ...Buffer.alloc(5000, "r"), 16, 2]));
+});
+
+test("the id 0, which takes no bytes, gives no empty part, because Node's client takes these for an attack", () => {
+  const parts = joinFrame(WatchResponse, shared({ cancel_reason: "r".repeat(5000) }), shared({ watch_id: 0 }));
+  expect((parts as Uint8Array[]).map(({ length }) => length)).toEqual([5, 5003]);
 });

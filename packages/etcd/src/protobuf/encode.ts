@@ -12,6 +12,9 @@ const maxKeptBytes = 8 * 1024 * 1024;
 
 const frameHeadBytes = 5;
 
+/** Up to this size, a copy of a shared message costs less than sending it as a part of its own. */
+const maxCopiedBytes = 4096;
+
 const encodedKey = Symbol("encoded");
 
 /** A message that is a part of many others, with its bytes once it was written. */
@@ -207,14 +210,24 @@ export function encodeFrame<Written>(type: MessageType<unknown, Written>, messag
   return writer.take();
 }
 
-/** The same for a message that consists of the fields of two shared ones. Protocol Buffers reads messages that follow each other as one. */
-export function joinFrame<Written>(type: MessageType<unknown, Written>, one: Written, other: Written): Buffer {
+/**
+ * The same for a message that consists of the fields of two shared ones. Protocol Buffers reads messages that follow each other as one.
+ * If the first is long, the frame comes in parts and refers to its bytes, because thousands of frames may contain them.
+ */
+export function joinFrame<Written>(
+  type: MessageType<unknown, Written>,
+  one: Written,
+  other: Written,
+): Buffer | readonly Uint8Array[] {
   const first = ((one as Shared)[encodedKey] ??= encode(type, one));
   const second = ((other as Shared)[encodedKey] ??= encode(type, other));
   const length = first.length + second.length;
-  const frame = Buffer.allocUnsafe(frameHeadBytes + length);
+  const isLong = first.length > maxCopiedBytes;
+  const frame = Buffer.allocUnsafe(frameHeadBytes + (isLong ? 0 : length));
   frame[0] = 0;
   putUint32(frame, 1, length);
+  // Clients end a connection that sends many empty parts.
+  if (isLong) return second.length === 0 ? [frame, first] : [frame, first, second];
   frame.set(first, frameHeadBytes);
   frame.set(second, frameHeadBytes + first.length);
   return frame;

@@ -1,7 +1,7 @@
 /** Counts the calls of gRPC, for metrics. */
 import { performance } from "node:perf_hooks";
 import { codes, GrpcError, nameOfCode } from "../errors.ts";
-import type { Call, Method } from "./method.ts";
+import type { Call, Frame, Method } from "./method.ts";
 import { mapped } from "./requests.ts";
 
 export interface MethodCounts {
@@ -32,8 +32,9 @@ export class CallCounts {
     const durations = { counts: [...this.boundsSeconds, Infinity].map(() => 0), seconds: 0 };
     const counts: MethodCounts = { service, method: name, type, started: 0, handled: new Map([["OK", 0]]), durations };
     this.methods.push(counts);
-    const sent = (answer: Buffer): Buffer => {
-      this.sentBytes += answer.length;
+    const sent = (answer: Frame): Frame => {
+      if (Buffer.isBuffer(answer)) this.sentBytes += answer.length;
+      else for (const { length } of answer) this.sentBytes += length;
       return answer;
     };
     const received = (request: Buffer): Buffer => {
@@ -49,8 +50,7 @@ export class CallCounts {
           method.callBinary(received(request), call, {
             answered: (answer) => {
               this.#end(counts, since, "OK");
-              if (Buffer.isBuffer(answer)) sent(answer);
-              else answer.forEach(sent);
+              sent(answer);
               outcome.answered(answer);
             },
             failed: (failure) => {

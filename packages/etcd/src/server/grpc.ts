@@ -11,7 +11,7 @@ import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
 import type { Requests, Take } from "./requests.ts";
-import type { Call, Method, Outcome, StreamMethod, UnaryMethod } from "./method.ts";
+import type { Call, Frame, Method, Outcome, StreamMethod, UnaryMethod } from "./method.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
 export const mostMessageBytes = 2 * 1024 * 1024;
@@ -140,9 +140,10 @@ class UnaryRequest implements RequestReader, Outcome {
 async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<void> {
   const requests = new StreamRequests(stream);
   stream.reader = requests;
-  const send = (answer: Buffer): Promise<void> | undefined => {
+  const send = (answer: Frame): Promise<void> | undefined => {
     stream.begin(responseHeaders);
-    return stream.write(answer) ? undefined : stream.room();
+    const hasRoom = Buffer.isBuffer(answer) ? stream.write(answer) : answer.map((part) => stream.write(part)).at(-1);
+    return hasRoom === true ? undefined : stream.room();
   };
   stream.beginCall();
   try {

@@ -47,11 +47,14 @@ export interface UnaryMethod {
   readonly callJson: (request: unknown, call: Call) => Promise<Iterable<string>>;
 }
 
+/** A message in the format of gRPC, whole or in parts. Other streams may send the same parts, so they must not change. */
+export type Frame = Buffer | readonly Uint8Array[];
+
 export interface StreamMethod {
   readonly kind: "stream";
   readonly path: string;
   readonly routes: readonly string[];
-  readonly callBinary: (requests: Requests<Buffer>, send: Send<Buffer>, call: Call) => Promise<void>;
+  readonly callBinary: (requests: Requests<Buffer>, send: Send<Frame>, call: Call) => Promise<void>;
   readonly callJson: (requests: Requests<unknown>, send: Send<unknown>, call: Call) => Promise<void>;
 }
 
