@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { Backing } from "../src/services/backing.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import { Feed } from "../src/watch/feed.ts";
@@ -35,8 +35,8 @@ function newStore() {
     };
   };
   const backing = { store: { changes } } as unknown as Backing;
-  const tellAll = async (revision: number, keys: readonly string[]): Promise<void> => {
-    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key) } }));
+  const tellAll = async (revision: number, keys: readonly string[], value = Buffer.alloc(0)): Promise<void> => {
+    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key), value } }));
     tell({ revision, changes: changed } as unknown as RevisionChanges);
     await settled();
   };
@@ -112,17 +112,69 @@ test("previous values are requested only for watches that want them", async () =
   feed.close();
 });
 
-test("a watch that has no room for a change continues with it, because earlier revisions may be compacted", async () => {
+/** A watch from revision 6 on, whose client reads one message each time that the test says so. */
+function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string) {
+  const request = { key: Buffer.from(key), range_end: Buffer.alloc(0), filters: [], start_revision: 0 };
+  const sent: unknown[] = [];
+  let room: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
+  const watcher = new Watcher(1, request as unknown as Request, 6, place, {
+    send: (_, revision) => (sent.push(revision), (room ??= Promise.withResolvers()).promise),
+    room: async () => room?.promise,
+    hasRoom: () => room === undefined,
+    failed: (why) => sent.push(why),
+  });
+  watcher.start();
+  onTestFinished(() => watcher.close());
+  const read = (): Promise<void> => {
+    room?.resolve();
+    room = undefined;
+    return settled();
+  };
+  return { watcher, sent, read };
+}
+
+test("a watch keeps changes while its client is busy, sends them in order, and reports no progress meanwhile", async () => {
   const { backing, feed, asked, tell } = newStore();
   await feed.reach(5);
-  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [], prev_kv: false };
-  const ends = { room: () => Promise.resolve(), hasRoom: () => false };
-  const place = { backing, feed };
-  const watcher = new Watcher(1, request as unknown as Request, 6, place, ends as unknown as WatcherEnds);
-  watcher.start();
-  await tell(50, "a");
-  expect(asked).toEqual([`"a" to "a\\u0000" from 6`, `"a" to "" from 50`]);
-  watcher.close();
+  const { watcher, sent, read } = slowWatch({ backing, feed }, "a");
+  await tell(6, "a");
+  await tell(7, "a");
+  await read();
+  await tell(8, "a");
+  expect([sent, watcher.isCurrent]).toEqual([[6], false]);
+  await read();
+  await read();
+  expect([sent, watcher.isCurrent]).toEqual([[6, 7, 8], true]);
+  expect(asked).toHaveLength(1);
+  feed.close();
+});
+
+test("after 16 MiB, the watch that has waited longest reads from the store, from its first unsent change on", async () => {
+  const { backing, feed, asked, tellAll } = newStore();
+  await feed.reach(5);
+  const [first, second] = [slowWatch({ backing, feed }, "a"), slowWatch({ backing, feed }, "b")];
+  await settled();
+  const value = Buffer.alloc(5 * 1024 * 1024);
+  await tellAll(40, ["a"], value);
+  await tellAll(50, ["a"], value);
+  await first.read();
+  await tellAll(60, ["b"], value);
+  await tellAll(70, ["b"], value);
+  asked.length = 0;
+  for (const { read } of [first, second, second]) await read();
+  expect([first.sent, second.sent]).toEqual([[40], [60, 70]]);
+  // Earlier revisions may be compacted.
+  expect(asked).toEqual([`"a" to "" from 50`]);
+  feed.close();
+});
+
+test("the references of many watches to small changes count for the limit, too", async () => {
+  const { backing, feed, asked, tellAll } = newStore();
+  await feed.reach(5);
+  const watches = Array.from({ length: 20 }, () => slowWatch({ backing, feed }, "a"));
+  await tellAll(6, new Array<string>(10_000).fill("a"));
+  await watches[0]?.read();
+  expect(asked.at(-1)).toBe(`"a" to "" from 6`);
   feed.close();
 });
 

@@ -1,7 +1,7 @@
 /**
  * Receives the changes of the store once, and distributes them to all watches. So the load of the store does not depend
  * on the number of watches. It requests only the smallest range of keys that contains all watches, so that writes of
- * other keys cost nothing. A watch that cannot accept a change leaves, and later reads the missed changes from the
+ * other keys cost nothing. A watch that falls too far behind leaves, and later reads the missed changes from the
  * store.
  */
 import { continued, pushed } from "@synod/client/internal";
@@ -10,6 +10,7 @@ import type { Backing } from "../services/backing.ts";
 import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
 import { isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
+import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
 import { PastReads } from "./past-reads.ts";
 
@@ -32,6 +33,7 @@ interface Subscription extends Needs {
 }
 
 export class Feed {
+  readonly backlogs = new Backlogs();
   readonly pastReads = new PastReads();
   readonly #backing: Backing;
   readonly #closing = new AbortController();
@@ -141,7 +143,10 @@ export class Feed {
 
   #tell(changes: RevisionChanges): void {
     this.#arrive(changes.revision);
-    if (changes.changes.length > 0) return this.#followers.tell(changes);
+    if (changes.changes.length > 0) {
+      this.#followers.tell(changes);
+      return this.backlogs.fit(changes);
+    }
     if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
     if (this.#hasLeavers && !isSameRange(this.#findNeeds()?.range, this.#subscription?.range)) this.#endSubscription();
   }

@@ -1,6 +1,6 @@
 /**
- * One watch of a stream. It receives new changes from the feed. It reads earlier changes, and those that happened while
- * its client did not read, from the store. So nothing must be stored for a slow client.
+ * One watch of a stream. It receives new changes from the feed, and keeps a few of them while its client is busy. It reads earlier
+ * changes, and those of a longer pause, from the store. So little must be stored for slow clients.
  */
 import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
@@ -46,6 +46,8 @@ export class Watcher implements Follower {
   /** The first revision that it has not received. */
   #next: number;
   #isFollowing = false;
+  /** The changes from the feed that wait for room; never empty. */
+  #backlog: RevisionChanges[] | undefined;
   #isClosed = false;
   /** The revision whose events have no previous values. */
   #withoutPrevious: number | undefined;
@@ -73,7 +75,7 @@ export class Watcher implements Follower {
    * started. A client resumes after its last progress, so one below the start would give it changes that it did not request.
    */
   get isCurrent(): boolean {
-    return this.#isFollowing && this.request.start_revision <= this.#feed.position;
+    return this.#isFollowing && this.#backlog === undefined && this.request.start_revision <= this.#feed.position;
   }
 
   /**
@@ -89,19 +91,24 @@ export class Watcher implements Follower {
   close(): void {
     this.#isClosed = true;
     this.#closing.abort();
+    this.#endBacklog();
     if (this.#isFollowing) this.#feed.leave(this);
   }
 
   take(changes: RevisionChanges): void {
     // It may have got this revision from the store. Sending to another watch of its stream may have closed it.
     if (changes.revision < this.#next || this.#isClosed) return;
-    if (this.#ends.hasRoom()) return void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
-    this.missed(changes.revision);
+    if (this.#backlog === undefined && this.#ends.hasRoom())
+      return void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+    this.#feed.backlogs.add(this, changes);
+    if (this.#backlog === undefined) void this.#sendBacklog((this.#backlog = [changes]));
+    else this.#backlog.push(changes);
   }
 
   missed(from: number): void {
     // The feed has reported all earlier changes for this watch, so a compaction may have removed them.
-    this.#next = Math.max(this.#next, from);
+    this.#next = Math.max(this.#next, this.#backlog?.[0]?.revision ?? from);
+    this.#endBacklog();
     this.#feed.leave(this);
     this.#isFollowing = false;
     void this.#catchUp(true);
@@ -110,6 +117,25 @@ export class Watcher implements Follower {
   #follow(): void {
     this.#isFollowing = true;
     this.#feed.join(this);
+  }
+
+  async #sendBacklog(backlog: RevisionChanges[]): Promise<void> {
+    try {
+      await this.#ends.room();
+      for (let changes = backlog.shift(); changes !== undefined; changes = backlog.shift()) {
+        if (backlog.length === 0) this.#endBacklog();
+        await this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+      }
+    } catch (failure) {
+      if (!this.#isClosed) this.#ends.failed(failure);
+    }
+  }
+
+  #endBacklog(): void {
+    // `#sendBacklog` may still wait for room, and must then find nothing.
+    this.#backlog?.splice(0);
+    this.#backlog = undefined;
+    this.#feed.backlogs.delete(this);
   }
 
   /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
