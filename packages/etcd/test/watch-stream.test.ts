@@ -222,3 +222,25 @@ test("watches whose events begin alike get each its own events, once, under its 
   expect(keys).toEqual(["a", "ab", "abc", "a", "ab", "ac"]);
   client.close();
 });
+
+test("watches with fragments get a revision above 2 MiB in parts, of which only the last is not marked", async () => {
+  await using server = await startSynod();
+  const client = new RawClient(server.port);
+  for (const key of ["a", "b", "c"]) await server.store.put(key, Buffer.alloc(800_000));
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const answers = messagesOf(stream, WatchResponse);
+  const range = { key: Buffer.from("a"), range_end: Buffer.from("d"), prev_kv: true };
+  for (const fragment of [true, true, false]) {
+    stream.write(encodeFrame(WatchRequest, { create_request: { ...range, fragment } }));
+    await answers.next();
+  }
+  await server.store.transact({ compare: [], success: ["a", "b", "c"].map(putOf), failure: [] });
+  const told: string[][] = [[], [], []];
+  for (let left = 5; left > 0; left--) {
+    const { value } = await answers.next();
+    const keys = value?.events.map(({ prev_kv }) => String(prev_kv?.key)).join("");
+    told[Number(value?.watch_id)]?.push(value?.fragment === true ? `${keys}...` : `${keys}`);
+  }
+  expect(told).toEqual([["ab...", "c"], ["ab...", "c"], ["abc"]]);
+  client.close();
+});

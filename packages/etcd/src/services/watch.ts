@@ -248,7 +248,10 @@ class WatchStream {
   #writeFragments(id: WatchId, events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
     const parts = fragments(events);
     const answers = parts.map((part, index) =>
-      this.#write(revision, { watch_id: id, events: part, fragment: index < parts.length - 1 }),
+      this.#answer(
+        answerWith(part, revision, this.#backing),
+        shared({ watch_id: id, fragment: index < parts.length - 1 }),
+      ),
     );
     return answers.at(-1);
   }
