@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Backing } from "../src/services/backing.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import { Feed } from "../src/watch/feed.ts";
+import { PastReads } from "../src/watch/past-reads.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
@@ -121,6 +122,7 @@ function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string)
     send: (_, revision) => (sent.push(revision), (room ??= Promise.withResolvers()).promise),
     room: async () => room?.promise,
     hasRoom: () => room === undefined,
+    pastReads: new PastReads(1),
     failed: (why) => sent.push(why),
   });
   watcher.start();
@@ -182,7 +184,7 @@ test("a watch that has long had no change continues where the feed has lost its 
   const { backing, feed, asked, tell } = newStore();
   await feed.reach(5);
   const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [], prev_kv: false };
-  const ends = { room: () => Promise.resolve() };
+  const ends = { room: () => Promise.resolve(), pastReads: new PastReads(1) };
   const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends as unknown as WatcherEnds);
   watcher.start();
   await tell(50);
@@ -200,7 +202,13 @@ test("a watch that catches up sends a revision of any size in a message of its o
   const sent: unknown[] = [];
   const send = (events: readonly unknown[]): undefined => void sent.push(events.length);
   const ends = { room: () => Promise.resolve(), hasRoom: () => true, send, failed: (why: unknown) => sent.push(why) };
-  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends);
+  const watcher = new Watcher(
+    1,
+    request as unknown as Request,
+    6,
+    { backing, feed },
+    { ...ends, pastReads: new PastReads(1) },
+  );
   watcher.start();
   await settled();
   await tell(6, "a");

@@ -1,8 +1,22 @@
+import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
+import type { Call, StreamMethod } from "../src/server/method.ts";
+import { requestsOf } from "../src/server/requests.ts";
+import type { Backing } from "../src/services/backing.ts";
+import { watchMethods } from "../src/services/watch.ts";
+import { Feed } from "../src/watch/feed.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
+
+function watchesOn(client: RawClient, count: number) {
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const create_request = { key: Buffer.from("key"), start_revision: 1 };
+  for (let left = count; left > 0; left--) stream.write(encodeFrame(WatchRequest, { create_request }));
+  return stream;
+}
 
 test("many watches that are behind read from the store 32 at a time, and all get their change", async () => {
   await using server = await startSynod();
@@ -21,16 +35,53 @@ test("many watches that are behind read from the store 32 at a time, and all get
   });
   const client = new RawClient(server.port);
   onTestFinished(() => client.close());
-  const stream = client.open("/etcdserverpb.Watch/Watch");
-  const create_request = { key: Buffer.from("key"), start_revision: 1 };
-  for (let count = 0; count < 600; count++) stream.write(encodeFrame(WatchRequest, { create_request }));
-  let [created, events] = [0, 0];
-  for await (const answer of messagesOf(stream, WatchResponse)) {
-    if (answer.created && ++created === 600) {
-      expect(reads).toHaveBeenCalledTimes(32);
-      opened.resolve();
+  let created = 0;
+  const eventsOfStream = async (): Promise<number> => {
+    let events = 0;
+    for await (const answer of messagesOf(watchesOn(client, 100), WatchResponse)) {
+      if (answer.created && ++created === 600) {
+        expect(reads).toHaveBeenCalledTimes(32);
+        opened.resolve();
+      }
+      if ((events += answer.events.length) === 100) break;
     }
-    if ((events += answer.events.length) === 600) break;
+    return events;
+  };
+  expect(await Promise.all(Array.from({ length: 6 }, eventsOfStream))).toEqual(new Array(6).fill(100));
+  expect(created).toBe(600);
+});
+
+test("a stream stores the earlier changes of at most 8 watches for a client that does not read", async () => {
+  const backing = {
+    revision: async () => 5,
+    access: { of: async () => ({ requireRead: () => undefined }) },
+    header: () => ({}),
+    store: {
+      changes: ({ from, signal }: { from: number; signal: AbortSignal }) => ({
+        requestProgress: () => undefined,
+        async *[Symbol.asyncIterator]() {
+          const record = { key: Buffer.from("key"), value: Buffer.alloc(0) };
+          if (from === 1) yield { revision: 5, changes: [{ kind: "put", record }] };
+          await once(signal, "abort");
+        },
+      }),
+    },
+  } as unknown as Backing;
+  const [feed, closing, room] = [new Feed(backing), new AbortController(), Promise.withResolvers<void>()];
+  const [method] = watchMethods(backing, feed) as [StreamMethod];
+  async function* requests() {
+    for (let count = 0; count < 100; count++) yield { create_request: { key: btoa("key"), start_revision: 1 } };
   }
-  expect([created, events]).toEqual([600, 600]);
+  let events = 0;
+  const send = (answer: unknown) => ("events" in Object(answer) ? ((events += 1), room.promise) : undefined);
+  const call = { signal: closing.signal, peer: {} } as unknown as Call;
+  const serving = method.callJson(requestsOf(requests()), send, call);
+  await expect.poll(() => events).toBeGreaterThanOrEqual(8);
+  for (let turn = 0; turn < 200; turn++) await setImmediate();
+  expect(events).toBe(8);
+  room.resolve();
+  await expect.poll(() => events).toBe(100);
+  feed.close();
+  closing.abort();
+  await serving;
 });

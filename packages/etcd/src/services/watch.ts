@@ -13,6 +13,7 @@ import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { answerWith, bytesOf } from "../watch/events.ts";
+import { PastReads } from "../watch/past-reads.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf, maxTimerMs } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
@@ -29,6 +30,9 @@ const defaultProgressMs = 5000;
 
 /** How many watches of a stream are created at the same time. Each needs an answer from the store first. */
 const maxCreating = 256;
+
+/** How many watches of a stream may read or send their first message of earlier changes. Each such message is stored until the client reads it. */
+const maxPastReads = 8;
 
 /** How much memory the watches of one connection may take, and what a watch takes beside its keys. */
 const maxWatchBytes = 128 * 1024 * 1024;
@@ -66,6 +70,7 @@ class WatchStream {
   readonly #call: Call;
   readonly #usage: Usage;
   readonly #watchers = new Map<WatchId, Watcher>();
+  readonly #pastReads = new PastReads(maxPastReads);
   readonly #failed = Promise.withResolvers<never>();
   #nextId = 0;
   /** Resolves when the watches that were requested until now are created. */
@@ -151,6 +156,7 @@ class WatchStream {
           : (events, revision) => this.#answer(answerWith(events, revision, this.#backing), idPart),
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
+        pastReads: this.#pastReads,
         failed: (failure) => this.#fail(watcher, failure),
       },
     );

@@ -18,6 +18,8 @@ import { PastReads } from "./past-reads.ts";
 const retryMs = 200;
 /** How old the position of the feed may become while only other keys change, in milliseconds. */
 const progressMs = 1000;
+/** All watches of a full socket may have to catch up. More reads would overload the client of the store, which serves all other calls, too. */
+const maxPastReads = 32;
 
 interface Needs {
   /** The smallest range that contains all watches. */
@@ -34,7 +36,7 @@ interface Subscription extends Needs {
 
 export class Feed {
   readonly backlogs = new Backlogs();
-  readonly pastReads = new PastReads();
+  readonly pastReads = new PastReads(maxPastReads);
   readonly #backing: Backing;
   readonly #closing = new AbortController();
   readonly #followers = new Followers();

@@ -1,18 +1,18 @@
-/**
- * Limits how many watches begin to read earlier changes at a time. One full socket makes all its watches do so, and they would overload
- * the client of the store, which also serves all other calls.
- */
-const maxReads = 32;
-
+/** Limits how many watches begin to read earlier changes at a time. */
 export class PastReads {
+  readonly #max: number;
   /** At most one for each watch. They wait in two stacks, because taking the first of a long list is slow. */
   readonly #arrived: (() => void)[] = [];
   #next: (() => void)[] = [];
   #running = 0;
 
+  constructor(max: number) {
+    this.#max = max;
+  }
+
   /** Resolves when a read may begin, with the function that ends it. That may be called again. */
   async begin(): Promise<() => void> {
-    if (this.#running < maxReads) this.#running += 1;
+    if (this.#running < this.#max) this.#running += 1;
     else await new Promise<void>((resolve) => this.#arrived.push(resolve));
     let isRunning = true;
     return () => {

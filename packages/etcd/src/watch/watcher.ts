@@ -13,6 +13,7 @@ import type { RevisionChanges } from "../store.ts";
 import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
+import type { PastReads } from "./past-reads.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
@@ -22,6 +23,8 @@ export interface WatcherEnds {
   /** Resolves when more events can be sent. */
   readonly room: () => Promise<void>;
   readonly hasRoom: () => boolean;
+  /** The limit for the watches of its stream. */
+  readonly pastReads: PastReads;
   /** The watch has ended, because its revisions were compacted or the store has failed. */
   readonly failed: (failure: unknown) => void;
 }
@@ -142,6 +145,7 @@ export class Watcher implements Follower {
   async #catchUp(hasFollowed: boolean): Promise<void> {
     const { signal } = this.#closing;
     const { key, end } = this;
+    const endTurn = await this.#ends.pastReads.begin();
     let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
@@ -162,6 +166,7 @@ export class Watcher implements Follower {
         // From here on, it may wait for a slow client.
         endRead?.();
         await this.#send(events, Math.max(revision, this.#feed.position));
+        endTurn();
         [events, sizeBytes] = [[], 0];
       };
       let count = 0;
@@ -184,6 +189,7 @@ export class Watcher implements Follower {
       if (!signal.aborted) this.#ends.failed(failure);
     } finally {
       endRead?.();
+      endTurn();
     }
   }
 
