@@ -1,8 +1,9 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Backing } from "../src/services/backing.ts";
+import { steps } from "../src/step-queue.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import { Feed } from "../src/watch/feed.ts";
-import { PastReads } from "../src/watch/past-reads.ts";
+import { Semaphore } from "../src/watch/semaphore.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
@@ -55,6 +56,8 @@ function newStore() {
 /** Everything that needs no event of the system has happened. */
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString());
+
+const newTurns = () => ({ pastReads: new Semaphore(1), backlogSends: new Semaphore(1) });
 
 function follower(key: string, end?: string) {
   const taken: number[] = [];
@@ -113,27 +116,80 @@ test("previous values are requested only for watches that want them", async () =
   feed.close();
 });
 
-/** A watch from revision 6 on, whose client reads one message each time that the test says so. */
-function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string) {
+/** A stream with watches from revision 6 on, whose client reads one message each time that the test says so. */
+function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string, count = 1) {
   const request = { key: Buffer.from(key), range_end: Buffer.alloc(0), filters: [], start_revision: 0 };
   const sent: unknown[] = [];
   let room: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
-  const watcher = new Watcher(1, request as unknown as Request, 6, place, {
+  const ends: WatcherEnds = {
     send: (_, revision) => (sent.push(revision), (room ??= Promise.withResolvers()).promise),
     room: async () => room?.promise,
     hasRoom: () => room === undefined,
-    pastReads: new PastReads(1),
+    ...newTurns(),
     failed: (why) => sent.push(why),
-  });
-  watcher.start();
-  onTestFinished(() => watcher.close());
-  const read = (): Promise<void> => {
+  };
+  const start = (): Watcher => {
+    const watcher = new Watcher(1, request as unknown as Request, 6, place, ends);
+    watcher.start();
+    onTestFinished(() => watcher.close());
+    return watcher;
+  };
+  const watcher = start();
+  for (let left = count - 1; left > 0; left--) start();
+  const makeRoom = (): void => {
     room?.resolve();
     room = undefined;
-    return settled();
   };
-  return { watcher, sent, read };
+  const read = async (): Promise<void> => {
+    makeRoom();
+    await settled();
+    await steps.wait();
+    await settled();
+  };
+  return { watcher, sent, makeRoom, read };
 }
+
+test("the watches of a stream send their backlogs one message at a time, and a new change overtakes none", async () => {
+  const { backing, feed, tell } = newStore();
+  await feed.reach(5);
+  const { sent, makeRoom, read } = slowWatch({ backing, feed }, "a", 2);
+  await tell(6, "a");
+  makeRoom();
+  await tell(7, "a");
+  await steps.wait();
+  await settled();
+  expect(sent).toEqual([6]);
+  for (let left = 3; left > 0; left--) await read();
+  expect(sent).toEqual([6, 6, 7, 7]);
+  feed.close();
+});
+
+test("a watch that has sent its backlog or was closed does not count as one that waits", async () => {
+  const { backing, feed, tell, tellAll } = newStore();
+  await feed.reach(5);
+  const [done, closed] = [slowWatch({ backing, feed }, "a"), slowWatch({ backing, feed }, "a")];
+  slowWatch({ backing, feed }, "b");
+  await settled();
+  await tell(6, "a");
+  await done.read();
+  closed.watcher.close();
+  const missed = [done, closed].map(({ watcher }) => vi.spyOn(watcher, "missed"));
+  await tellAll(7, ["b"], Buffer.alloc(17 * 1024 * 1024));
+  for (const spy of missed) expect(spy).not.toHaveBeenCalled();
+  feed.close();
+});
+
+test("a watch that is closed while it catches up gives its turn to the next one of its stream", async () => {
+  const { backing, feed, asked } = newStore();
+  await feed.reach(9);
+  const { watcher, read } = slowWatch({ backing, feed }, "a", 2);
+  await read();
+  expect(asked).toHaveLength(1);
+  watcher.close();
+  await settled();
+  expect(asked).toHaveLength(2);
+  feed.close();
+});
 
 test("a watch keeps changes while its client is busy, sends them in order, and reports no progress meanwhile", async () => {
   const { backing, feed, asked, tell } = newStore();
@@ -184,7 +240,7 @@ test("a watch that has long had no change continues where the feed has lost its 
   const { backing, feed, asked, tell } = newStore();
   await feed.reach(5);
   const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [], prev_kv: false };
-  const ends = { room: () => Promise.resolve(), pastReads: new PastReads(1) };
+  const ends = { room: () => Promise.resolve(), ...newTurns() };
   const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends as unknown as WatcherEnds);
   watcher.start();
   await tell(50);
@@ -202,13 +258,7 @@ test("a watch that catches up sends a revision of any size in a message of its o
   const sent: unknown[] = [];
   const send = (events: readonly unknown[]): undefined => void sent.push(events.length);
   const ends = { room: () => Promise.resolve(), hasRoom: () => true, send, failed: (why: unknown) => sent.push(why) };
-  const watcher = new Watcher(
-    1,
-    request as unknown as Request,
-    6,
-    { backing, feed },
-    { ...ends, pastReads: new PastReads(1) },
-  );
+  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, { ...ends, ...newTurns() });
   watcher.start();
   await settled();
   await tell(6, "a");

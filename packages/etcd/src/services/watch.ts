@@ -13,7 +13,7 @@ import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { answerWith, bytesOf } from "../watch/events.ts";
-import { PastReads } from "../watch/past-reads.ts";
+import { Semaphore } from "../watch/semaphore.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf, maxTimerMs } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
@@ -70,7 +70,8 @@ class WatchStream {
   readonly #call: Call;
   readonly #usage: Usage;
   readonly #watchers = new Map<WatchId, Watcher>();
-  readonly #pastReads = new PastReads(maxPastReads);
+  readonly #pastReads = new Semaphore(maxPastReads);
+  readonly #backlogSends = new Semaphore(1);
   readonly #failed = Promise.withResolvers<never>();
   #nextId = 0;
   /** Resolves when the watches that were requested until now are created. */
@@ -157,6 +158,7 @@ class WatchStream {
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
         pastReads: this.#pastReads,
+        backlogSends: this.#backlogSends,
         failed: (failure) => this.#fail(watcher, failure),
       },
     );

@@ -12,7 +12,7 @@ import { isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
-import { PastReads } from "./past-reads.ts";
+import { Semaphore } from "./semaphore.ts";
 
 /** How long to wait after an error before the store is asked again, in milliseconds. */
 const retryMs = 200;
@@ -36,7 +36,7 @@ interface Subscription extends Needs {
 
 export class Feed {
   readonly backlogs = new Backlogs();
-  readonly pastReads = new PastReads(maxPastReads);
+  readonly pastReads = new Semaphore(maxPastReads);
   readonly #backing: Backing;
   readonly #closing = new AbortController();
   readonly #followers = new Followers();

@@ -13,7 +13,7 @@ import type { RevisionChanges } from "../store.ts";
 import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
-import type { PastReads } from "./past-reads.ts";
+import type { Semaphore } from "./semaphore.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
@@ -23,8 +23,9 @@ export interface WatcherEnds {
   /** Resolves when more events can be sent. */
   readonly room: () => Promise<void>;
   readonly hasRoom: () => boolean;
-  /** The limit for the watches of its stream. */
-  readonly pastReads: PastReads;
+  /** The turns of its stream's watches, to catch up and to send from their backlogs. */
+  readonly pastReads: Semaphore;
+  readonly backlogSends: Semaphore;
   /** The watch has ended, because its revisions were compacted or the store has failed. */
   readonly failed: (failure: unknown) => void;
 }
@@ -122,15 +123,22 @@ export class Watcher implements Follower {
     this.#feed.join(this);
   }
 
+  /** The watches of a stream send in turns. Otherwise all would send as soon as there is room for one. */
   async #sendBacklog(backlog: RevisionChanges[]): Promise<void> {
-    try {
-      await this.#ends.room();
-      for (let changes = backlog.shift(); changes !== undefined; changes = backlog.shift()) {
+    while (backlog.length > 0) {
+      const endTurn = await this.#ends.backlogSends.begin();
+      try {
+        // With a fast client there is room again at once, and no other work would run in between.
+        if (!this.#ends.hasRoom()) await this.#ends.room().then(() => steps.wait());
+        const changes = backlog.shift();
+        if (changes === undefined) return;
         if (backlog.length === 0) this.#endBacklog();
-        await this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+        void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+      } catch (failure) {
+        if (!this.#isClosed) this.#ends.failed(failure);
+      } finally {
+        endTurn();
       }
-    } catch (failure) {
-      if (!this.#isClosed) this.#ends.failed(failure);
     }
   }
 
@@ -174,7 +182,7 @@ export class Watcher implements Follower {
         if (count++ % stepRevisions === 0) await steps.wait();
         const added = this.#pass(changes, eventOf);
         const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
-        if (sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
+        if (events.length > 0 && sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
         for (const event of added) events.push(event);
         sizeBytes += addedBytes;
         if (this.#next > this.#feed.position || changes.changes.length === 0) {

@@ -1,5 +1,5 @@
-/** Limits how many watches begin to read earlier changes at a time. */
-export class PastReads {
+/** Limits how many watches do something at a time. The others wait in the order of their arrival. */
+export class Semaphore {
   readonly #max: number;
   /** At most one for each watch. They wait in two stacks, because taking the first of a long list is slow. */
   readonly #arrived: (() => void)[] = [];
@@ -10,7 +10,7 @@ export class PastReads {
     this.#max = max;
   }
 
-  /** Resolves when a read may begin, with the function that ends it. That may be called again. */
+  /** Resolves when the turn begins, with the function that ends it. That may be called again. */
   async begin(): Promise<() => void> {
     if (this.#running < this.#max) this.#running += 1;
     else await new Promise<void>((resolve) => this.#arrived.push(resolve));
