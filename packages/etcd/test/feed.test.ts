@@ -269,3 +269,17 @@ test("a watch that catches up sends a revision of any size in a message of its o
   watcher.close();
   feed.close();
 });
+
+test("a watch that catches up keeps its turn until it has sent a first revision above 1 MiB", async () => {
+  const { backing, feed, asked, tellAll } = newStore();
+  await feed.reach(9);
+  const { sent, read } = slowWatch({ backing, feed }, "a", 2);
+  await read();
+  await tellAll(6, ["a"], Buffer.alloc(2 * 1024 * 1024));
+  await read();
+  await tellAll(7, ["a"]);
+  expect([sent.length, asked.length]).toEqual([1, 1]);
+  await read();
+  expect(asked).toHaveLength(2);
+  feed.close();
+});

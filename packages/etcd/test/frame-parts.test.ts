@@ -1,0 +1,70 @@
+/** Messages of a stream that are sent in parts, because other streams send the same bytes. */
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import type { Http2Stream } from "../src/http2/stream.ts";
+import { WatchRequest } from "../src/messages/watch.ts";
+import { encode } from "../src/protobuf/encode.ts";
+import { CallCounts } from "../src/server/call-counts.ts";
+import { serveGrpc } from "../src/server/grpc.ts";
+import type { Call, Frame, StreamMethod } from "../src/server/method.ts";
+import type { Backing } from "../src/services/backing.ts";
+import { watchMethods } from "../src/services/watch.ts";
+import { Feed } from "../src/watch/feed.ts";
+
+test("a message in parts is counted whole, and its sender must wait if its last part does not fit", () => {
+  const room = new Promise<void>(() => undefined);
+  const results: unknown[] = [];
+  const method: StreamMethod = {
+    ...{ kind: "stream", path: "/Service/Method", routes: [], callJson: async () => undefined },
+    callBinary(_, send) {
+      for (let left = 2; left > 0; left--) results.push(send([Buffer.alloc(5), Buffer.alloc(100)]));
+      return room;
+    },
+  };
+  let windowBytes = 150;
+  const stream = {
+    header: (name: string) => (name === ":path" ? method.path : undefined),
+    beginCall: () => undefined,
+    begin: () => undefined,
+    write: ({ length }: Uint8Array) => (windowBytes -= length) >= 0,
+    room: () => room,
+  };
+  const calls = new CallCounts();
+  serveGrpc(new Map([[method.path, calls.counting(method)]]), stream as unknown as Http2Stream);
+  expect(results.map((result) => result === room)).toEqual([false, true]);
+  expect(calls.sentBytes).toBe(210);
+});
+
+test.each([false, true])("watches send one copy of a long event; with fragments: %s", async (fragment) => {
+  const [closing, created] = [new AbortController(), Promise.withResolvers<void>()];
+  const { signal } = closing;
+  const record = { key: Buffer.from("a"), value: Buffer.alloc(5000) };
+  const backing = {
+    revision: async () => 5,
+    access: { of: async () => ({ requireRead: () => undefined }) },
+    header: () => ({}),
+    store: {
+      async *changes() {
+        await created.promise;
+        yield { revision: 6, changes: [{ kind: "put", record }] };
+        await once(signal, "abort");
+      },
+    },
+  } as unknown as Backing;
+  const feed = new Feed(backing);
+  const [method] = watchMethods(backing, feed) as [StreamMethod];
+  const request = encode(WatchRequest, { create_request: { key: record.key, fragment } });
+  const frames: Frame[] = [];
+  const serving = method.callBinary(
+    async (take) => void (await Promise.all([request, request].map(async (each) => take(each)))),
+    (frame) => void (frames.push(frame) === 2 && created.resolve()),
+    { signal, peer: {} } as unknown as Call,
+  );
+  await expect.poll(() => frames).toHaveLength(4);
+  const [one, other] = frames.slice(2).map((frame) => frame[1]);
+  expect(one).toBeInstanceOf(Uint8Array);
+  expect(one).toBe(other);
+  feed.close();
+  closing.abort();
+  await serving;
+});
