@@ -8,7 +8,16 @@ import { performance } from "node:perf_hooks";
 import type { Endpoint } from "../transport.ts";
 import { chainOf } from "./chain.ts";
 import type { AnySocket } from "./port-socket.ts";
-import { chunksOf, creditChunk, joinedBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
+import {
+  chunksOf,
+  creditChunk,
+  free,
+  joinedBytes,
+  mostCredit,
+  StreamError,
+  StreamReader,
+  type Chunks,
+} from "./stream.ts";
 
 export interface ConnectionOptions {
   readonly socket: AnySocket;
@@ -216,10 +225,12 @@ export class Connection {
     this.#write([creditChunk(sizeBytes)]);
   }
 
-  #write(chunks: readonly Uint8Array[]): void {
+  #write([head, rest]: Chunks): void {
     this.#isQuiet = false;
-    if (chunks.length > 1) this.#socket.cork();
-    for (const chunk of chunks) this.#socket.write(chunk);
-    if (chunks.length > 1) this.#socket.uncork();
+    if (rest === undefined) return void this.#socket.write(head);
+    this.#socket.cork();
+    this.#socket.write(head);
+    this.#socket.write(rest, (failure) => void (failure ?? free(rest)));
+    this.#socket.uncork();
   }
 }

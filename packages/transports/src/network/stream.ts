@@ -20,13 +20,16 @@ export class StreamError extends Error {
 }
 
 const wordBytes = 4;
+const freedBytes = 4096;
 const textBit = 2 ** 30;
 const creditBit = 2 ** 31;
 /** Up to this size, the frame is copied behind its word, because a copy costs less than a second TLS record. */
 export const joinedBytes = 16 * 1024;
 
+export type Chunks = readonly [head: Uint8Array] | readonly [head: Uint8Array, rest: Uint8Array];
+
 /** The bytes that are sent for a frame or text. */
-export function chunksOf(frame: Uint8Array, kind: "frame" | "text" = "frame"): readonly Uint8Array[] {
+export function chunksOf(frame: Uint8Array, kind: "frame" | "text" = "frame"): Chunks {
   const joined = frame.length <= joinedBytes;
   const head = Buffer.allocUnsafe(wordBytes + (joined ? frame.length : 0));
   putWord(head, frame.length + (kind === "text" ? textBit : 0));
@@ -57,6 +60,14 @@ function wordAt(bytes: Uint8Array, at: number): number {
 /** The largest number of taken bytes that one word can report. */
 export const mostCredit = creditBit - 1;
 
+/**
+ * Frees long bytes that fill their buffer, and are no longer needed. V8 counts such garbage as growth of its heap, and would collect the
+ * whole heap after every few megabytes of large values.
+ */
+export function free({ buffer, length }: Uint8Array): void {
+  if (length >= freedBytes && length === buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
+}
+
 /** Reassembles frames and texts from the pieces that a connection delivers. */
 export class StreamReader {
   readonly #receiver: StreamReceiver;
@@ -80,7 +91,7 @@ export class StreamReader {
     return this.#missing > 0;
   }
 
-  /** @throws StreamError */
+  /** May free the chunk. @throws StreamError */
   read(chunk: Uint8Array): void {
     let at = 0;
     while (at < chunk.length) {
@@ -130,6 +141,7 @@ export class StreamReader {
     if (this.#missing > 0) return end;
     const [first = part] = this.#parts;
     const frame = this.#parts.length === 1 ? first : Buffer.concat(this.#parts);
+    if (frame !== first) this.#parts.forEach(free);
     this.#parts = [];
     this.#end(frame);
     return end;
