@@ -11,7 +11,7 @@ import { Caller, type Permission } from "./caller.ts";
 import { GuardedStore } from "./guarded-store.ts";
 import { KnownAccounts, type Change } from "./known-accounts.ts";
 import { noPasswordUser, Passwords } from "./passwords.ts";
-import { signToken, tokenMs, verifyToken } from "./tokens.ts";
+import { signToken, tokenMs, VerifiedTokens } from "./tokens.ts";
 
 export type { Permission };
 
@@ -32,6 +32,7 @@ export class Access {
   readonly #known: KnownAccounts;
   readonly #permissionOf: (certificate: X509Certificate) => Permission;
   readonly #clusterId: bigint;
+  readonly #tokens: VerifiedTokens;
   readonly #certificatesNameUsers: boolean;
 
   constructor(store: EtcdStore, options: AccessOptions = {}) {
@@ -42,6 +43,7 @@ export class Access {
     this.#known = new KnownAccounts(storage ?? storageOf(store));
     this.#permissionOf = permissionOf ?? (() => "administer");
     this.#clusterId = clusterId;
+    this.#tokens = new VerifiedTokens(clusterId);
   }
 
   close(): void {
@@ -135,7 +137,7 @@ export class Access {
     const token = tokenOf(call);
     if (token === undefined)
       return new Caller(accounts, this.#certificatesNameUsers ? commonName : undefined, permission);
-    const claims = verifyToken(accounts, this.#clusterId, token);
+    const claims = this.#tokens.claimsOf(accounts, token);
     if (claims !== undefined && claims.revision > accounts.revision) return undefined;
     const login = claims ?? findLogin(accounts, token);
     if (login === undefined) return undefined;

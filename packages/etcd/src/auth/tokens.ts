@@ -33,11 +33,35 @@ export function signToken(accounts: Accounts, clusterId: bigint, claims: Claims)
 }
 
 /** Undefined unless the token has the right signature. It may have expired. */
-export function verifyToken(accounts: Accounts, clusterId: bigint, token: string): Claims | undefined {
+function verifyToken(accounts: Accounts, clusterId: bigint, token: string): Claims | undefined {
   const [user = "", revision, until] = token.split(".", 3);
   const claims = { user: Buffer.from(user, "base64url").toString(), revision: Number(revision), until: Number(until) };
   const expected = signToken(accounts, clusterId, claims);
   if (expected === undefined) return undefined;
   const [right, given] = [Buffer.from(expected), Buffer.from(token)];
   return right.length === given.length && timingSafeEqual(right, given) ? claims : undefined;
+}
+
+const maxVerified = 10_000;
+
+/** Remembers the tokens with the right signature until the accounts change, because a client sends its token with each call. */
+export class VerifiedTokens {
+  readonly #clusterId: bigint;
+  readonly #claims = new Map<string, Claims>();
+  #accounts: Accounts | undefined;
+
+  constructor(clusterId: bigint) {
+    this.#clusterId = clusterId;
+  }
+
+  /** See `verifyToken`. */
+  claimsOf(accounts: Accounts, token: string): Claims | undefined {
+    if (accounts !== this.#accounts || this.#claims.size >= maxVerified) this.#claims.clear();
+    this.#accounts = accounts;
+    const known = this.#claims.get(token);
+    if (known !== undefined) return known;
+    const claims = verifyToken(accounts, this.#clusterId, token);
+    if (claims !== undefined) this.#claims.set(token, claims);
+    return claims;
+  }
 }
