@@ -73,13 +73,31 @@ test.for([
 ] as const)("%s", async ([name, { isHolder, hasLease }, keys]) => {
   const request = { name: base64(name), lease: hasLease ? await grant() : 0 };
   if (isHolder) await post(server, "lock/lock", request);
+  // A call that is alone in the queue reads nothing. So another client is there, and leaves just before the failure.
+  await server.store.put(`${name}/other`, "");
   const range = server.store.range.bind(server.store);
   const reads = vi.spyOn(server.store, "range");
   onTestFinished(() => reads.mockRestore());
   const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
-  reads.mockImplementation((asked, options) => (asked.order ? Promise.reject(refused) : range(asked, options)));
+  const fail = () => server.store.delete(`${name}/other`).then(() => Promise.reject(refused));
+  reads.mockImplementation((asked, options) => (asked.order ? fail() : range(asked, options)));
   expect(await post(server, "lock/lock", request)).toHaveProperty("error");
   expect(await server.store.count(`${name}/`)).toBe(keys);
+});
+
+test("a free lock takes one transaction, and of two calls at once only one gets it", async () => {
+  const name = base64("free");
+  const leases = [await grant(), await grant()];
+  using reads = vi.spyOn(server.store, "range");
+  using transactions = vi.spyOn(server.store, "transact");
+  const { key } = await post(server, "lock/lock", { name, lease: leases[0] });
+  expect([reads.mock.calls.length, transactions.mock.calls.length]).toEqual([0, 1]);
+  await post(server, "lock/unlock", { key });
+  const calls = leases.map((lease) => post(server, "lock/lock", { name, lease }));
+  const first = await Promise.race(calls);
+  await queued("free", 2);
+  const { header } = await post(server, "lock/unlock", { key: first["key"] });
+  expect((await Promise.all(calls)).find((each) => each !== first)).toMatchObject({ header });
 });
 
 test("a call that arrives together with its cancellation takes no lock", async () => {

@@ -19,6 +19,12 @@ export interface QueueEntry {
   readonly token: number;
 }
 
+export interface JoinedEntry extends QueueEntry {
+  readonly earlierValue: Uint8Array | undefined;
+  /** The revision that wrote the entry, if it was the only one then. */
+  readonly aloneAt: number | undefined;
+}
+
 /** The result of a call that has an effect only while an entry exists. */
 export interface EntryReply {
   readonly exists: boolean;
@@ -54,7 +60,7 @@ export class LeaseQueue {
   async join(
     { lease, id, value }: { readonly lease: bigint; readonly id: string; readonly value: Uint8Array },
     options?: CallOptions,
-  ): Promise<QueueEntry & { readonly earlierValue: Uint8Array | undefined }> {
+  ): Promise<JoinedEntry> {
     const [prefix, suffix] = [this.#range.key, encodeKey(id)];
     const key = new Uint8Array(prefix.length + suffix.length);
     key.set(prefix);
@@ -65,6 +71,7 @@ export class LeaseQueue {
         success: [{ kind: "range", key }],
         failure: [
           { kind: "put", key, value, lease },
+          { kind: "range", ...this.#range, countOnly: true },
           { kind: "range", key, keysOnly: true },
         ],
       },
@@ -72,7 +79,13 @@ export class LeaseQueue {
     );
     const reply = replies.at(-1);
     const record = reply?.kind === "range" ? reply.records[0] : undefined;
-    return { key, token: record?.createRevision ?? revision, earlierValue: succeeded ? record?.value : undefined };
+    const all = replies.at(-2);
+    return {
+      key,
+      token: record?.createRevision ?? revision,
+      earlierValue: succeeded ? record?.value : undefined,
+      aloneAt: all?.kind === "range" && all.count === 1 ? revision : undefined,
+    };
   }
 
   /** The entries, the oldest first. @param through the token of the last one to list */

@@ -41,7 +41,8 @@ export async function takeTurn(
   // Go writes the id with its sign.
   const id = BigInt.asIntN(64, lease).toString(16);
   const joining = { lease: BigInt.asUintN(64, lease), id, value: value ?? new Uint8Array() };
-  const { earlierValue, ...entry } = await asked(queue.join(joining, options));
+  const { earlierValue, aloneAt, ...entry } = await asked(queue.join(joining, options));
+  if (aloneAt !== undefined && !call.signal.aborted) return { ...entry, lease, revision: aloneAt };
   const late = new AbortController();
   const expire = (): void => late.abort(new GrpcError(codes.deadlineExceeded, "context deadline exceeded"));
   // A client that is frozen or cut off does not cancel its call at its deadline.
