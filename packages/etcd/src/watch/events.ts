@@ -7,37 +7,47 @@ import { keyValueOf } from "../services/conversions.ts";
 import type { KeyChange } from "../store.ts";
 
 export function eventOf({ kind, record, previous }: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
-  const before = hasPrevious && previous !== undefined ? { prev_kv: keyValueOf(previous) } : {};
-  if (kind === "put") return { kv: keyValueOf(record), ...before };
-  return { type: "DELETE", kv: { key: record.key, mod_revision: record.modRevision }, ...before };
+  const prev_kv = hasPrevious && previous !== undefined ? keyValueOf(previous) : undefined;
+  if (kind === "put") return { kv: keyValueOf(record), prev_kv };
+  return { type: "DELETE", kv: { key: record.key, mod_revision: record.modRevision }, prev_kv };
 }
 
-const plainEvents = new WeakMap<KeyChange, Draft<typeof Event>>();
-const eventsWithPrevious = new WeakMap<KeyChange, Draft<typeof Event>>();
+// These are properties and not WeakMaps, because V8 keeps the values of those until it collects the whole heap.
+const plainKey = Symbol("event");
+const withPreviousKey = Symbol("event with previous");
+const answerKey = Symbol("answer");
 
-/** The same event for all watches that get the change from the feed, so that it is encoded once. */
-export function sharedEventOf(change: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
-  const events = hasPrevious ? eventsWithPrevious : plainEvents;
-  let event = events.get(change);
-  if (event === undefined) events.set(change, (event = shared(eventOf(change, hasPrevious))));
-  return event;
+interface ToldChange extends KeyChange {
+  [plainKey]?: Draft<typeof Event>;
+  [withPreviousKey]?: Draft<typeof Event>;
+}
+
+interface SentEvent extends Draft<typeof Event> {
+  /** The last answer that began with this event. */
+  [answerKey]?: EventsAnswer;
 }
 
 interface EventsAnswer extends Draft<typeof WatchResponse> {
   readonly events: readonly Draft<typeof Event>[];
 }
 
-/** The last answer that began with an event. */
-const answers = new WeakMap<Draft<typeof Event>, EventsAnswer>();
+/** The same event for all watches that get the change from the feed, so that it is encoded once. */
+export function sharedEventOf(change: ToldChange, hasPrevious: boolean): Draft<typeof Event> {
+  if (hasPrevious) return (change[withPreviousKey] ??= shared(eventOf(change, true)));
+  return (change[plainKey] ??= shared(eventOf(change, false)));
+}
 
 /** An answer without the id of its watch. Watches that get the same events share it, so that it is encoded once. */
-export function answerWith(events: readonly Draft<typeof Event>[], revision: number, backing: Backing): EventsAnswer {
+export function answerWith(events: readonly SentEvent[], revision: number, backing: Backing): EventsAnswer {
   const first = events[0] ?? {};
-  const known = answers.get(first);
-  if (known?.events.length === events.length && known.events.every((event, at) => event === events[at])) return known;
-  const answer = shared({ header: backing.header(revision), events });
-  answers.set(first, answer);
-  return answer;
+  const known = first[answerKey];
+  if (known !== undefined && areSame(known.events, events)) return known;
+  return (first[answerKey] = shared({ header: backing.header(revision), events }));
+}
+
+function areSame(some: readonly unknown[], others: readonly unknown[]): boolean {
+  for (let at = 0; at < some.length; at++) if (some[at] !== others[at]) return false;
+  return some.length === others.length;
 }
 
 /** The largest size of the numbers in an event, with the headers of its fields. */
@@ -45,6 +55,9 @@ const eventHeadBytes = 128;
 
 /** An upper bound for the size of an event in a message. */
 export function bytesOf({ kv, prev_kv: previous }: Draft<typeof Event>): number {
-  const lengths = [kv?.key, kv?.value, previous?.key, previous?.value].map((bytes) => bytes?.length ?? 0);
-  return lengths.reduce((sum, length) => sum + length, eventHeadBytes);
+  return eventHeadBytes + recordBytes(kv) + recordBytes(previous);
+}
+
+function recordBytes(record: Draft<typeof Event>["kv"]): number {
+  return (record?.key?.length ?? 0) + (record?.value?.length ?? 0);
 }
