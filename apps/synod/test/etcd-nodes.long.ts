@@ -235,6 +235,21 @@ test("each node reads and reports every write of the others at once, also after 
       expect(await watches.get(member)?.next()).toMatchObject({ result: { events: [{ kv: written }] } });
     }
   }
+  // A thousand watches resume, each from another revision. Version 1 has revision 2.
+  for (const member of members) {
+    const resumed = member.stream("watch");
+    const firstOf = (id: number): number => 1 + (id % 140);
+    const ids = Array.from({ length: 500 }, (_, index) => index + 1);
+    resumed.send(ids.map((id) => ({ create_request: { key, watch_id: id, start_revision: firstOf(id) + 1 } })));
+    for (const waiting = new Set(ids); waiting.size > 0;) {
+      const { watch_id: id, created, events } = Object((await resumed.next()).result);
+      if (created === true) continue;
+      const first = firstOf(Number(id));
+      const versions = events.map(({ kv }: { kv: Answer }) => Number(kv["version"]));
+      expect(versions).toEqual(Array.from({ length: 141 - first }, (_, index) => first + index));
+      expect(waiting.delete(Number(id))).toBe(true);
+    }
+  }
   // Each list has several pages, which the server reads from its own replica.
   const values = [1, 2, 3, 4, 5].map((fill) => Buffer.alloc(600_000, fill));
   for (const [index, value] of values.entries()) {
@@ -250,12 +265,16 @@ test("a serializable read sees the last put at the same node, and is still answe
   const members = await Promise.all([start(1), start(2), start(3)]);
   const key = btoa("key");
   const read = (member: Member) => member.post("kv/range", { key, serializable: true });
+  const transact = async (member: Member) => {
+    const answer = await member.post("kv/txn", { success: [{ request_range: { key, serializable: true } }] });
+    return Object(answer).responses[0].response_range;
+  };
   for (const member of members) {
     await expect.poll(() => member.get("/readyz")).toBe(200);
     for (let count = 0; count < 30; count++) {
       const value = btoa(String(count));
       await member.post("kv/put", { key, value });
-      expect(await read(member)).toMatchObject({ kvs: [{ value }] });
+      expect(await (count % 2 === 0 ? read : transact)(member)).toMatchObject({ kvs: [{ value }] });
     }
   }
   const [last, ...others] = members;

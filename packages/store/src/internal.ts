@@ -11,6 +11,6 @@ export { replyKind } from "./format/key-value.ts";
 export { encodeLeaseKeys } from "./format/lease-keys.ts";
 export type { EncodedRecords, RecordInReply } from "./format/encoded-records.ts";
 export { readEncodedPage, viewRangePage, type PageOf } from "./format/replies.ts";
-export { sharedStart } from "./watches/history.ts";
+export { sharedStart, viewHistory } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export { examinesAll } from "./revisions/ranges.ts";

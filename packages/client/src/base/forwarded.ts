@@ -4,6 +4,7 @@ import type { QueryOptions } from "./admission.ts";
 
 const forwardedKey = Symbol.for("synod.call.forwarded");
 const takerKey = Symbol.for("synod.call.pageTaker");
+const minRevisionKey = Symbol.for("synod.call.minRevision");
 
 /** Takes the records of a range page by page. The answer then has none. */
 export interface PageTaker {
@@ -20,6 +21,7 @@ export interface PageTaker {
 interface Marked {
   readonly [forwardedKey]?: true;
   readonly [takerKey]?: PageTaker;
+  readonly [minRevisionKey]?: number;
 }
 
 /**
@@ -29,6 +31,15 @@ interface Marked {
  */
 export function forwarded<Options extends QueryOptions>(options: Options, taker?: PageTaker): Options {
   return Object.assign(options, { [forwardedKey]: true }, taker && { [takerKey]: taker });
+}
+
+/** Lets the client's replica answer a forwarded transaction that only reads single keys at once, if it has this revision. */
+export function withMinRevision<Options extends QueryOptions>(options: Options, revision: number): Options {
+  return { ...options, [minRevisionKey]: revision };
+}
+
+export function minRevisionOf(options: QueryOptions): number | undefined {
+  return (options as Marked)[minRevisionKey];
 }
 
 export function isForwarded(options: QueryOptions | undefined): boolean {

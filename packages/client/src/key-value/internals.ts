@@ -1,5 +1,5 @@
 /** The calls of the store that only Synod's own packages use, such as the server for clients of etcd. */
-import { StoreError, type RangePage, type RangeRequest } from "@synod/machines";
+import { StoreError, type HistoryRequest, type RangePage, type RangeRequest } from "@synod/machines";
 import { encodeAccounts, encodeImport, encodeKeepHistory, encodeWriteAccounts } from "@synod/store/internal";
 import { readAccounts, readAccountsWritten, readImported, readStoreRevision } from "@synod/store/internal";
 import type { AccountsWritten, HistorySettings, ImportBatch, StoreStatus } from "@synod/store/internal";
@@ -8,6 +8,8 @@ import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { eachOf } from "../base/routine.ts";
 import { mayBeOfEarlierStore, type EarlierStore } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
+import { readRevisionsNow, type WholeRevisions } from "./replica-history.ts";
+import { presentRevisionOf } from "./replica-pages.ts";
 import { tellPages, type ReadPage } from "./whole-range.ts";
 
 /** The property of a client that has its internals. It is the same in all copies of this module. */
@@ -18,7 +20,7 @@ export function internalsOf(client: object): StoreInternals | undefined {
   return Reflect.get(client, internalsKey);
 }
 
-/** All calls but `status`, `upgrade` and `pages` reject with the StoreError `earlierStore` until the store is current. */
+/** All calls but `status`, `upgrade`, `pages` and the local ones reject with the StoreError `earlierStore` until the store is current. */
 export class StoreInternals {
   readonly #connection: Connection;
   readonly #earlier: EarlierStore;
@@ -77,6 +79,22 @@ export class StoreInternals {
   /** The pages of a range, all as of one revision. The options apply to each page. */
   pages(request: RangeRequest, options?: QueryOptions): AsyncIterable<RangePage> {
     return eachOf(tellPages(request, this.#pagesFor(options)));
+  }
+
+  get hasLocalReplica(): boolean {
+    return this.#connection.localReplica !== undefined;
+  }
+
+  /** The revision of the replica in this thread, if there is one that answers. */
+  localRevision(): number | undefined {
+    const { localReplica } = this.#connection;
+    return localReplica && presentRevisionOf(localReplica);
+  }
+
+  /** The next changes, at once; undefined if no replica in this thread can give them. */
+  localChanges(request: HistoryRequest): WholeRevisions | undefined {
+    const { localReplica } = this.#connection;
+    return localReplica && readRevisionsNow(localReplica, request);
   }
 
   #command<Answer>(

@@ -2,10 +2,10 @@
  * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
  * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
  */
-import { encodeHistory, readHistory, StoreError, type HistoryPage, type HistoryRequest } from "@synod/machines";
-import { ByteReader, ByteWriter } from "@synod/wire";
+import type { HistoryPage, HistoryRequest } from "@synod/machines";
 import { setTimeout } from "node:timers";
 import type { LocalReplica } from "../session/connection.ts";
+import { readHistoryNow } from "./replica-history.ts";
 
 /** After this many milliseconds without a change, a wait ends, because the replica may be cut off. */
 const quietMs = 1000;
@@ -19,8 +19,6 @@ interface Waiting {
 
 export class PushedChanges {
   readonly #replica: LocalReplica;
-  readonly #query = new ByteWriter();
-  readonly #reply = new ByteReader(new Uint8Array(0));
   readonly #timer = setTimeout(() => this.end(), quietMs).unref();
   readonly #unfollow: () => void;
   #waiting: Waiting | undefined;
@@ -60,29 +58,13 @@ export class PushedChanges {
 
   /** @returns whether there were changes */
   #ask(waiting: Waiting): boolean {
-    const page = this.#read(waiting.request);
+    const page = readHistoryNow(this.#replica, waiting.request);
     const hasChanges = page !== undefined && page.changes.length > 0;
     this.#latest = page;
     waiting.page = page ?? waiting.page;
     if (page === undefined || hasChanges || !isComplete(page)) this.end();
     else waiting.request = { ...waiting.request, from: page.next };
     return hasChanges;
-  }
-
-  #read(request: HistoryRequest): HistoryPage | undefined {
-    this.#query.clear();
-    encodeHistory(this.#query, request);
-    const reply = this.#replica.query(this.#query.view());
-    if (reply === undefined) return undefined;
-    this.#reply.reset(reply);
-    try {
-      const page = readHistory(this.#reply);
-      return page.revision + 1 < request.from.slot ? undefined : page;
-    } catch (failure) {
-      // The long poll reports the refusal, unless another replica still has the changes.
-      if (failure instanceof StoreError) return undefined;
-      throw failure;
-    }
   }
 }
 

@@ -1,14 +1,16 @@
 /**
- * Reads the pages of a range straight from the replica in the client's own thread. A reply through the session would be a copy, and
+ * Reads keys and pages of ranges straight from the replica in the client's own thread. A reply through the session would be a copy, and
  * the garbage of a few long lists makes V8 collect the whole heap.
  */
-import { encodeRange, readRangePage, StoreError, type PageRequest, type RangePage } from "@synod/machines";
-import { examinesAll, readEncodedPage } from "@synod/store/internal";
-import { ByteReader, ByteWriter } from "@synod/wire";
+import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@synod/machines";
+import type { Transaction, TransactionReply } from "@synod/machines";
+import { encodePagedTransaction, examinesAll, readEncodedPage, readPagedReply } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
 import { resultOf } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
+import { queryNow } from "./replica-query.ts";
 import type { EncodedPage, ReadPage } from "./whole-range.ts";
+import { isWhole } from "./whole-reply.ts";
 
 /** The answer contains only the revision of the store. */
 export const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const;
@@ -28,7 +30,7 @@ export function replicaPages(
     if (!mayBeBehind || examinesAll(request)) return yield* ask(request, mayBeBehind);
     const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
     if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
-    const page = readNow(replica, request, readEncodedPage);
+    const page = queryNow(replica, encodeRange, request, readEncodedPage);
     return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
   };
 }
@@ -36,28 +38,24 @@ export function replicaPages(
 /** Reads one key from the replica's present state, however old that is. Undefined for a range, and if the replica gives no answer. */
 export function readAtOnce(replica: LocalReplica, request: PageRequest): Promise<RangePage> | undefined {
   try {
-    const page = request.end === undefined ? readNow(replica, request, readRangePage) : undefined;
+    const page = request.end === undefined ? queryNow(replica, encodeRange, request, readRangePage) : undefined;
     return page && Promise.resolve(page);
   } catch (failure) {
     return Promise.reject(failure);
   }
 }
 
-const query = new ByteWriter();
+/** Undefined if the replica gives no answer. */
+export function presentRevisionOf(replica: LocalReplica): number | undefined {
+  return queryNow(replica, encodeRange, onlyRevision, readRangePage)?.revision;
+}
 
-function readNow<Page>(
+/** Runs a transaction that only reads. Undefined if the replica lacks `minRevision`, or the results do not fit into one reply. */
+export function transactAtOnce(
   replica: LocalReplica,
-  request: PageRequest,
-  read: (reply: ByteReader) => Page,
-): Page | undefined {
-  query.clear();
-  encodeRange(query, request);
-  const reply = replica.query(query.view());
-  try {
-    return reply && read(new ByteReader(reply));
-  } catch (failure) {
-    // The session reports the refusal, unless this replica is only behind.
-    if (failure instanceof StoreError) return undefined;
-    throw failure;
-  }
+  transaction: Transaction,
+  minRevision: number,
+): TransactionReply | undefined {
+  const reply = queryNow(replica, encodePagedTransaction, transaction, readPagedReply);
+  return reply !== undefined && reply.revision >= minRevision && isWhole(reply) ? reply : undefined;
 }

@@ -46,9 +46,9 @@ import { passed } from "../base/pause.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
-import { isForwarded, pageTakerOf } from "../base/forwarded.ts";
+import { isForwarded, minRevisionOf, pageTakerOf } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
-import { onlyRevision, readAtOnce, replicaPages } from "./replica-pages.ts";
+import { onlyRevision, readAtOnce, replicaPages, transactAtOnce } from "./replica-pages.ts";
 import { passRange, readRange, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
@@ -148,6 +148,12 @@ export class StoreClient {
     if (!isForwarded(options) || !this.#connection.hasRevisions) return this.#checkedTransact(request, options);
     try {
       requireSingleWrites(request as Transaction);
+      const { localReplica } = this.#connection;
+      const minRevision = minRevisionOf(options);
+      if (minRevision !== undefined && localReplica !== undefined && this.earlier.isCurrent) {
+        const present = transactAtOnce(localReplica, request as Transaction, minRevision);
+        if (present !== undefined) return Promise.resolve(present);
+      }
     } catch (failure) {
       return Promise.reject(failure);
     }
@@ -229,7 +235,8 @@ export class StoreClient {
     requireKnown("changes", options, changesOptions);
     const { session, time, localReplica } = this.#connection;
     const revision = (signal: AbortSignal): Routine<number> => resultOf(this.#revision(signal));
-    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision, localReplica });
+    const parts = { session, now: time.now, revision, localReplica, hasRevisions: this.earlier.isCurrent };
+    return new Changes({ ...options, ...keyRangeOf(options) }, parts);
   }
 
   /**

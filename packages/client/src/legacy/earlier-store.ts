@@ -58,6 +58,11 @@ export class EarlierStore {
     return true;
   }
 
+  /** Whether the store is known to be current. */
+  get isCurrent(): boolean {
+    return this.#isCurrent === true;
+  }
+
   /** The store has answered a call that only a current one knows. */
   noteCurrent(): void {
     this.#isCurrent = true;

@@ -6,7 +6,7 @@ import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
-import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
+import { asked, forwardingOf, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
 import { Leader } from "./leader.ts";
 import { SerializableReads } from "./serializable-reads.ts";
 import { Term } from "./term.ts";
@@ -133,7 +133,7 @@ export class Backing {
   }
 
   async revision(call: Call): Promise<number> {
-    const { revision } = await asked(this.store.range(revisionOnly, optionsOf(call)));
+    const { revision } = await asked(this.store.range(revisionOnly, forwardingOf(call)));
     return revision;
   }
 

@@ -2,6 +2,7 @@
  * etcd's KV service.
  */
 import type { RangeQuery } from "@synod/client";
+import { withMinRevision } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -15,6 +16,7 @@ import {
   RangeStreamResponse,
   TxnRequest,
   TxnResponse,
+  type RequestOp,
   type ResponseHeader,
   type ResponseOp,
 } from "../messages/kv.ts";
@@ -49,8 +51,12 @@ export interface RequestLimits {
 
 export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonly Method[] {
   const maxRequestBytes = Math.min(limits.maxRequestBytes ?? Infinity, requestBytesLimit);
-  const transact = <Answer>(transaction: Transaction, call: Call, answer: (reply: TransactionReply) => Answer) =>
-    backing.withStore(call, (store) => store.transact(transaction, forwardingOf(call))).then(answer, throwGrpcError);
+  const transact = <Answer>(
+    transaction: Transaction,
+    call: Call,
+    answer: (reply: TransactionReply) => Answer,
+    options = forwardingOf(call),
+  ) => backing.withStore(call, (store) => store.transact(transaction, options)).then(answer, throwGrpcError);
   const rangeAnswer = (reply: RangeReply) => rangeResponse(reply, backing.header(reply.revision));
   const staleAnswer = (reply: RangeReply) => {
     backing.serializableReads.settle(reply.revision);
@@ -98,7 +104,11 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       ["/v3/kv/txn"],
       TxnRequest,
       TxnResponse,
-      (request, call) => transact(transactionOf(request, limits.maxOperations), call, txnAnswer),
+      (request, call) => {
+        const usual = forwardingOf(call);
+        const options = readsKeysSerializably(request) ? withMinRevision(usual, backing.knownRevision) : usual;
+        return transact(transactionOf(request, limits.maxOperations), call, txnAnswer, options);
+      },
       maxRequestBytes,
     ),
     unary(
@@ -123,6 +133,17 @@ type Header = Draft<typeof ResponseHeader>;
 /** The transaction that consists of one operation. */
 function alone(operation: Operation): Transaction {
   return { compare: [], success: [operation], failure: [] };
+}
+
+/** etcd's STM reads in this way. Ranges of keys may take long, so they must wait in the replica's queue. */
+function readsKeysSerializably({ compare, success, failure }: TxnRequest): boolean {
+  const onlyReads =
+    success.length + failure.length > 0 && success.every(isSerializableGet) && failure.every(isSerializableGet);
+  return onlyReads && compare.every(({ range_end: end }) => end.length === 0);
+}
+
+function isSerializableGet({ request_range: range }: RequestOp): boolean {
+  return range?.serializable === true && range.range_end.length === 0;
 }
 
 function rangeResponse({ records, more, count }: RangeReply, header: Header): Draft<typeof RangeResponse> {

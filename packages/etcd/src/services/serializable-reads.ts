@@ -6,7 +6,7 @@ import { forwarded } from "@synod/client/internal";
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, grpcErrorOf, optionsOf, revisionOnly, serializable } from "./asking.ts";
+import { asked, forwardingOf, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 
 /** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
 const majorityMs = 1000;
@@ -46,7 +46,7 @@ export class SerializableReads {
   }
 
   async #has(revision: number, call: Call): Promise<boolean> {
-    const own = await asked(this.#store.range({ ...revisionOnly, ...serializable }, optionsOf(call)));
+    const own = await asked(this.#store.range({ ...revisionOnly, ...serializable }, forwardingOf(call)));
     this.settle(own.revision);
     return revision <= this.#settled;
   }

@@ -14,6 +14,7 @@ import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
 import { answerWith, bytesOf } from "../watch/events.ts";
 import { Semaphore } from "../watch/semaphore.ts";
+import { StartRevisions } from "../watch/start-revisions.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf, maxTimerMs } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
@@ -45,11 +46,12 @@ interface Usage {
 
 export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultProgressMs): readonly Method[] {
   const usages = new WeakMap<Peer, Usage>();
+  const starts = new StartRevisions(backing);
   return [
     stream("/etcdserverpb.Watch/Watch", ["/v3/watch"], WatchRequest, WatchResponse, async (requests, send, call) => {
       const usage = usages.get(call.peer) ?? { sizeBytes: 0 };
       usages.set(call.peer, usage);
-      const watches = new WatchStream(backing, feed, send, call, usage);
+      const watches = new WatchStream(backing, feed, starts, send, call, usage);
       const ticking = setInterval(() => void watches.tellProgress(), Math.min(progressMs, maxTimerMs));
       try {
         // The client may have sent all its requests, but still wants to receive changes.
@@ -66,6 +68,7 @@ export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultP
 class WatchStream {
   readonly #backing: Backing;
   readonly #feed: Feed;
+  readonly #starts: StartRevisions;
   readonly #send: Send<Draft<typeof WatchResponse>>;
   readonly #call: Call;
   readonly #usage: Usage;
@@ -83,9 +86,17 @@ class WatchStream {
   #isTellingProgress = false;
   #isClosed = false;
 
-  constructor(backing: Backing, feed: Feed, send: Send<Draft<typeof WatchResponse>>, call: Call, usage: Usage) {
+  constructor(
+    backing: Backing,
+    feed: Feed,
+    starts: StartRevisions,
+    send: Send<Draft<typeof WatchResponse>>,
+    call: Call,
+    usage: Usage,
+  ) {
     this.#backing = backing;
     this.#feed = feed;
+    this.#starts = starts;
     this.#send = send;
     this.#call = call;
     this.#usage = usage;
@@ -121,9 +132,8 @@ class WatchStream {
   async #createAfter(earlier: Promise<void>, request: Message<typeof WatchCreateRequest>): Promise<void> {
     this.#creating += 1;
     try {
-      // The watch starts after everything that was acknowledged until now.
-      const reached = this.#backing.revision(this.#call).then((revision) => this.#feed.reach(revision));
       const { start_revision: start, prev_kv: wantsPrevious } = request;
+      const reached = this.#starts.find(start, this.#call).then((revision) => this.#feed.reach(revision));
       const checked = wantsPrevious && start > 1 && this.#backing.isCompacted(start - 1, this.#call);
       const [isPastCompacted] = await Promise.all([checked, earlier, reached]);
       await this.#create(request, isPastCompacted);

@@ -60,7 +60,7 @@ export class Feed {
   /** Resolves when the feed has reached the revision. */
   async reach(revision: number): Promise<void> {
     if (this.#position >= revision || this.#closing.signal.aborted) return;
-    if (this.#followers.isEmpty) return this.#arrive(revision);
+    if (this.#followers.isEmpty || this.#isUnchangedThrough(revision)) return this.#arrive(revision);
     const arrived = new Promise<void>((resolve) => this.#waiting.add({ revision, resolve }));
     // The revision may have changed only other keys, of which the store does not report.
     this.#subscription?.changes.requestProgress();
@@ -109,6 +109,15 @@ export class Feed {
     this.#subscription = undefined;
     // Without watches, no change has to be distributed any more.
     this.#arrive([...this.#waiting].reduce((last, { revision }) => Math.max(last, revision), 0));
+  }
+
+  /** Whether the node's own replica knows that no watched key has changed between the position and this revision. */
+  #isUnchangedThrough(revision: number): boolean {
+    // Otherwise each of many new watches would read the same changes.
+    if (this.#needs === undefined || this.#waiting.size > 0) return false;
+    const from = { slot: this.#position + 1, index: 0 };
+    const page = this.#backing.internals?.localChanges({ ...this.#needs.range, from, isContinued: true });
+    return page?.revisions.length === 0 && page.through >= revision;
   }
 
   #findNeeds(): Needs | undefined {

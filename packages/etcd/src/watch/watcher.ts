@@ -2,7 +2,6 @@
  * One watch of a stream. It receives new changes from the feed, and keeps a few of them while its client is busy. It reads earlier
  * changes, and those of a longer pause, from the store. So little must be stored for slow clients.
  */
-import { continued } from "@synod/client/internal";
 import { etcdError } from "../errors.ts";
 import type { Event, WatchCreateRequest } from "../messages/watch.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
@@ -13,6 +12,7 @@ import type { RevisionChanges } from "../store.ts";
 import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
+import { pastChanges } from "./past.ts";
 import type { Semaphore } from "./semaphore.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
@@ -32,8 +32,6 @@ export interface WatcherEnds {
 
 /** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
 const pastBytes = 1024 * 1024;
-/** A watch that catches up lets other work run after this many revisions. */
-const stepRevisions = 500;
 
 export class Watcher implements Follower {
   readonly id: WatchId;
@@ -46,7 +44,8 @@ export class Watcher implements Follower {
   readonly #backing: Backing;
   readonly #feed: Feed;
   readonly #ends: WatcherEnds;
-  readonly #closing = new AbortController();
+  /** Ends the reading of earlier changes. */
+  #catchingUp: AbortController | undefined;
   /** The first revision that it has not received. */
   #next: number;
   #isFollowing = false;
@@ -94,7 +93,7 @@ export class Watcher implements Follower {
 
   close(): void {
     this.#isClosed = true;
-    this.#closing.abort();
+    this.#catchingUp?.abort();
     this.#endBacklog();
     if (this.#isFollowing) this.#feed.leave(this);
   }
@@ -119,6 +118,7 @@ export class Watcher implements Follower {
   }
 
   #follow(): void {
+    this.#catchingUp = undefined;
     this.#isFollowing = true;
     this.#feed.join(this);
   }
@@ -151,22 +151,15 @@ export class Watcher implements Follower {
 
   /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
   async #catchUp(hasFollowed: boolean): Promise<void> {
-    const { signal } = this.#closing;
-    const { key, end } = this;
+    const ending = (this.#catchingUp = new AbortController());
+    const { key, end, wantsPrevious: previous } = this;
     const endTurn = await this.#ends.pastReads.begin();
     let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
       endRead = await this.#feed.pastReads.begin();
-      const wanted = {
-        key,
-        ...(end === undefined ? {} : { end }),
-        from: this.#next,
-        previous: this.request.prev_kv,
-        signal,
-      };
-      const all = this.#backing.store.changes(hasFollowed ? continued(wanted) : wanted);
-      all.requestProgress();
+      if (this.#isClosed) return;
+      const wanted = { key, end, previous, from: this.#next, isContinued: hasFollowed };
       // Like etcd, it sends earlier changes in as few answers as possible.
       let events: Draft<typeof Event>[] = [];
       let sizeBytes = 0;
@@ -177,24 +170,22 @@ export class Watcher implements Follower {
         endTurn();
         [events, sizeBytes] = [[], 0];
       };
-      let count = 0;
-      for await (const changes of all) {
-        if (count++ % stepRevisions === 0) await steps.wait();
-        const added = this.#pass(changes, eventOf);
-        const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
-        if (events.length > 0 && sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
-        for (const event of added) events.push(event);
-        sizeBytes += addedBytes;
-        if (this.#next > this.#feed.position || changes.changes.length === 0) {
-          await flush(changes.revision);
-          if (signal.aborted) return;
-          if (this.#next > this.#feed.position) return this.#follow();
+      for await (const { revisions, through, isProgress = false } of pastChanges(this.#backing, wanted, ending)) {
+        for (const changes of revisions) {
+          const added = this.#pass(changes, eventOf);
+          const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
+          if (events.length > 0 && sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
+          for (const event of added) events.push(event);
+          sizeBytes += addedBytes;
         }
-        all.requestProgress();
+        this.#next = Math.max(this.#next, through + 1);
+        if (this.#next > this.#feed.position || isProgress) await flush(through);
+        if (this.#isClosed) return;
+        if (this.#next > this.#feed.position) return this.#follow();
       }
-      if (!signal.aborted) throw etcdError("stopped");
+      throw etcdError("stopped");
     } catch (failure) {
-      if (!signal.aborted) this.#ends.failed(failure);
+      if (!this.#isClosed) this.#ends.failed(failure);
     } finally {
       endRead?.();
       endTurn();

@@ -29,7 +29,7 @@ export interface RangePage extends RangeReply {
 export type PageOf<Records> = Omit<RangePage, "records"> & { readonly records: Records };
 
 const asCopy = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
-const asView = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
+export const asView = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
   bytes.buffer instanceof ArrayBuffer ? (bytes as Uint8Array<ArrayBuffer>) : asCopy(bytes);
 
 export function writeStoreError(reply: ByteWriter, error: StoreError): void {

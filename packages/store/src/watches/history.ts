@@ -17,7 +17,7 @@ import { boundsOf, type Ranges } from "../revisions/ranges.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
-import { expectReply, readRecord } from "../format/replies.ts";
+import { asView, expectReply, readRecord } from "../format/replies.ts";
 import type { KeyChange, KeyRange } from "../format/types.ts";
 
 const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8, isContinued: 16 } as const;
@@ -70,13 +70,23 @@ export function encodeHistory(
 
 /** @throws StoreError when the requested revision is compacted; DecodeError */
 export function readHistory(reply: ByteReader): HistoryPage {
+  return readPage(reply);
+}
+
+/** The same, but keys and values are views of the reply. */
+export function viewHistory(reply: ByteReader): HistoryPage {
+  return readPage(reply, asView);
+}
+
+function readPage(reply: ByteReader, keep?: typeof asView): HistoryPage {
   expectReply(reply, "history");
   const changes: HistoryPage["changes"][number][] = [];
   for (let left = reply.u32("count of changes"); left > 0; left--) {
     const revision = reply.integer("revision");
     const kind = reply.flag("deleted") ? "delete" : "put";
-    const record = readRecord(reply);
-    changes.push({ revision, kind, record, ...(reply.flag("previous") ? { previous: readRecord(reply) } : {}) });
+    const record = readRecord(reply, keep);
+    const previous = reply.flag("previous") ? readRecord(reply, keep) : undefined;
+    changes.push(previous === undefined ? { revision, kind, record } : { revision, kind, record, previous });
   }
   const next = { slot: reply.integer("next revision"), index: reply.u32("next place") };
   return { changes, next, revision: reply.integer("revision") };

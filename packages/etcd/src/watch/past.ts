@@ -1,0 +1,48 @@
+/**
+ * The earlier changes of a watch that catches up. The node's own replica gives them page by page, so they cross no network, and are garbage
+ * before the next page is read. The store's client reads what that replica lacks, and revisions that are larger than a page.
+ */
+import { continued, type WholeRevisions } from "@synod/client/internal";
+import type { Range } from "../ranges.ts";
+import type { Backing } from "../services/backing.ts";
+import { steps } from "../step-queue.ts";
+
+/** The store's client reports single revisions. Other work runs after this many. */
+const stepRevisions = 500;
+
+export interface PastRequest extends Range {
+  readonly from: number;
+  readonly previous: boolean;
+  /** Whether the feed still holds the changes, so that they may be read even if they are compacted. */
+  readonly isContinued: boolean;
+}
+
+export interface PastPage extends WholeRevisions {
+  /** Whether the store has no later changes. The next page may then take long. */
+  readonly isProgress?: boolean;
+}
+
+/** Goes on until its reader leaves. @param ending is read only if needed, because Node creates its signal at the first use */
+export async function* pastChanges(
+  { store, internals }: Backing,
+  { key, end, previous, from, isContinued }: PastRequest,
+  ending: AbortController,
+): AsyncGenerator<PastPage, void> {
+  while (internals?.hasLocalReplica === true) {
+    await steps.wait();
+    const page = internals.localChanges({ key, end, previous, from: { slot: from, index: 0 }, isContinued });
+    if (page === undefined) break;
+    yield page;
+    from = page.through + 1;
+    isContinued = true;
+  }
+  const wanted = { key, ...(end === undefined ? {} : { end }), from, previous, signal: ending.signal };
+  const all = store.changes(isContinued ? continued(wanted) : wanted);
+  all.requestProgress();
+  let count = 0;
+  for await (const changes of all) {
+    if (count++ % stepRevisions === 0) await steps.wait();
+    yield { revisions: [changes], through: changes.revision, isProgress: changes.changes.length === 0 };
+    all.requestProgress();
+  }
+}

@@ -1,0 +1,121 @@
+/** A node's own replica serves watches and serializable transactions, unless it lacks something that they need. */
+import { performance } from "node:perf_hooks";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { PutRequest, PutResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
+import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
+import { startBesideReplica } from "./beside-replica.ts";
+import { messagesOf, type RawClient } from "./raw-client.ts";
+
+const key = Buffer.from("a");
+const putThrough = (client: RawClient) => client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });
+const transact = (client: RawClient, request: object) =>
+  client.call("/etcdserverpb.KV/Txn", [TxnRequest, TxnResponse], request as TxnRequest) as Promise<TxnResponse>;
+
+/** A new store has revision 1. The clock stands still, and a first watch has reached the majority. */
+async function start() {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(1000);
+  onTestFinished(() => clock.mockRestore());
+  const node = await startBesideReplica();
+  async function watch(start_revision: number) {
+    const stream = node.client.open("/etcdserverpb.Watch/Watch");
+    stream.write(encodeFrame(WatchRequest, { create_request: { key, range_end: Buffer.from("x"), start_revision } }));
+    const answers = messagesOf(stream, WatchResponse);
+    const next = async () => (await answers.next()).value;
+    /** The events of each message, up to this revision. */
+    async function through(revision: number): Promise<readonly string[]> {
+      const events = (await next())?.events ?? [];
+      for (const { kv } of events) expect(kv?.value.every((byte) => byte === kv.key[0])).toBe(true);
+      const told = events.map(({ kv }) => `${String(kv?.key)}${kv?.mod_revision}`).join(" ");
+      return events.at(-1)?.kv?.mod_revision === revision ? [told] : [told, ...(await through(revision))];
+    }
+    return { createdAt: (await next())?.header?.revision, next, through };
+  }
+  const first = await watch(0);
+  node.state.leaderReads = 0;
+  return { ...node, clock, first, watch };
+}
+
+describe("a watch from a revision", () => {
+  test("gets its earlier changes in one message, and then the new ones, without the leader", async () => {
+    const { state, put, watch } = await start();
+    for (const keys of [["a"], ["b", "c"], ["y"], ["d"], ["z"]]) await put(keys);
+    const { createdAt, through } = await watch(3);
+    expect([createdAt, await through(5)]).toEqual([6, ["b3 c3 d5"]]);
+    await put(["e"]);
+    expect([await through(7), state.leaderReads]).toEqual([["e7"], 0]);
+  });
+
+  test.for([
+    ["ends in the next page", 150_000, ["a2 b2 c2 d3 e3 f3", "g4 h4 i4"]],
+    ["is larger than a page", 400_000, ["a2 b2 c2", "d3 e3 f3", "g4 h4 i4"]],
+  ] as const)("gets a revision that %s once and whole", async ([, sizeBytes, messages]) => {
+    const { put, watch } = await start();
+    for (const keys of ["abc", "def", "ghi"]) await put(keys.split(""), sizeBytes);
+    expect(await (await watch(2)).through(4)).toEqual(messages);
+  });
+
+  test("is cancelled if that is compacted, although another watch still holds the changes", async () => {
+    const { store, put, watch } = await start();
+    for (const each of "abc") await put([each]);
+    await store.compact(4);
+    expect(await (await watch(3)).next()).toMatchObject({ canceled: true, compact_revision: 4, events: [] });
+  });
+
+  test("includes what its node has answered, and what the replica lacks", async () => {
+    const { state, client, put, watch, first } = await start();
+    await put(["b"]);
+    state.isBehind = true;
+    await putThrough(client);
+    const { createdAt, through } = await watch(2);
+    expect([createdAt, await through(3), await first.through(3)]).toEqual([3, ["b2 a3"], ["b2", "a3"]]);
+  });
+
+  test.for([
+    ["the replica lacks the revision before", 3, 0],
+    ["none has answered for 100 ms", 1, 100],
+    ["it begins now", 0, 0],
+  ] as const)("asks a majority if %s", async ([, from, passedMs]) => {
+    const { state, clock, put, watch } = await start();
+    state.isBehind = true;
+    await put(["z"]);
+    clock.mockReturnValue(1000 + passedMs);
+    expect((await watch(from)).createdAt).toBe(2);
+  });
+});
+
+describe("a transaction beside a replica that is behind", () => {
+  const get = (more: object = {}) => ({ request_range: { key, serializable: true, ...more } });
+  const revisionOf = async (client: RawClient, request: object) => (await transact(client, request)).header?.revision;
+
+  test.for([
+    ["serializable reads of keys", 2, { compare: [{ key }], success: [get()], failure: [get(), get({ revision: 1 })] }],
+    ["a linearizable read", 3, { success: [get(), get({ serializable: false })] }],
+    ["a linearizable read that does not run", 3, { success: [get()], failure: [get({ serializable: false })] }],
+    ["only comparisons", 3, { compare: [{ key }] }],
+    ["a revision that the replica lacks", 3, { success: [get({ revision: 3 })] }],
+    ["a put", 4, { success: [get(), { request_put: { key } }] }],
+  ] as const)("with %s has revision %i", async ([, revision, request]) => {
+    const { state, client, put } = await startBesideReplica();
+    await put(["a"]);
+    state.isBehind = true;
+    await put(["a"]);
+    expect(await revisionOf(client, request)).toBe(revision);
+  });
+
+  test("sees what its node has answered", async () => {
+    const { state, client } = await startBesideReplica();
+    state.isBehind = true;
+    await putThrough(client);
+    expect(await revisionOf(client, { success: [get()] })).toBe(2);
+  });
+});
+
+test("a serializable transaction has all its results, also if they exceed one reply", async () => {
+  const { client, put } = await startBesideReplica();
+  await put(["a"], 1_500_000);
+  const success = Array.from({ length: 4 }, () => ({ request_range: { key, serializable: true } }));
+  const answer = await transact(client, { success });
+  const lengths = [0, 1, 2, 3].map((at) => answer.responses?.at(at)?.response_range?.kvs?.at(0)?.value?.length);
+  expect(lengths).toEqual(Array(4).fill(1_500_000));
+});
