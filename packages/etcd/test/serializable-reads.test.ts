@@ -53,16 +53,33 @@ afterEach(async () => {
 });
 
 const request = { key, serializable: true };
-const range = async () =>
-  (await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], request)).header?.revision;
-const rangeStream = async () =>
-  (await client.call("/etcdserverpb.KV/RangeStream", [RangeRequest, RangeStreamResponse], request)).range_response
-    ?.header?.revision;
+const range = async (revision = 0) =>
+  (await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { ...request, revision })).header
+    ?.revision;
+const rangeStream = async (revision = 0) =>
+  (await client.call("/etcdserverpb.KV/RangeStream", [RangeRequest, RangeStreamResponse], { ...request, revision }))
+    .range_response?.header?.revision;
 
 describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
   test.each(["updates", "bypasses"] as const)("sees a put, if a linearizable read %s the replica", async (how) => {
     cluster.read = how;
     expect(await read()).toBe(2);
+  });
+
+  test.each(["updates", "bypasses"] as const)(
+    "finds a revision of another node, if a read %s the replica",
+    async (how) => {
+      cluster = { leader: 3, own: 2, read: how };
+      expect(await read(3)).toBe(3);
+    },
+  );
+
+  test("still sees later puts after it has named a future revision without a majority", async () => {
+    cluster.read = "fails";
+    await read(1000);
+    cluster.read = "updates";
+    await client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });
+    expect(await read()).toBe(3);
   });
 
   test("asks no other node if the replica has the put", async () => {

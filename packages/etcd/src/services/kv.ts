@@ -76,7 +76,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   };
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
-      const staleMs = request.serializable ? backing.serializableReads.staleMsFor(call) : undefined;
+      const staleMs = request.serializable ? backing.serializableReads.staleMsFor(call, request.revision) : undefined;
       if (staleMs instanceof Promise) return staleMs.then((known) => read(rangeOf(request, known), call, parts));
       return read(rangeOf(request, staleMs), call, parts);
     }),

@@ -22,7 +22,7 @@ export async function streamRange(
 ): Promise<void> {
   const range = rangeOf(request);
   requireStreamable(request);
-  const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call) : undefined;
+  const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call, request.revision) : undefined;
   const messages = new Messages((bytes) => send({ range_response: alreadyEncoded(bytes) }));
   const store = await backing.storeFor(call);
   const { records, revision, more, count } = await readList(store, { ...range, staleMs }, call, messages);

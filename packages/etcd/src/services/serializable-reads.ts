@@ -23,9 +23,13 @@ export class SerializableReads {
     this.#answered = answered;
   }
 
-  /** The `staleMs` of a read; undefined if the replica is so far behind that the read must be linearizable. Rejects with a GrpcError. */
-  staleMsFor(call: Call): number | Promise<number | undefined> {
-    const revision = this.#answered();
+  /**
+   * The `staleMs` of a read; undefined if the replica is so far behind that the read must be linearizable. Rejects with a GrpcError.
+   *
+   * @param named the revision that the read asks for, or 0. Another node may just have answered it.
+   */
+  staleMsFor(call: Call, named: number): number | Promise<number | undefined> {
+    const revision = Math.max(this.#answered(), named);
     return revision <= this.#settled ? serializable.staleMs : this.#reach(revision, call);
   }
 
@@ -41,8 +45,10 @@ export class SerializableReads {
 
   async #reach(revision: number, call: Call): Promise<number | undefined> {
     if (await this.#has(revision, call)) return serializable.staleMs;
-    if (!(await this.#reachesMajority())) this.settle(revision);
-    return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
+    if (await this.#reachesMajority()) return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
+    // A named revision may not exist yet.
+    this.settle(Math.min(revision, this.#answered()));
+    return serializable.staleMs;
   }
 
   async #has(revision: number, call: Call): Promise<boolean> {
