@@ -13,6 +13,9 @@ import type { StoreClient } from "./store.ts";
 
 type QueueStore = Pick<StoreClient, "range" | "transact" | "changes">;
 
+/** `join` does not count the entries of a longer prefix, because its request could become too large. */
+const maxCountedBytes = 64 * 1024;
+
 export interface QueueEntry {
   readonly key: Uint8Array;
   /** The revision in which the key was created. It tells the entry from a later one with the same key. */
@@ -21,7 +24,7 @@ export interface QueueEntry {
 
 export interface JoinedEntry extends QueueEntry {
   readonly earlierValue: Uint8Array | undefined;
-  /** The revision that wrote the entry, if it was the only one then. */
+  /** The revision that wrote the entry, if it is known to have been the only one then. */
   readonly aloneAt: number | undefined;
 }
 
@@ -71,7 +74,7 @@ export class LeaseQueue {
         success: [{ kind: "range", key }],
         failure: [
           { kind: "put", key, value, lease },
-          { kind: "range", ...this.#range, countOnly: true },
+          ...(prefix.length > maxCountedBytes ? [] : [{ kind: "range", ...this.#range, countOnly: true } as const]),
           { kind: "range", key, keysOnly: true },
         ],
       },
