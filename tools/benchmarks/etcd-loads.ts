@@ -32,15 +32,24 @@ const loads: readonly Load[] = [
   ["keep-alive, 64 clients", 8, 64, 30_000, "lease-keepalive"],
   ["put with 100 watchers", 2, 2, 1000, "watch-latency --put-rate=200 --streams=10 --watchers-per-stream=10"],
 ];
+/** These follow after the memory is measured. */
+const coordination: readonly Load[] = [
+  ["watch that resumes with 8 events", 10, 10, 10_000, "watch-get --streams=10 --events=8"],
+  ["STM transaction of 4 keys, 32 clients", 8, 32, 5000, "stm --keys=1000 --keys-per-txn=4"],
+  ["STM transaction under a lock, 16 clients", 4, 16, 1000, "stm --keys=1000 --stm-locker=lock-client"],
+];
+/** The flag for the number of calls, if it is not `--total`. */
+const totalFlags: Readonly<Record<string, string>> = { "watch-latency": "--put-total", "watch-get": "--watchers" };
 /** V8 compiles code and frees the memory of the start in the first seconds. */
 const startSeconds = 20;
 const idleSeconds = 10;
 
 /** The calls for each second of the servers' processor time. */
 async function measure(servers: Servers, [, connections, clients, calls, words]: Load): Promise<number> {
-  const total = words.startsWith("watch") ? "--put-total" : "--total";
+  const [command = "", ...flags] = words.split(" ");
+  const total = totalFlags[command] ?? "--total";
   const before = servers.seconds();
-  await servers.load([`--conns=${connections}`, `--clients=${clients}`, ...words.split(" "), `${total}=${calls}`]);
+  await servers.load([`--conns=${connections}`, `--clients=${clients}`, command, ...flags, `${total}=${calls}`]);
   return calls / (servers.seconds() - before);
 }
 
@@ -69,11 +78,16 @@ async function series(both: readonly Servers[]) {
     await putListed(servers);
     await measure(servers, warmUp);
   }
-  for (const load of loads) {
-    showProgress(load[0]);
-    for (const { servers, rates } of runs) rates.push(await measure(servers, load));
-  }
-  return runs.map(({ servers, ...figures }) => ({ ...figures, megabytes: servers.megabytes() }));
+  const measureEach = async (some: readonly Load[]): Promise<void> => {
+    for (const load of some) {
+      showProgress(load[0]);
+      for (const { servers, rates } of runs) rates.push(await measure(servers, load));
+    }
+  };
+  await measureEach(loads);
+  const megabytes = both.map((servers) => servers.megabytes());
+  await measureEach(coordination);
+  return runs.map(({ idlePercent, rates }, index) => ({ idlePercent, rates, megabytes: megabytes[index] ?? NaN }));
 }
 
 export async function etcdLoads(): Promise<readonly string[]> {
@@ -83,7 +97,7 @@ export async function etcdLoads(): Promise<readonly string[]> {
   while (all.length < rounds)
     all.push(await withServers(first, (own) => withServers(second, (theirs) => series([own, theirs]))));
   const results = stores.map((_, index) => all.flatMap((runs) => runs[index] ?? []));
-  const rows = loads.map(([label], index) => {
+  const rows = [...loads, ...coordination].map(([label], index) => {
     const [own = [], theirs = []] = results.map((runs) => runs.map(({ rates }) => rates[index] ?? NaN));
     const ratios = own.map((rate, round) => rate / (theirs[round] ?? NaN));
     return { label, own, theirs, ratios, value: median(ratios) };
@@ -102,7 +116,7 @@ export async function etcdLoads(): Promise<readonly string[]> {
       ["calls per core-second", "Synod", etcd, "ratio"],
       [
         ...rows.map(({ label, own, theirs, ratios }) => [label, ...[own, theirs, ratios].map(withSpread)]),
-        ["_memory of the largest node after these loads, MB_", ...ofBoth("megabytes"), ""],
+        ["_memory of the largest node after the 100 watchers, MB_", ...ofBoth("megabytes"), ""],
         ["_three idle nodes, % of a core_", ...ofBoth("idlePercent"), ""],
       ],
     ),
