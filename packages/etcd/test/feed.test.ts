@@ -283,3 +283,19 @@ test("a watch that catches up keeps its turn until it has sent a first revision 
   expect(asked).toHaveLength(2);
   feed.close();
 });
+
+test("a watch that has overtaken the feed reports no progress until the feed has reached it", async () => {
+  const { feed, backing, tell } = newStore();
+  await feed.reach(5);
+  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), start_revision: 3, filters: [] };
+  const ends = { ...newTurns(), send: () => undefined, room: async () => undefined, hasRoom: () => true, failed() {} };
+  const watcher = new Watcher(1, request as unknown as Request, 3, { backing, feed }, ends);
+  watcher.start();
+  await settled();
+  await tell(7, "a");
+  await expect.poll(() => watcher.isAhead).toBe(true);
+  expect(watcher.isCurrent).toBe(false);
+  await tell(7, "a");
+  expect(watcher.isCurrent).toBe(true);
+  feed.close();
+});

@@ -232,7 +232,9 @@ class WatchStream {
       while (this.#isProgressWanted && !this.#isClosed) {
         this.#isProgressWanted = false;
         await this.#feed.reach(await this.#backing.revision(this.#call));
-        const areCurrent = [...this.#watchers.values()].every(({ isCurrent }) => isCurrent);
+        const watchers = [...this.#watchers.values()];
+        this.#isProgressWanted ||= watchers.some(({ isAhead }) => isAhead);
+        const areCurrent = watchers.every(({ isCurrent }) => isCurrent);
         if (areCurrent && !this.#isClosed) await this.#write(this.#feed.position, { watch_id: noWatch });
       }
     } catch (failure) {

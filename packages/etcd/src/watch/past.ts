@@ -13,6 +13,8 @@ const stepRevisions = 500;
 export interface PastRequest extends Range {
   readonly from: number;
   readonly previous: boolean;
+  /** Pages of the replica have only changes of this kind, because each record keeps its whole page in memory. */
+  readonly only: "put" | "delete" | undefined;
   /** Whether the feed still holds the changes, so that they may be read even if they are compacted. */
   readonly isContinued: boolean;
 }
@@ -25,12 +27,12 @@ export interface PastPage extends WholeRevisions {
 /** Goes on until its reader leaves. @param ending is read only if needed, because Node creates its signal at the first use */
 export async function* pastChanges(
   { store, internals }: Backing,
-  { key, end, previous, from, isContinued }: PastRequest,
+  { key, end, previous, only, from, isContinued }: PastRequest,
   ending: AbortController,
 ): AsyncGenerator<PastPage, void> {
   while (internals?.hasLocalReplica === true) {
     await steps.wait();
-    const page = internals.localChanges({ key, end, previous, from: { slot: from, index: 0 }, isContinued });
+    const page = internals.localChanges({ key, end, previous, only, from: { slot: from, index: 0 }, isContinued });
     if (page === undefined) break;
     yield page;
     from = page.through + 1;

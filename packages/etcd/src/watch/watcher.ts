@@ -48,6 +48,8 @@ export class Watcher implements Follower {
   #catchingUp: AbortController | undefined;
   /** The first revision that it has not received. */
   #next: number;
+  /** The revision in the header of its last events. */
+  #sentAt = 0;
   #isFollowing = false;
   /** The changes from the feed that wait for room; never empty. */
   #backlog: RevisionChanges[] | undefined;
@@ -78,7 +80,13 @@ export class Watcher implements Follower {
    * started. A client resumes after its last progress, so one below the start would give it changes that it did not request.
    */
   get isCurrent(): boolean {
-    return this.#isFollowing && this.#backlog === undefined && this.request.start_revision <= this.#feed.position;
+    const hasStarted = this.request.start_revision <= this.#feed.position;
+    return this.#isFollowing && this.#backlog === undefined && hasStarted && !this.isAhead;
+  }
+
+  /** Whether it has overtaken the feed while it caught up. A client that resumed at the feed's position would get changes twice. */
+  get isAhead(): boolean {
+    return this.#sentAt > this.#feed.position;
   }
 
   /**
@@ -159,7 +167,7 @@ export class Watcher implements Follower {
       await this.#ends.room();
       endRead = await this.#feed.pastReads.begin();
       if (this.#isClosed) return;
-      const wanted = { key, end, previous, from: this.#next, isContinued: hasFollowed };
+      const wanted = { key, end, previous, only: onlyKindOf(this.request), from: this.#next, isContinued: hasFollowed };
       // Like etcd, it sends earlier changes in as few answers as possible.
       let events: Draft<typeof Event>[] = [];
       let sizeBytes = 0;
@@ -208,8 +216,14 @@ export class Watcher implements Follower {
   #send(events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
     if (events.length === 0 || this.#isClosed) return undefined;
     this.isBusy = true;
+    this.#sentAt = revision;
     return this.#ends.send(events, revision);
   }
+}
+
+function onlyKindOf({ filters }: Message<typeof WatchCreateRequest>): "put" | "delete" | undefined {
+  if (filters.includes("NOPUT")) return "delete";
+  return filters.includes("NODELETE") ? "put" : undefined;
 }
 
 /** The oldest revision that can still be watched; undefined when the watch failed for another reason. */
