@@ -10,11 +10,11 @@ import { RawClient } from "./raw-client.ts";
 type Encode = (writer: ByteWriter) => void;
 type Decode = (reader: ByteReader) => unknown;
 type Settle = (outcome: unknown) => void;
-type Options = { readonly isPatient?: boolean; readonly signal?: AbortSignal } | undefined;
+type Options = { readonly isPatient?: boolean } | undefined;
 
 export async function startBesideReplica() {
   const [own, leader] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
-  const state = { isBehind: false, leaderReads: 0 };
+  const state = { isBehind: false, leaderReads: 0, lastOwnBytes: 0 };
   const followers = new Set<() => unknown>();
   /** Each command answers all long polls. */
   const polls: (() => void)[] = [];
@@ -44,7 +44,11 @@ export async function startBesideReplica() {
   const store = new StoreClient({
     session: { command, query, submitCommand: withCallbacks(command), submitQuery: withCallbacks(query) },
     localReplica: {
-      query: (bytes: Uint8Array) => own.answerNow(bytes),
+      query(bytes: Uint8Array) {
+        const reply = own.answerNow(bytes);
+        state.lastOwnBytes = reply?.length ?? 0;
+        return reply;
+      },
       follow: (applied: () => boolean) => (followers.add(applied), () => void followers.delete(applied)),
     },
     time: { now: () => 0 },

@@ -1,7 +1,7 @@
 /** A node's own replica serves watches and serializable transactions, unless it lacks something that they need. */
 import { performance } from "node:perf_hooks";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { PutRequest, PutResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
+import { PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { startBesideReplica } from "./beside-replica.ts";
@@ -17,9 +17,11 @@ async function start() {
   const clock = vi.spyOn(performance, "now").mockReturnValue(1000);
   onTestFinished(() => clock.mockRestore());
   const node = await startBesideReplica();
-  async function watch(start_revision: number) {
+  async function watch(start_revision: number, more: object = {}) {
     const stream = node.client.open("/etcdserverpb.Watch/Watch");
-    stream.write(encodeFrame(WatchRequest, { create_request: { key, range_end: Buffer.from("x"), start_revision } }));
+    stream.write(
+      encodeFrame(WatchRequest, { create_request: { key, range_end: Buffer.from("x"), start_revision, ...more } }),
+    );
     const answers = messagesOf(stream, WatchResponse);
     const next = async () => (await answers.next()).value;
     /** The events of each message, up to this revision. */
@@ -53,6 +55,15 @@ describe("a watch from a revision", () => {
     const { put, watch } = await start();
     for (const keys of ["abc", "def", "ghi"]) await put(keys.split(""), sizeBytes);
     expect(await (await watch(2)).through(4)).toEqual(messages);
+  });
+
+  test("reads no values that it filters out", async () => {
+    const { state, store, put, watch } = await start();
+    await put(["a"], 100_000);
+    await store.transact({ success: [{ kind: "delete", key }] });
+    const { through } = await watch(2, { filters: ["NOPUT"] });
+    expect(await through(3)).toEqual(["a3"]);
+    expect(state.lastOwnBytes).toBeLessThan(1000);
   });
 
   test("is cancelled if that is compacted, although another watch still holds the changes", async () => {
@@ -97,10 +108,17 @@ describe("a transaction beside a replica that is behind", () => {
     ["a put", 4, { success: [get(), { request_put: { key } }] }],
   ] as const)("with %s has revision %i", async ([, revision, request]) => {
     const { state, client, put } = await startBesideReplica();
-    await put(["a"]);
+    await putThrough(client);
     state.isBehind = true;
     await put(["a"]);
     expect(await revisionOf(client, request)).toBe(revision);
+  });
+
+  test("sees what its node may have answered before it started", async () => {
+    const { state, client, put } = await startBesideReplica();
+    state.isBehind = true;
+    await put(["a"]);
+    expect(await revisionOf(client, { success: [get()] })).toBe(2);
   });
 
   test("sees what its node has answered", async () => {
@@ -111,8 +129,20 @@ describe("a transaction beside a replica that is behind", () => {
   });
 });
 
+test("the first serializable read sees what its node may have answered before it started", async () => {
+  const { state, client, put } = await startBesideReplica();
+  state.isBehind = true;
+  await put(["a"]);
+  const answer = await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], {
+    key,
+    serializable: true,
+  });
+  expect(answer.count).toBe(1);
+});
+
 test("a serializable transaction has all its results, also if they exceed one reply", async () => {
   const { client, put } = await startBesideReplica();
+  await putThrough(client);
   await put(["a"], 1_500_000);
   const success = Array.from({ length: 4 }, () => ({ request_range: { key, serializable: true } }));
   const answer = await transact(client, { success });

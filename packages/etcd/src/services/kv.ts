@@ -106,7 +106,8 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       TxnResponse,
       (request, call) => {
         const usual = forwardingOf(call);
-        const options = readsKeysSerializably(request) ? withMinRevision(usual, backing.knownRevision) : usual;
+        const { knownRevision: known } = backing;
+        const options = known > 0 && readsKeysSerializably(request) ? withMinRevision(usual, known) : usual;
         return transact(transactionOf(request, limits.maxOperations), call, txnAnswer, options);
       },
       maxRequestBytes,

@@ -29,6 +29,9 @@ export class SerializableReads {
    * @param named the revision that the read asks for, or 0. Another node may just have answered it.
    */
   staleMsFor(call: Call, named: number): number | Promise<number | undefined> {
+    // A server that has just started does not know what it has answered before.
+    if (this.#answered() === 0)
+      return this.#reachesMajority().then((does) => (does ? undefined : serializable.staleMs));
     const revision = Math.max(this.#answered(), named);
     return revision <= this.#settled ? serializable.staleMs : this.#reach(revision, call);
   }
