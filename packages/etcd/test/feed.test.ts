@@ -299,3 +299,18 @@ test("a watch that has overtaken the feed reports no progress until the feed has
   expect(watcher.isCurrent).toBe(true);
   feed.close();
 });
+
+test.for([
+  ["knows of no change for its watches", { revisions: [], through: 9 }, 9, 0],
+  ["has a change that the watches have not got", { revisions: [{ revision: 7 }], through: 9 }, 5, 1],
+  ["is behind", { revisions: [], through: 8 }, 5, 1],
+  ["gives no answer", undefined, 5, 1],
+] as const)("the feed skips only unchanged revisions: the node's replica %s", async ([, page, position, asked]) => {
+  const { feed, backing, requests } = newStore();
+  Object.assign(backing, { internals: { localChanges: () => page } });
+  await feed.reach(5);
+  feed.join(follower("a"));
+  void feed.reach(9);
+  expect([feed.position, requests()]).toEqual([position, asked]);
+  feed.close();
+});
