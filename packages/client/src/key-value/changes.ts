@@ -74,8 +74,6 @@ export interface ChangesParts {
   readonly now: () => number;
   /** Returns the revision of the store, once it has revisions. */
   readonly revision: (signal: AbortSignal) => Routine<number>;
-  /** Whether the store is known to have them. Then a watch with `from` need not ask. */
-  readonly hasRevisions?: boolean;
 }
 
 /** Reports the changes without promises. Ends when the signal fires. */
@@ -131,12 +129,12 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {
     const { from = 0, progressMs = Infinity } = this.#options;
-    const { revision: currentRevision, now, localReplica, hasRevisions = false } = this.#parts;
+    const { revision: currentRevision, now, localReplica } = this.#parts;
     const pushes = localReplica && pushedKey in this.#options ? new PushedChanges(localReplica) : undefined;
     const endWait = (): void => pushes?.end();
     if (pushes !== undefined) signal.addEventListener("abort", endWait);
     try {
-      const revision = from > 0 && hasRevisions ? 0 : yield* currentRevision(signal);
+      const revision = yield* currentRevision(signal);
       let place: ChangePlace = { slot: from === 0 ? revision + 1 : from, index: 0 };
       /** The last revision, with the changes of it that have arrived so far. */
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;

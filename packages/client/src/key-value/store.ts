@@ -234,9 +234,11 @@ export class StoreClient {
   changes(options: WithKeys<ChangesOptions>): Changes {
     requireKnown("changes", options, changesOptions);
     const { session, time, localReplica } = this.#connection;
-    const revision = (signal: AbortSignal): Routine<number> => resultOf(this.#revision(signal));
-    const parts = { session, now: time.now, revision, localReplica, hasRevisions: this.earlier.isCurrent };
-    return new Changes({ ...options, ...keyRangeOf(options) }, parts);
+    // A watch with `from` asks for the revision only to make sure that the store has revisions.
+    const mustAsk = !options.from || !this.earlier.isCurrent || !this.#connection.hasRevisions;
+    const revision = (signal: AbortSignal): Routine<number> =>
+      mustAsk ? resultOf(this.#revision(signal)) : answerTo((resolve) => resolve(0));
+    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision, localReplica });
   }
 
   /**
