@@ -149,3 +149,17 @@ test("a serializable transaction has all its results, also if they exceed one re
   const lengths = [0, 1, 2, 3].map((at) => answer.responses?.at(at)?.response_range?.kvs?.at(0)?.value?.length);
   expect(lengths).toEqual(Array(4).fill(1_500_000));
 });
+
+test("a thousand serializable transactions at once get each its own value", async () => {
+  const { client, put } = await startBesideReplica();
+  await putThrough(client);
+  await put(["b", "c"]);
+  const keys = Array.from({ length: 1000 }, (_, index) => (index % 2 === 0 ? "b" : "c"));
+  const valueOf = async (each: string) => {
+    const answer = await transact(client, {
+      success: [{ request_range: { key: Buffer.from(each), serializable: true } }],
+    });
+    return String(answer.responses?.at(0)?.response_range?.kvs?.at(0)?.value);
+  };
+  expect(await Promise.all(keys.map(valueOf))).toEqual(keys);
+});

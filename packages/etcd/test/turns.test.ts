@@ -100,6 +100,22 @@ test("a free lock takes one transaction, and of two calls at once only one gets 
   expect((await Promise.all(calls)).find((each) => each !== first)).toMatchObject({ header });
 });
 
+test("a lock can have a name of 400 kB", async () => {
+  const { key } = await post(server, "lock/lock", { name: base64("n".repeat(400_000)), lease: await grant() });
+  expect(await post(server, "lock/unlock", { key })).toHaveProperty("header");
+});
+
+test("a call without a lease that is cancelled while it takes a free lock leaves no key", async () => {
+  const ending = new AbortController();
+  const transact = server.store.transact.bind(server.store);
+  using transactions = vi.spyOn(server.store, "transact");
+  transactions.mockImplementationOnce((...given) => transact(...given).finally(() => ending.abort()));
+  const backing = { storeFor: () => server.store, waiters: new Set() } as unknown as Backing;
+  const taking = takeTurn(backing, { name: Buffer.from("gone"), lease: 0n }, { signal: ending.signal } as Call);
+  await expect(taking).rejects.toThrow("context canceled");
+  expect(await server.store.count("gone/")).toBe(0);
+});
+
 test("a call that arrives together with its cancellation takes no lock", async () => {
   const unreachable = { transact: () => expect.unreachable() } as unknown as EtcdStore;
   const backing = { storeFor: () => unreachable } as unknown as Backing;
