@@ -244,3 +244,41 @@ test("watches with fragments get a revision above 2 MiB in parts, of which only 
   expect(told).toEqual([["ab...", "c"], ["ab...", "c"], ["abc"]]);
   client.close();
 });
+
+test("a request for progress is answered, not too low, if a watch overtakes the feed meanwhile", async () => {
+  const [closing, sent] = [new AbortController(), Promise.withResolvers<void>()];
+  const { signal } = closing;
+  // The read for the request sees revision 5, and is answered after the watch has read up to 7.
+  const reads = [5, sent.promise.then(() => 5), 7];
+  const written = { revision: 4, changes: [{ kind: "put", record: { key: Buffer.from("a") } }] };
+  const backing = {
+    revision: async () => reads.shift(),
+    access: { of: async () => ({ requireRead: () => undefined }) },
+    header: (revision: number) => ({ revision }),
+    internals: {
+      hasLocalReplica: true,
+      localChanges: ({ from }: { from: { slot: number } }) => ({
+        revisions: from.slot > 4 ? [] : [written],
+        through: 7,
+      }),
+    },
+    store: {
+      changes: () => ({
+        [Symbol.asyncIterator]: () => ({ next: () => once(signal, "abort").then(() => ({ done: true })) }),
+      }),
+    },
+  } as unknown as Backing;
+  const feed = new Feed(backing);
+  const [method] = watchMethods(backing, feed);
+  if (method?.kind !== "stream") throw new Error("Watch is a stream");
+  async function* requests() {
+    yield* [{ create_request: { key: btoa("a"), start_revision: 3 } }, { progress_request: {} }];
+  }
+  const answers: unknown[] = [];
+  const send = (answer: unknown): undefined => void (answers.push(answer) === 2 && sent.resolve());
+  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  await expect.poll(() => answers[2]).toEqual({ watch_id: "-1", header: { revision: "7" } });
+  feed.close();
+  closing.abort();
+  await serving;
+});
