@@ -13,4 +13,5 @@ export type { EncodedRecords, RecordInReply } from "./format/encoded-records.ts"
 export { readEncodedPage, viewRangePage, type PageOf } from "./format/replies.ts";
 export { sharedStart, viewHistory } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
+export type { PageQuery } from "./format/transactions.ts";
 export { examinesAll } from "./revisions/ranges.ts";

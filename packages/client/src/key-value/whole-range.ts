@@ -3,7 +3,7 @@
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
 import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
-import type { EncodedRecords, PageOf } from "@synod/store/internal";
+import type { EncodedRecords, PageOf, PageQuery } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
 import { nextOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
 
@@ -89,12 +89,15 @@ export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage:
     yield { ...page, revision: first.revision, count: first.count };
     if (!page.endsEarly) return;
     if (limit > 0) limit -= page.records.length;
-    page = yield* readLaterPage({ ...request, key, skip, limit, revision, isContinued: true }, readPage);
+    page = yield* readLaterPage(
+      { ...request, key, skip, limit, revision, isContinued: true, isUncounted: true },
+      readPage,
+    );
   }
 }
 
 /** All replicas that have reached the revision of the first page give the same answer. */
-function* readLaterPage<Page>(request: PageRequest, readPage: ReadPage<Page>): Routine<Page> {
+function* readLaterPage<Page>(request: PageQuery, readPage: ReadPage<Page>): Routine<Page> {
   try {
     return yield* readPage(request, true);
   } catch (failure) {

@@ -24,7 +24,7 @@ const orders = ["key", "version", "createRevision", "modRevision", "value"] as c
 
 const operationKind = { put: 0, delete: 1, range: 2, transaction: 3 } as const;
 const putFlag = { previous: 1, keepValue: 2, keepLease: 4 } as const;
-const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4, isContinued: 8 } as const;
+const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4, isContinued: 8, isUncounted: 16 } as const;
 
 /** The limit for transactions within transactions. More levels could exhaust the stack of a replica. */
 const maxNested = 128;
@@ -44,6 +44,11 @@ export interface PageRequest extends RangeRequest {
   readonly isContinued?: boolean | undefined;
   /** The page also sees this many changes of the next revision, as an operation within a transaction did. Only for queries. */
   readonly changes?: number | undefined;
+}
+
+export interface PageQuery extends PageRequest {
+  /** The reader has the count of the first page, so this one may give 0. Earlier releases ignore the flag, and so do commands. */
+  readonly isUncounted?: boolean | undefined;
 }
 
 /** @throws LimitError, TypeError, RangeError */
@@ -143,14 +148,15 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
 }
 
 /** @throws LimitError, TypeError, RangeError */
-export function writeRange(writer: ByteWriter, request: PageRequest): void {
-  const { keysOnly, countOnly, order, isContinued } = request;
+export function writeRange(writer: ByteWriter, request: PageQuery): void {
+  const { keysOnly, countOnly, order, isContinued, isUncounted } = request;
   writeKeyRange(writer, request);
   writer.u8(
     bit(rangeFlag.keysOnly, keysOnly) |
       bit(rangeFlag.countOnly, countOnly) |
       bit(rangeFlag.descending, order?.descending) |
-      bit(rangeFlag.isContinued, isContinued),
+      bit(rangeFlag.isContinued, isContinued) |
+      bit(rangeFlag.isUncounted, isUncounted),
   );
   writer.u8(order === undefined ? 0 : indexOf(orders, order.by ?? "key", "order"));
   const at = writer.reserve(7 * 8);
@@ -173,7 +179,7 @@ function setInteger(writer: ByteWriter, at: number, value: number, field: string
   writer.setInteger(at, value);
 }
 
-export function readRange(reader: ByteReader): PageRequest {
+export function readRange(reader: ByteReader): PageQuery {
   const { key, end } = readKeyRange(reader);
   const flag = reader.u8("flags");
   const by = named(orders, reader, "order");
@@ -183,6 +189,7 @@ export function readRange(reader: ByteReader): PageRequest {
     keysOnly: (flag & rangeFlag.keysOnly) !== 0,
     countOnly: (flag & rangeFlag.countOnly) !== 0,
     isContinued: (flag & rangeFlag.isContinued) !== 0,
+    isUncounted: (flag & rangeFlag.isUncounted) !== 0,
     order: { by, descending: (flag & rangeFlag.descending) !== 0 },
     revision: reader.integer("revision"),
     limit: reader.integer("limit"),

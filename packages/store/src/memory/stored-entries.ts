@@ -194,7 +194,13 @@ export class Versions {
     return keyBytes - (end - start);
   }
 
-  /** Compares the value in the same way. */
+  /** Compares the keys of two versions. */
+  readonly byKey = (one: number, other: number): number => {
+    const { chunk, key, value } = versionAt(this.#arena.chunks, other);
+    return this.compareKey(one, chunk.bytes, key, value);
+  };
+
+  /** Compares the value with these bytes. */
   compareValue(place: number, bytes: Uint8Array): number {
     return compareBytes(this.valueView(place), bytes, 0, bytes.length);
   }

@@ -11,6 +11,7 @@
  */
 import type { Chunks } from "../memory/arena.ts";
 import { isVersionAt, markAt, type StoredEntries, type VersionElsewhere } from "../memory/stored-entries.ts";
+import { Deletions } from "./deletions.ts";
 
 /** Means "no version" or "no entry". */
 export const none = -1;
@@ -47,6 +48,7 @@ class Block {
 }
 
 export class ChangesLog {
+  readonly deletions: Deletions;
   readonly #entries: StoredEntries;
   #blocks: Block[] = [];
   /** A freed block for later use. No block with a change below `#capturedNext` is used again. */
@@ -69,6 +71,7 @@ export class ChangesLog {
   constructor(entries: StoredEntries, captured?: Chunks) {
     this.#entries = entries;
     this.#captured = captured;
+    this.deletions = new Deletions(this, entries.versions);
   }
 
   /** The number of the first remembered change, or of the next one when there is none. */
@@ -148,6 +151,7 @@ export class ChangesLog {
   /** Adds the deletion of an entry, which must still exist. */
   addDeletion(revision: number, entry: number): void {
     this.#addOver(revision, this.#entries.keep(entry, deletion));
+    this.deletions.add(this.#next - 1);
   }
 
   /** Adds a change that was made elsewhere. */
@@ -155,6 +159,7 @@ export class ChangesLog {
     const mark = isDeletion ? deletion : entry;
     if (before === undefined) this.#add(revision, this.#entries.keepNothing(mark), changeBytes);
     else this.#addOver(revision, this.#entries.keepVersion(mark, before));
+    if (isDeletion) this.deletions.add(this.#next - 1);
   }
 
   /** Whether the versions that the changes wrote are all known. */
@@ -208,6 +213,7 @@ export class ChangesLog {
       const block = this.#blocks.shift();
       if (this.#start >= this.#capturedNext) this.#spare = block;
     }
+    this.deletions.trim();
     if (this.#oldest < this.#next) this.#entries.forget(this.#place(this.#oldest));
   }
 
@@ -225,7 +231,7 @@ export class ChangesLog {
   }
 
   /**
-   * Returns a copy of the present log for later reading. The versions that its changes wrote cannot be read from it.
+   * Returns a copy of the present log for later reading. It lacks the versions that its changes wrote, and the index of deletions.
    */
   capture(chunks: Chunks): ChangesLog {
     const captured = new ChangesLog(this.#entries, chunks);

@@ -3,39 +3,18 @@
  */
 import { limits } from "@synod/protocol";
 import type { ByteWriter } from "@synod/wire";
-import { none } from "./changes-log.ts";
+import { boundsOf } from "./bounds.ts";
+import { RangeVersions } from "./range-versions.ts";
 import { absent } from "../memory/key-table.ts";
 import type { Revisions } from "./revisions.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
-import type { PageRequest } from "../format/transactions.ts";
+import type { PageQuery, PageRequest } from "../format/transactions.ts";
 import type { KeyRange } from "../format/types.ts";
 import { newStamp, type Stamp } from "../memory/stored-entries.ts";
 
 /** A page of records ends when it has this many bytes. One more record still fits. */
 export const pageBytes = limits.answerBytes / 4;
-
-/** A range: its first key, and the first key after it. `end` is undefined if the range has no end. */
-export interface Bounds {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array | undefined;
-}
-
-export function boundsOf({ key, end }: KeyRange): Bounds {
-  if (end === undefined) {
-    const behind = new Uint8Array(key.length + 1);
-    behind.set(key);
-    return { start: key, end: behind };
-  }
-  return { start: key, end: end.length === 1 && end[0] === 0 ? undefined : end };
-}
-
-/** Whether a key is within a range. */
-export function isWithin({ start, end }: Bounds, key: Uint8Array): boolean {
-  return (
-    compareBytes(key, start, 0, start.length) >= 0 && (end === undefined || compareBytes(key, end, 0, end.length) < 0)
-  );
-}
 
 export class Ranges {
   readonly #revisions: Revisions;
@@ -68,15 +47,16 @@ export class Ranges {
   }
 
   /** Answers a query for a page. If more pages follow, it holds their revision. @throws StoreError */
-  page(request: PageRequest, reply: ByteWriter): void {
-    const { revision = 0, changes = 0, isContinued } = request;
+  page(request: PageQuery, reply: ByteWriter): void {
+    const { revision = 0, changes = 0, isContinued, isUncounted } = request;
     // A replica that is behind lacks the changes of the next revision.
     this.requireRevision(changes > 0 ? revision + 1 : revision, isContinued);
-    if (this.write(request, reply, pageBytes)) this.#revisions.holds.add(revision || this.#revisions.current);
+    if (this.write(request, reply, pageBytes, isUncounted))
+      this.#revisions.holds.add(revision || this.#revisions.current);
   }
 
   /** Writes the number of keys of a range, and the requested records. Returns whether they end early, after `maxBytes`. */
-  write(request: PageRequest, reply: ByteWriter, maxBytes: number): boolean {
+  write(request: PageRequest, reply: ByteWriter, maxBytes: number, isUncounted = false): boolean {
     const { visible, log } = this.#revisions;
     const { revision = 0, changes = 0, limit = 0, skip = 0, countOnly, keysOnly } = request;
     const unseen = revision === 0 ? log.next : Math.min(log.next, log.after(revision) + changes);
@@ -86,9 +66,10 @@ export class Ranges {
       this.#writeOne(request, reply);
       return false;
     }
-    const count = this.#count(request, unseen);
+    const range = new RangeVersions(this.#revisions, boundsOf(request), unseen);
+    const count = isUncounted && !examinesAll(request) ? 0 : range.count();
     reply.integer(count);
-    this.examined += log.next - unseen + (examinesAll(request) ? count : 0);
+    this.examined += range.countCost + (examinesAll(request) ? count : 0);
     const flagsAt = reply.length;
     reply.u8(0);
     reply.u8(0);
@@ -96,7 +77,7 @@ export class Ranges {
     reply.u32(0);
     if (countOnly === true) return false;
     let [seen, written, endsEarly] = [0, 0, false];
-    for (const place of this.#inOrder(request, unseen)) {
+    for (const place of this.#inOrder(request, range.places())) {
       seen += 1;
       if (seen <= skip) continue;
       const isAll = limit > 0 && written === limit;
@@ -141,30 +122,10 @@ export class Ranges {
     reply.u32(stamp.leaseHigh);
   }
 
-  /** Whether the key of the version at a place is within a range. */
-  isWithin({ start, end }: Bounds, place: number): boolean {
-    const { versions } = this.#revisions.state.entries;
-    if (versions.compareKey(place, start, 0, start.length) < 0) return false;
-    return end === undefined || versions.compareKey(place, end, 0, end.length) < 0;
-  }
-
-  /** The number of keys that a range had before the change `unseen`. */
-  #count(range: KeyRange, unseen: number): number {
-    const { state, log } = this.#revisions;
-    const bounds = boundsOf(range);
-    let count = state.countRange(bounds.start, bounds.end);
-    for (let change = unseen; change < log.next; change++) {
-      const isDeletion = log.isDeletion(change);
-      if (!isDeletion && log.before(change) !== none) continue;
-      if (this.isWithin(bounds, log.keyOf(change))) count += isDeletion ? 1 : -1;
-    }
-    return count;
-  }
-
   /** The places of a range's versions in the requested order. */
-  #inOrder(request: PageRequest, unseen: number): Iterable<number> {
+  #inOrder(request: PageRequest, places: Iterable<number>): Iterable<number> {
     const { order, limit = 0, skip = 0 } = request;
-    const wanted = isFiltered(request) ? this.#filtered(request, unseen) : this.#at(request, unseen);
+    const wanted = isFiltered(request) ? this.#filtered(request, places) : places;
     if (order === undefined || !isSorted(request)) return wanted;
     const { by, descending } = order;
     if (by === "key") return [...wanted].reverse();
@@ -183,67 +144,18 @@ export class Ranges {
     return lowest(wanted, count, stampOf, (one, other) => sign * (one - other));
   }
 
-  *#filtered(request: PageRequest, unseen: number): Generator<number, undefined> {
+  *#filtered(request: PageRequest, places: Iterable<number>): Generator<number, undefined> {
     const { minModRevision = 0, minCreateRevision = 0 } = request;
     const maxModRevision = request.maxModRevision || Infinity;
     const maxCreateRevision = request.maxCreateRevision || Infinity;
     const stamp = this.#other;
-    for (const place of this.#at(request, unseen)) {
+    for (const place of places) {
       this.#revisions.readStamp(place, stamp);
       if (stamp.modified < minModRevision || stamp.modified > maxModRevision) continue;
       if (stamp.created < minCreateRevision || stamp.created > maxCreateRevision) continue;
       yield place;
     }
     return undefined;
-  }
-
-  #at(range: KeyRange, unseen: number): Iterable<number> {
-    return unseen === this.#revisions.log.next ? this.#placesNow(range) : this.#past(range, unseen);
-  }
-
-  *#placesNow(range: KeyRange): Generator<number, undefined> {
-    const { entries } = this.#revisions.state;
-    for (const entry of this.now(range)) yield entries.place(entry);
-    return undefined;
-  }
-
-  /**
-   * The versions of a range before the change `unseen`: those of present keys, and those of keys that were deleted since.
-   */
-  *#past(range: KeyRange, unseen: number): Generator<number, undefined> {
-    const revisions = this.#revisions;
-    const { entries } = revisions.state;
-    const gone = this.#gone(range, unseen);
-    let next = 0;
-    for (const entry of this.now(range)) {
-      for (let one = gone[next]; one !== undefined; one = gone[++next]) {
-        const key = entries.versions.key(one);
-        if (entries.compareKey(entry, key, 0, key.length) <= 0) break;
-        yield one;
-      }
-      const version = revisions.versionBefore(entries.place(entry), unseen);
-      if (version !== none) yield version;
-    }
-    yield* gone.slice(next);
-    return undefined;
-  }
-
-  /** Keys that existed before the change `unseen` and were deleted since, in order. A key may exist again since. */
-  #gone(range: KeyRange, unseen: number): readonly number[] {
-    const revisions = this.#revisions;
-    const { log } = revisions;
-    const { versions } = revisions.state.entries;
-    const bounds = boundsOf(range);
-    const gone: number[] = [];
-    for (let change = unseen; change < log.next; change++) {
-      if (!log.isDeletion(change) || !this.isWithin(bounds, log.before(change))) continue;
-      const version = revisions.versionBefore(log.before(change), unseen);
-      if (version !== none) gone.push(version);
-    }
-    return gone.sort((one, other) => {
-      const key = versions.key(other);
-      return versions.compareKey(one, key, 0, key.length);
-    });
   }
 }
 

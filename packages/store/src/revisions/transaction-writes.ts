@@ -1,6 +1,6 @@
 /** Determines which keys a transaction may write, before it runs. */
 import { byteString } from "@synod/wire";
-import { boundsOf, isWithin, type Bounds } from "./ranges.ts";
+import { boundsOf, isWithin, type Bounds } from "./bounds.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { Operation, Transaction } from "../format/types.ts";

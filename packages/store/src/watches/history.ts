@@ -13,7 +13,8 @@ import type { ChangesByKey } from "./changes-by-key.ts";
 import { none } from "../revisions/changes-log.ts";
 import { queryKind, replyKind, type ChangePlace } from "../format/key-value.ts";
 import type { Recent } from "@synod/replica/internal";
-import { boundsOf, type Ranges } from "../revisions/ranges.ts";
+import { boundsOf, isVersionWithin } from "../revisions/bounds.ts";
+import type { Ranges } from "../revisions/ranges.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
@@ -124,7 +125,7 @@ export function writeHistory(
     }
     examined += 1;
     if ((flags & (log.isDeletion(change) ? flag.noDeletes : flag.noPuts)) !== 0) continue;
-    if (!ranges.isWithin(bounds, log.keyOf(change))) continue;
+    if (!isVersionWithin(bounds, revisions.state.entries.versions, log.keyOf(change))) continue;
     count += 1;
     writeChange(revisions, ranges, change, (flags & flag.previous) !== 0, reply);
   }

@@ -1,0 +1,97 @@
+/** Reads of earlier revisions after thousands of deletions, compared with copies of a plain map. */
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { expect, onTestFinished, test, vi } from "vitest";
+import * as calls from "../src/internal.ts";
+import { Versions } from "../src/memory/stored-entries.ts";
+
+const keyOf = (number: number) => Buffer.from(`k${String(number).padStart(5, "0")}`);
+const all = { key: keyOf(0), end: Uint8Array.of(0) };
+
+function encoded<Request>(encode: (writer: ByteWriter, request: Request) => void, request: Request): ByteReader {
+  const writer = new ByteWriter();
+  encode(writer, request);
+  return new ByteReader(writer.view());
+}
+
+class Store {
+  machine = calls.newStore();
+  #slot = 0;
+
+  apply(command: ByteReader): ByteReader {
+    return encoded((reply) => this.machine.apply(command, reply, ++this.#slot), undefined);
+  }
+
+  transact(success: readonly calls.Operation[]): calls.TransactionReply {
+    return calls.readTransactionReply(
+      this.apply(encoded(calls.encodeTransaction, { compare: [], success, failure: [] })),
+    );
+  }
+
+  /** Deletes the keys if there is no value. Returns the revision. */
+  write(numbers: readonly number[], value?: string): number {
+    const kind =
+      value === undefined ? { kind: "delete" as const } : { kind: "put" as const, value: Buffer.from(value) };
+    return this.transact(numbers.map((number) => ({ ...kind, key: keyOf(number) }))).revision;
+  }
+
+  read(request: calls.PageQuery) {
+    const query = encoded(calls.encodeRange, request);
+    const { count, records } = calls.readRangePage(encoded((reply) => this.machine.query(query, reply), undefined));
+    return { count, records: records.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`) };
+  }
+
+  restart(): void {
+    const copy = calls.newKeyValueMachine();
+    copy.restore(this.machine.snapshot());
+    this.machine = copy;
+  }
+}
+
+test.each([1, 2, 3])("ranges of earlier revisions are right through compactions and restarts: seed %i", (seed) => {
+  let state = seed;
+  const below = (max: number) => (state = (state * 48_271) % 2_147_483_647) % max;
+  const store = new Store();
+  const model = new Map<number, string>();
+  let copies: (readonly [revision: number, keys: (readonly [number, string])[]])[] = [];
+  for (let step = 1; step <= 90; step++) {
+    const numbers = [...new Set(Array.from({ length: below(2000) }, () => below(2000)))];
+    const value = below(2) === 0 ? String(step) : undefined;
+    for (const number of numbers) {
+      if (value === undefined) model.delete(number);
+      else model.set(number, value);
+    }
+    copies.push([store.write(numbers, value), [...model].sort(([one], [other]) => one - other)]);
+    if (step % 40 === 0) store.restart();
+    if (step % 25 === 0) {
+      copies = copies.slice(-1 - below(10));
+      store.apply(encoded(calls.encodeCompact, copies[0]?.[0] ?? 0));
+    }
+    for (const width of [1, 1, 20, 2000]) {
+      const [revision, keys] = copies[below(copies.length)] ?? expect.unreachable();
+      const [first, limit] = [below(2000), below(2) * below(100)];
+      const end = width === 1 ? undefined : width === 20 ? keyOf(first + width) : all.end;
+      const found = keys.filter(([number]) => number >= first && number < first + width);
+      const records = found.slice(0, limit || undefined).map(([number, text]) => `${keyOf(number)}=${text}`);
+      expect(store.read({ key: keyOf(first), end, revision, limit })).toEqual({ count: found.length, records });
+    }
+  }
+});
+
+test("a key or a later page of an earlier revision is read without examining each change since", () => {
+  const store = new Store();
+  const groups = Array.from({ length: 10 }, (_, first) => Array.from({ length: 1024 }, (_, at) => first + 10 * at));
+  const revision = Math.max(...groups.map((numbers) => store.write(numbers, "v")));
+  for (const numbers of groups) store.write(numbers);
+  const spies = [vi.spyOn(Versions.prototype, "compareKey"), vi.spyOn(Versions.prototype, "modified")];
+  onTestFinished(() => void vi.restoreAllMocks());
+  expect(store.read({ key: keyOf(77), revision })).toEqual({ count: 1, records: ["k00077=v"] });
+  expect(store.read({ ...all, revision, limit: 2, isUncounted: true }).records).toEqual(["k00000=v", "k00001=v"]);
+  expect(spies.flatMap(({ mock }) => mock.calls).length).toBeLessThan(1000);
+});
+
+test("a command counts a range even if it is asked not to, as nodes of earlier releases do", () => {
+  const store = new Store();
+  store.write([1, 2], "v");
+  const range = { kind: "range", ...all, isUncounted: true } as const;
+  expect(store.transact([range]).replies).toMatchObject([{ count: 2 }]);
+});
