@@ -1,5 +1,6 @@
 /** A node that hangs must not delay the status, the health and the list of members of the other nodes. */
 import type { NodeStatus } from "@synod/node";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SeenNodes } from "../src/etcd/seen-nodes.ts";
 
@@ -38,6 +39,7 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
 async function timed<Result>(asked: Promise<Result>): Promise<readonly [Result, number]> {
   const start = Date.now();
   const ended = asked.then((result) => [result, Date.now() - start] as const);
+  await setImmediate();
   for (const { delayMs, answer } of questions.splice(0).sort((one, other) => one.delayMs - other.delayMs)) {
     await vi.advanceTimersByTimeAsync(start + delayMs - Date.now());
     answer();
@@ -53,6 +55,19 @@ test("a follower that hangs delays the answers only briefly, and remains a membe
   expect(await timed(nodes.members())).toMatchObject([members, 210]);
 });
 
+test("a thousand calls at once share their questions, and a later call asks again", async () => {
+  const nodes = nodesWith(10, 10, 10);
+  const first = Promise.all(Array.from({ length: 500 }, () => Promise.all([nodes.status(), nodes.members()])));
+  await setImmediate();
+  const asked = questions.splice(0);
+  expect(asked).toHaveLength(3);
+  const later = nodes.status();
+  for (const { answer } of asked) answer();
+  expect((await first).at(-1)).toMatchObject([{ leader: 3 }, { length: 3 }]);
+  leader = 2;
+  expect(await timed(later)).toMatchObject([{ leader: 2 }, 10]);
+});
+
 test("a leader gets more time before it counts as missing", async () => {
   expect(await timed(nodesWith(10, 10, 900).status())).toMatchObject([{ leader: 3 }, 900]);
   expect(await timed(nodesWith(10, 10, 5000).status())).toMatchObject([{ leader: 0 }, 1010]);
@@ -60,6 +75,7 @@ test("a leader gets more time before it counts as missing", async () => {
 
 test("a busy leader gets that time also if this node knows none, but another node names it", async () => {
   const asked = nodesWith(0, 0, 0).status();
+  await setImmediate();
   const [own, other, busy] = questions.splice(0);
   for (const [question, named, waitMs] of [
     [own, 0, 10],
@@ -75,6 +91,7 @@ test("a busy leader gets that time also if this node knows none, but another nod
 
 test("if the others elect a new leader while the old one is silent, the answer names the new one", async () => {
   const asked = nodesWith(10, 10, 5000).status();
+  await setImmediate();
   const answerSoon = async (): Promise<void> => {
     for (const { delayMs, answer } of questions.splice(0)) if (delayMs < 5000) answer();
     await vi.advanceTimersByTimeAsync(200);

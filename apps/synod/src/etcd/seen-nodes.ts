@@ -6,6 +6,7 @@ import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import type { NodeConfig, NodeStatus } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
+import { setImmediate } from "node:timers/promises";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
 const remainingMs = 200;
@@ -31,6 +32,7 @@ export class SeenNodes {
   /** The last known addresses for clients of etcd, for nodes that do not answer now. */
   readonly #clientUrls = new Map<number, string>();
   readonly #witnesses = new Set<number>();
+  #nextRound: Promise<readonly Answer[]> | undefined;
 
   constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">, namesOf?: NamesOf) {
     this.#namesOf = namesOf;
@@ -40,7 +42,7 @@ export class SeenNodes {
   }
 
   async members(): Promise<readonly SeenMember[]> {
-    const answers = await this.#ask();
+    const answers = await this.#askTogether();
     const members = latestOf(answers);
     const seen = answers.filter(({ node }) => members?.includes(node) !== false).map((answer) => this.#seen(answer));
     const names = await this.#namesOf?.(seen.map(({ node }) => node));
@@ -61,7 +63,15 @@ export class SeenNodes {
 
   /** The reports of the nodes that answer in time. */
   async status(): Promise<ClusterStatus> {
-    return statusOf(await this.#ask());
+    return statusOf(await this.#askTogether());
+  }
+
+  /** The calls of one turn share a round of questions. It begins after them, so no answer is older than its call. */
+  #askTogether(): Promise<readonly Answer[]> {
+    return (this.#nextRound ??= setImmediate().then(() => {
+      this.#nextRound = undefined;
+      return this.#ask();
+    }));
   }
 
   /**
