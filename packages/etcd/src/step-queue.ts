@@ -4,7 +4,7 @@
  */
 import { performance } from "node:perf_hooks";
 import { nextTick } from "node:process";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate } from "node:timers";
 
 /** After steps have taken this long, the event loop gets a turn. */
 const sliceMs = 10;
@@ -13,9 +13,16 @@ export class StepQueue {
   #last: Promise<void> = Promise.resolve();
   #size = 0;
   #sliceEndsMs = -Infinity;
+  /** Whether the event loop has had a turn since the slice began. */
+  #hasTurned = true;
 
-  get isEmpty(): boolean {
-    return this.#size === 0;
+  /** Whether a call may take its first step without waiting, because no other waits, and this turn has time left. */
+  admitsAtOnce(): boolean {
+    if (this.#size > 0) return false;
+    if (performance.now() < this.#sliceEndsMs) return true;
+    if (!this.#hasTurned) return false;
+    this.#beginSlice();
+    return true;
   }
 
   /** Resolves when the caller may take a step. */
@@ -30,11 +37,17 @@ export class StepQueue {
     // The step before runs in microtasks, and these end before the next tick.
     await new Promise((resolve) => nextTick(resolve));
     if (performance.now() >= this.#sliceEndsMs) {
-      await setImmediate();
-      this.#sliceEndsMs = performance.now() + sliceMs;
+      await new Promise((resolve) => setImmediate(resolve));
+      this.#beginSlice();
     }
     this.#size -= 1;
   };
+
+  #beginSlice(): void {
+    this.#sliceEndsMs = performance.now() + sliceMs;
+    this.#hasTurned = false;
+    setImmediate(() => (this.#hasTurned = true));
+  }
 }
 
 /** All servers of a thread share its event loop. */

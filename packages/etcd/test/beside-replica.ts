@@ -14,7 +14,7 @@ type Options = { readonly isPatient?: boolean } | undefined;
 
 export async function startBesideReplica() {
   const [own, leader] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
-  const state = { isBehind: false, leaderReads: 0, lastOwnBytes: 0 };
+  const state = { isBehind: false, leaderReads: 0, lastOwnBytes: 0, onOwnRead: (): void => undefined };
   const followers = new Set<() => unknown>();
   /** Each command answers all long polls. */
   const polls: (() => void)[] = [];
@@ -46,6 +46,7 @@ export async function startBesideReplica() {
     localReplica: {
       query(bytes: Uint8Array) {
         const reply = own.answerNow(bytes);
+        state.onOwnRead();
         state.lastOwnBytes = reply?.length ?? 0;
         return reply;
       },

@@ -97,10 +97,12 @@ test("lists that wait for their next page continue in order, and other work gets
     return turns;
   };
   const waiting = [30, 1, 1, 30, 30].map(read);
-  expect(pages.isEmpty).toBe(false);
+  expect(pages.admitsAtOnce()).toBe(false);
   expect(await Promise.all(waiting)).toEqual([2, 3, 3, 3, 4]);
   isDone = true;
-  expect(pages.isEmpty).toBe(true);
+  expect(pages.admitsAtOnce()).toBe(false);
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(pages.admitsAtOnce()).toBe(true);
 });
 
 test("many short records are encoded in parts, and are the same in JSON", async () => {

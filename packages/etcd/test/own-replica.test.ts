@@ -163,3 +163,30 @@ test("a thousand serializable transactions at once get each its own value", asyn
   };
   expect(await Promise.all(keys.map(valueOf))).toEqual(keys);
 });
+
+const range = (client: RawClient, request: object) =>
+  client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key, serializable: true, ...request });
+
+test.each([
+  ["reads of keys", (client: RawClient) => range(client, {})],
+  ["lists of one page", (client: RawClient) => range(client, { range_end: Buffer.from("x") })],
+  [
+    "transactions",
+    (client: RawClient) => transact(client, { success: [{ request_range: { key, serializable: true } }] }),
+  ],
+])("other work gets a turn between slow serializable %s", async (_, read) => {
+  const { client, state } = await startBesideReplica();
+  await putThrough(client);
+  await read(client);
+  let [nowMs, inTurn, maxInTurn] = [performance.now(), 0, 0];
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  state.onOwnRead = () => {
+    nowMs += 15;
+    maxInTurn = Math.max(maxInTurn, ++inTurn);
+    setImmediate(() => (inTurn = 0));
+  };
+  await Promise.all(Array.from({ length: 20 }, () => read(client)));
+  // The rest of one slice and a whole one.
+  expect([1, 2]).toContain(maxInTurn);
+});

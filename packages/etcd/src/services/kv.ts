@@ -24,6 +24,7 @@ import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
+import { StepQueue } from "../step-queue.ts";
 import type {
   EtcdStore,
   KeyRecord,
@@ -51,6 +52,10 @@ export interface RequestLimits {
 
 export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonly Method[] {
   const maxRequestBytes = Math.min(limits.maxRequestBytes ?? Infinity, requestBytesLimit);
+  // Serializable reads of keys bypass the replica's queue, and should not wait behind lists.
+  const keyReads = new StepQueue();
+  const asStep = <Answer>(read: () => Promise<Answer>) =>
+    keyReads.admitsAtOnce() ? read() : keyReads.wait().then(read);
   const transact = <Answer>(
     transaction: Transaction,
     call: Call,
@@ -68,10 +73,12 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
   const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>>) => {
-    const ask = (store: EtcdStore) =>
-      range.end === undefined
-        ? store.range(range, forwardingOf(call))
-        : readList(store, range, call, { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) });
+    const ask = (store: EtcdStore) => {
+      if (range.end !== undefined)
+        return readList(store, range, call, { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) });
+      if (range.staleMs !== undefined) return asStep(() => store.range(range, forwardingOf(call)));
+      return store.range(range, forwardingOf(call));
+    };
     return backing.withStore(call, ask).then(range.staleMs === undefined ? rangeAnswer : staleAnswer, throwGrpcError);
   };
   return [
@@ -105,10 +112,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       TxnRequest,
       TxnResponse,
       (request, call) => {
-        const usual = forwardingOf(call);
+        const transaction = transactionOf(request, limits.maxOperations);
         const { knownRevision: known } = backing;
-        const options = known > 0 && readsKeysSerializably(request) ? withMinRevision(usual, known) : usual;
-        return transact(transactionOf(request, limits.maxOperations), call, txnAnswer, options);
+        if (known === 0 || !readsKeysSerializably(request)) return transact(transaction, call, txnAnswer);
+        return asStep(() => transact(transaction, call, txnAnswer, withMinRevision(forwardingOf(call), known)));
       },
       maxRequestBytes,
     ),

@@ -22,7 +22,7 @@ export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiv
   const taker: PageTaker = {
     begin: () => receiver.begin(),
     take: (records) => receiver.take(encodeRecords(records)),
-    mustPause: () => !steps.isEmpty,
+    mustPause: () => !steps.admitsAtOnce(),
     async pause() {
       // The list must be in the queue at once, because other lists decide by that whether they read their first page.
       await steps.wait();
