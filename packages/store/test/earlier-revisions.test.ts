@@ -1,4 +1,5 @@
 /** Reads of earlier revisions after thousands of deletions, compared with copies of a plain map. */
+import { LastWrites } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as calls from "../src/internal.ts";
@@ -94,4 +95,21 @@ test("a command counts a range even if it is asked not to, as nodes of earlier r
   store.write([1, 2], "v");
   const range = { kind: "range", ...all, isUncounted: true } as const;
   expect(store.transact([range]).replies).toMatchObject([{ count: 2 }]);
+});
+
+test("a watch of most changes reads its page from the log, and a watch of few uses the index", () => {
+  const store = new Store();
+  const numbers = Array.from({ length: 4000 }, (_, number) => number);
+  for (const value of ["a", "b", "c"]) store.write(numbers, value);
+  const search = vi.spyOn(LastWrites.prototype, "find");
+  onTestFinished(() => search.mockRestore());
+  const firstChanges = (range: calls.KeyRange) => {
+    const query = encoded(calls.encodeHistory, { ...range, from: { slot: 2, index: 0 } });
+    const { changes } = calls.readHistory(encoded((reply) => store.machine.query(query, reply), undefined));
+    return changes.slice(0, 2).map(({ record }) => `${Buffer.from(record.key)}=${Buffer.from(record.value)}`);
+  };
+  expect(firstChanges({ key: keyOf(5), end: keyOf(3000) })).toEqual(["k00005=a", "k00006=a"]);
+  expect(search).not.toHaveBeenCalled();
+  expect(firstChanges({ key: keyOf(5) })).toEqual(["k00005=a", "k00005=b"]);
+  expect(search).toHaveBeenCalledOnce();
 });

@@ -12,6 +12,8 @@ const addedAtOnce = 10_000;
 const fewChanges = 128;
 /** The index has at least this many of the latest changes once it is complete, and at most about twice as many. */
 const indexed = 100_000;
+/** This many of the next changes show whether a watch wants many of them. */
+const samples = 32;
 /** Only the beginning of a long key is in the index. */
 const indexedKeyBytes = 1024;
 /**
@@ -46,6 +48,18 @@ export class ChangesByKey {
       changes: this.#writes.find(beginning.slice(0, indexedKeyBytes), change).map(({ slot }) => slot),
       next: this.#next,
     };
+  }
+
+  /**
+   * The same for a reader that takes only a page. The index collects all later changes for each page, so it is not used if many of the
+   * next changes are wanted.
+   */
+  pageSince(beginning: string, change: number, isWanted: (change: number) => boolean) {
+    const count = Math.min(this.#revisions.log.next - change, addedAtOnce);
+    if (count <= fewChanges) return this.#allSince(change);
+    let wanted = 0;
+    for (let at = 0; at < samples; at++) if (isWanted(change + Math.floor((at * count) / samples))) wanted += 1;
+    return wanted > samples / 8 ? this.#allSince(change) : this.since(beginning, change);
   }
 
   #allSince(change: number) {

@@ -111,12 +111,13 @@ export function writeHistory(
   const isContinued = (flags & flag.isContinued) !== 0 || recent.knownThrough !== undefined;
   if (from.slot < (isContinued ? oldest : compacted)) throw new StoreError("compacted", compacted);
   const bounds = boundsOf(range);
+  const isInRange = (change: number) => isVersionWithin(bounds, revisions.state.entries.versions, log.keyOf(change));
   reply.u8(replyKind.history);
   const countAt = reply.length;
   reply.u32(0);
   let [count, examined] = [0, 0];
   const start = log.after(from.slot - 1) + from.index;
-  const { changes, next: end } = byKey.since(byteString(sharedStart(range)), start);
+  const { changes, next: end } = byKey.pageSince(byteString(sharedStart(range)), start, isInRange);
   let next = end;
   for (const change of changes) {
     if (reply.length - countAt >= answerBytes) {
@@ -125,7 +126,7 @@ export function writeHistory(
     }
     examined += 1;
     if ((flags & (log.isDeletion(change) ? flag.noDeletes : flag.noPuts)) !== 0) continue;
-    if (!isVersionWithin(bounds, revisions.state.entries.versions, log.keyOf(change))) continue;
+    if (!isInRange(change)) continue;
     count += 1;
     writeChange(revisions, ranges, change, (flags & flag.previous) !== 0, reply);
   }
