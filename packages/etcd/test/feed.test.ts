@@ -174,7 +174,7 @@ test("a watch that has sent its backlog or was closed does not count as one that
   await done.read();
   closed.watcher.close();
   const missed = [done, closed].map(({ watcher }) => vi.spyOn(watcher, "missed"));
-  await tellAll(7, ["b"], Buffer.alloc(17 * 1024 * 1024));
+  for (const revision of [7, 8, 9]) await tellAll(revision, ["b"], Buffer.alloc(6 * 1024 * 1024));
   for (const spy of missed) expect(spy).not.toHaveBeenCalled();
   feed.close();
 });
@@ -226,11 +226,22 @@ test("after 16 MiB, the watch that has waited longest reads from the store, from
   feed.close();
 });
 
+test("the watches of a stream share one revision of any size, and none reads it again", async () => {
+  const { backing, feed, asked, tell, tellAll } = newStore();
+  await feed.reach(5);
+  const { sent, read } = slowWatch({ backing, feed }, "a", 2);
+  await tellAll(6, ["a"], Buffer.alloc(17 * 1024 * 1024));
+  await tell(7, "a");
+  for (let left = 4; left > 0; left--) await read();
+  expect([sent, asked.length]).toEqual([[6, 6, 7, 7], 1]);
+  feed.close();
+});
+
 test("the references of many watches to small changes count for the limit, too", async () => {
   const { backing, feed, asked, tellAll } = newStore();
   await feed.reach(5);
   const watches = Array.from({ length: 20 }, () => slowWatch({ backing, feed }, "a"));
-  await tellAll(6, new Array<string>(10_000).fill("a"));
+  for (const revision of [6, 7, 8]) await tellAll(revision, new Array<string>(3000).fill("a"));
   await watches[0]?.read();
   expect(asked.at(-1)).toBe(`"a" to "" from 6`);
   feed.close();
