@@ -185,11 +185,13 @@ function bytesOf(number: bigint): Uint8Array {
   return made;
 }
 
+const maxSafe = BigInt(Number.MAX_SAFE_INTEGER);
+
 /** The written form of a number. Negative numbers are written as unsigned 64-bit numbers. */
 function numberOf({ kind, names }: NamedField, value: unknown): number | bigint {
   if (kind === "enum") return Math.max(names.indexOf(value as string), 0);
   if (kind === "bool") return value === true ? 1 : 0;
-  if (typeof value === "bigint") return BigInt.asUintN(64, value);
+  if (typeof value === "bigint") return value >= 0n && value <= maxSafe ? Number(value) : BigInt.asUintN(64, value);
   const number = value as number;
   return number >= 0 ? number : BigInt.asUintN(64, BigInt(number));
 }
