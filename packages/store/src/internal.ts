@@ -11,6 +11,7 @@ export { replyKind } from "./format/key-value.ts";
 export { encodeLeaseKeys } from "./format/lease-keys.ts";
 export type { EncodedRecords, RecordInReply } from "./format/encoded-records.ts";
 export { readEncodedPage, viewRangePage, type PageOf } from "./format/replies.ts";
+export { readerOrderOf, SortedRecords, type CompareRecords } from "./format/sorted-records.ts";
 export { sharedStart, viewHistory } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export type { PageQuery } from "./format/transactions.ts";

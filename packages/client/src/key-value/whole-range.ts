@@ -3,7 +3,8 @@
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
 import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
-import type { EncodedRecords, PageOf, PageQuery } from "@synod/store/internal";
+import { readerOrderOf, SortedRecords } from "@synod/store/internal";
+import type { CompareRecords, EncodedRecords, PageOf, PageQuery } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
 import { nextOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
 
@@ -24,8 +25,11 @@ export type EncodedPage = PageOf<EncodedRecords>;
 /** What a reader must know of a page to ask for the next one. */
 type AnyPage = PageOf<{ readonly length: number; at(index: -1): { readonly key: Uint8Array } | undefined }>;
 
-export function readRange(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
-  return untilComplete(request, () => joinPages(tellPages(request, readPage)));
+export function* readRange(request: PageRequest, readPage: ReadPage): Routine<RangeReply> {
+  const compare = readerOrderOf(request);
+  const asked = compare === undefined ? request : unsorted(request);
+  const reply = yield* untilComplete(request, () => joinPages(tellPages(asked, readPage)));
+  return compare === undefined ? reply : { ...reply, records: reply.records.toSorted(compare) };
 }
 
 /** Gives the records to `taker`. The answer has none. */
@@ -34,7 +38,13 @@ export function passRange(
   readPage: ReadPage<EncodedPage>,
   taker: PageTaker,
 ): Routine<RangeReply> {
-  return untilComplete(request, () => passPages(tellPages(request, readPage), taker));
+  const compare = readerOrderOf(request);
+  if (compare === undefined) return untilComplete(request, () => passPages(tellPages(request, readPage), taker));
+  return untilComplete(request, () => passSorted(tellPages(unsorted(request), readPage), compare, taker));
+}
+
+function unsorted(request: PageRequest): PageRequest {
+  return { ...request, order: undefined };
 }
 
 function* joinPages(pages: Telling<RangePage>): Routine<RangeReply> {
@@ -55,6 +65,20 @@ function* passPages(pages: Telling<EncodedPage>, taker: PageTaker): Routine<Rang
     if (!endsEarly) return { revision, count, more, records: [] };
     yield* resultOf(taker.pause());
   }
+}
+
+function* passSorted(pages: Telling<EncodedPage>, compare: CompareRecords, taker: PageTaker): Routine<RangeReply> {
+  const sorted = new SortedRecords(compare);
+  const reply = yield* passPages(pages, {
+    begin: () => taker.begin(),
+    take: (records) => sorted.add(records),
+    pause: () => taker.pause(),
+  });
+  for (const records of sorted.pages()) {
+    taker.take(records);
+    yield* resultOf(taker.pause());
+  }
+  return reply;
 }
 
 function* untilComplete(request: PageRequest, read: () => Routine<RangeReply>): Routine<RangeReply> {

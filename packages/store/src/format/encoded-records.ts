@@ -53,16 +53,16 @@ export class RecordInReply {
 
 export class EncodedRecords {
   readonly length: number;
-  readonly #bytes: Uint8Array;
+  readonly bytes: Uint8Array;
 
   constructor(length: number, bytes: Uint8Array) {
     this.length = length;
-    this.#bytes = bytes;
+    this.bytes = bytes;
   }
 
   /** Each record is valid only during its visit. */
   forEach(visit: (record: RecordInReply) => void): void {
-    const record = new RecordInReply(this.#bytes);
+    const record = new RecordInReply(this.bytes);
     for (let left = this.length; left > 0; left--) {
       record.read();
       visit(record);

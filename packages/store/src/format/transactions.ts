@@ -20,7 +20,13 @@ import type { Comparison, KeyRange, Operation, OrderBy, RangeRequest, Transactio
 
 export const targets = ["value", "version", "createRevision", "modRevision", "lease"] as const;
 export const relations = ["equal", "notEqual", "greater", "less"] as const;
-const orders = ["key", "version", "createRevision", "modRevision", "value"] as const satisfies readonly OrderBy[];
+export const orders = [
+  "key",
+  "version",
+  "createRevision",
+  "modRevision",
+  "value",
+] as const satisfies readonly OrderBy[];
 
 const operationKind = { put: 0, delete: 1, range: 2, transaction: 3 } as const;
 const putFlag = { previous: 1, keepValue: 2, keepLease: 4 } as const;
