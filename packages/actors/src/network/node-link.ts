@@ -3,36 +3,19 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import {
-  hasCommandOf,
-  hasLeaderCommand,
-  isOfClient,
-  isRead,
-  peerNames,
-  revisionTimes,
-  revokedKeys,
-} from "@synod/machines/internal";
-import { needsAdministration, storeMachine } from "@synod/store/internal";
-import {
-  isCommand,
-  nodeOf,
-  roleOf,
-  type Address,
-  type AnyMessage,
-  type NodeRole,
-  type RoleStatus,
-} from "@synod/protocol";
+import { nodeOf, roleOf, type Address, type AnyMessage, type NodeRole, type RoleStatus } from "@synod/protocol";
 import type { AppliedValues, Host } from "@synod/driver";
 import { errorCode, StorageError } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import { endpointOfNode, networkEndpointOf, NetworkTransport, Refused, showPlace } from "@synod/transports/network";
-import { permissions, type Permission, type Place, type TlsKeys } from "@synod/transports/network";
+import type { Place, TlsKeys } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
 import { AddressBook } from "./address-book.ts";
 import { Agreement } from "./agreement.ts";
 import { answerAboutCertificates } from "./certificate-questions.ts";
+import { maySend, type ClientMessage } from "./client-permissions.ts";
 import type { NetworkNotice, NoticeEvent, Question, RevokedKeys } from "../control.ts";
 import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
@@ -44,9 +27,6 @@ import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { SlowConnections, type RoleHost } from "./slow/slow-connections.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
-
-/** Only clients that may administer can send commands to these machines. */
-const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name];
 
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
@@ -63,34 +43,6 @@ export interface NodeLinkOptions extends NodeNetwork {
   readonly statusOf?: (role: NodeRole) => RoleStatus;
   /** Receives events for an operator, and questions of clients that are not part of the protocol. */
   readonly notify: (notice: NetworkNotice | Question | RevokedKeys) => void;
-}
-
-/** The permission that a client needs for each kind of message. Clients must not send other kinds. */
-const clientMessages: Readonly<Record<string, Permission>> = {
-  Read: "read",
-  StaleRead: "read",
-  Follow: "read",
-  Request: "write",
-  Publish: "write",
-  Reconfigure: "administer",
-  Transfer: "administer",
-};
-
-interface ClientMessage {
-  readonly kind: string;
-  readonly command?: unknown;
-  readonly query?: unknown;
-}
-
-/**
- * The permission that a client needs for this message; undefined when no client may send it. In some protocols, reads
- * go through the log as requests, like commands. A leader joins the commands of many clients, so an incomplete command
- * would make the following ones unreadable.
- */
-function permissionFor({ kind, command }: ClientMessage): Permission | undefined {
-  if (kind !== "Request" || !(command instanceof Uint8Array)) return clientMessages[kind];
-  if (!isCommand(command) || !isOfClient(command)) return undefined;
-  return isRead(command) ? "read" : "write";
 }
 
 /** The pause between attempts to call a node that has probably left or moved, in milliseconds. */
@@ -262,15 +214,8 @@ export class NodeLink {
       return true;
     }
     this.traffic.countReceived(message.kind);
-    const needed = permissionFor(message);
     const client = this.#gate.clientAt(networkEndpointOf(from));
-    if (needed === undefined || client === undefined) return false;
-    const isStore = this.#options.machine === storeMachine;
-    if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
-    if (client.may === "administer") return true;
-    const isReserved = message.command instanceof Uint8Array && hasCommandOf(message.command, reservedMachines);
-    const administers = isStore && (isReserved || needsAdministration(message));
-    return !administers && permissions.indexOf(client.may) >= permissions.indexOf(needed);
+    return client !== undefined && maySend(client.may, message, this.#options.machine);
   }
 
   /** Counts a message that is sent to another process. */
