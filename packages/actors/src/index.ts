@@ -29,4 +29,5 @@ export * from "./real-time.ts";
 export { roleFolder, type ActorState, type ClusterFolder } from "./child.ts";
 export type { SigningPlace, SigningSettings } from "./signing.ts";
 export * from "./supervisor.ts";
+export type { SupervisorSettings } from "./supervisor-settings.ts";
 export type { PathKind } from "@synod/transports/message-port";

@@ -1,96 +1,37 @@
-/**
- * Supervises the threads of a cluster: starts them, connects every pair, restarts a thread that ends unexpectedly, and
- * kills and restarts threads on request.
- */
+/** The nodes of a process as their owner sees them: it passes calls to their threads, and their notices back. */
 import type { NodeRole } from "@synod/protocol";
-import type { Endpoint } from "@synod/transports";
-import type { QuotaWish } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
-import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { TlsKeys } from "@synod/transports/network";
 import type { MessagePort } from "node:worker_threads";
-import type {
-  DefinitionsModule,
-  MachineModule,
-  RoleRecovery,
-  RoleReport,
-  TailReport,
-  ThreadReport,
-  WorkerMessage,
-} from "./control.ts";
-import { eventOf, type NoticeEvent, type WorkerNotice } from "./control.ts";
+import type { RoleRecovery, RoleReport, TailReport, ThreadReport, WorkerMessage } from "./control.ts";
+import { eventOf, type WorkerNotice } from "./control.ts";
 import { UnknownActor, type ActorError } from "./errors.ts";
-import { answerBy, type Answering } from "./network/answering.ts";
-import type { NodeNetwork } from "./network/settings.ts";
+import { answerBy } from "./network/answering.ts";
 import { showNotice } from "./notice.ts";
-import { planThreads, type Placement } from "./placement.ts";
-import type { NodePlan, Plan } from "./protocols/hosted.ts";
+import { planThreads } from "./placement.ts";
+import type { NodePlan } from "./protocols/hosted.ts";
 import { pause, runFork } from "./real-time.ts";
 import { reportInTime, rolesOfThread } from "./role-reports.ts";
-import { hasJustFailed, keepBuffers, newChild, newStorage, restartDelayMs, retryDelayMs } from "./child.ts";
-import type { ActorState, ClusterFolder, Child } from "./child.ts";
-import { Signers, type SigningSettings } from "./signing.ts";
-import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
-import { atOnce, wireParticipant, wireThread, type Participant, type PathOptions, type Wired } from "./wiring.ts";
-import { isDiskError, lacksFiles } from "./passing-failures.ts";
-
-export interface SupervisorSettings {
-  readonly plan: Plan;
-  readonly placement: Placement;
-  readonly paths?: PathOptions;
-  readonly machine: MachineModule;
-  /** The machines that run beside the store. */
-  readonly machines?: readonly DefinitionsModule[] | undefined;
-  /** The keys, and where signatures are computed; for protocols with signatures. */
-  readonly signing?: SigningSettings | undefined;
-  /**
-   * The folder of the cluster with the logs of its roles; a missing log counts as lost. Undefined to keep everything in
-   * memory.
-   */
-  readonly folder: ClusterFolder | undefined;
-  /** A learner takes a snapshot after it has applied values with this many bytes. */
-  readonly snapshotBytes: number;
-  /** The size of a log segment in bytes. */
-  readonly segmentBytes: number;
-  /** The quota of the store that the nodes wish; by default, they leave it as it is. */
-  readonly quota?: QuotaWish | undefined;
-  /** Receives events, each with a sentence for operators and its kind. */
-  readonly onNotice: (notice: string, event: NoticeEvent) => void;
-  /** How to reach the other nodes, if they are in other processes. Requires the placement "node". */
-  readonly network?: NodeNetwork | undefined;
-  /** Answers questions of clients that are not part of the protocol. Undefined for no answer. */
-  readonly onQuestion?: Answering;
-  /** Receives all revoked keys, whenever there are more. */
-  readonly onRevoked?: (keys: readonly string[]) => void;
-  /** Called when a removed node has ended for good. */
-  readonly onRemoved?: (node: number) => void;
-  /** Called when a role has lost its promises. */
-  readonly onLost?: (why: string) => void;
-  /** Called when a thread has ended too often and stays down. */
-  readonly onGivenUp?: (why: string) => void;
-}
-
-/** A thread that cannot start for lack of file descriptors, or because its disk fails, is tried this often, without a limit. */
-const passingPauseMs = 1000;
+import { hasJustFailed, keepBuffers, newChild, newStorage } from "./child.ts";
+import type { ActorState, Child } from "./child.ts";
+import { Signers } from "./signing.ts";
+import { actorError, showActor } from "./thread.ts";
+import type { Participant } from "./wiring.ts";
+import type { SupervisorSettings } from "./supervisor-settings.ts";
+import { Children } from "./children.ts";
 
 export class Supervisor {
   readonly #settings: SupervisorSettings;
   readonly #scope: Scope.Scope;
   /** The current nodes: those of the plan and those that joined, without those that left. */
   readonly #nodes: Map<number, NodePlan>;
-  readonly #children = new Set<Child>();
-  readonly #workers: Threads = new Map();
-  readonly #participants = new Map<Endpoint, Participant>();
-  readonly #signers: Signers | undefined;
-  /** The keys for the network, if they were renewed. */
-  #tls: TlsKeys | undefined;
+  readonly #children: Children;
 
   private constructor(settings: SupervisorSettings, scope: Scope.Scope, signers: Signers | undefined) {
     this.#settings = settings;
     this.#scope = scope;
-    this.#signers = signers;
-    this.#tls = settings.network?.tls;
+    this.#children = new Children(settings, scope, signers, (child, message) => this.#receive(child, message));
     const { plan } = settings;
     this.#nodes = new Map(plan.nodes.map((node) => [node.node, node]));
     for (const node of plan.nodes) this.#addChildren(node);
@@ -111,9 +52,9 @@ export class Supervisor {
     // In the caller's scope, a thread that starts later would end before the finalizers that still need it.
     const ofThreads = yield* Scope.make();
     const supervisor = new Supervisor(settings, ofThreads, signers);
-    const forgetThreads = Effect.sync(() => supervisor.#children.forEach((child) => (child.running = undefined)));
+    const forgetThreads = Effect.sync(() => supervisor.#children.all.forEach((child) => (child.running = undefined)));
     yield* Effect.addFinalizer((exit) => Effect.ensuring(Scope.close(ofThreads, exit), forgetThreads));
-    const failures = yield* eachWithLock([...supervisor.#children], (child) => supervisor.#begin(child));
+    const failures = yield* eachWithLock([...supervisor.#children.all], (child) => supervisor.#children.begin(child));
     if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);
     return failure === undefined ? supervisor : yield* failure;
@@ -121,7 +62,7 @@ export class Supervisor {
 
   /** All threads of the plan, running or not. */
   get actors(): readonly ActorState[] {
-    return Array.from(this.#children, ({ plan, running, failed }) => ({
+    return Array.from(this.#children.all, ({ plan, running, failed }) => ({
       plan,
       running: running !== undefined,
       failed,
@@ -130,7 +71,7 @@ export class Supervisor {
 
   /** What each running role found in its storage at its last start. */
   get recoveries(): readonly { readonly node: number; readonly recovery: RoleRecovery }[] {
-    return [...this.#children].flatMap(({ plan, running }) =>
+    return [...this.#children.all].flatMap(({ plan, running }) =>
       (running?.thread.recoveries ?? []).map((recovery) => ({ node: plan.node, recovery })),
     );
   }
@@ -138,7 +79,7 @@ export class Supervisor {
   /** The reports of all running threads, except those that end meanwhile or do not answer. */
   readonly threadReports: Effect.Effect<readonly ThreadReport[]> = Effect.suspend(() =>
     Effect.map(
-      Effect.forEach(this.#threads(), ([, { report }]) => reportInTime(report), { concurrency: "unbounded" }),
+      Effect.forEach(this.#children.threads(), ([, { report }]) => reportInTime(report), { concurrency: "unbounded" }),
       (reports) => reports.flat(),
     ),
   );
@@ -150,18 +91,20 @@ export class Supervisor {
 
   /** Makes each learner write a snapshot of everything applied so far. */
   readonly snapshot: Effect.Effect<void, ActorError> = Effect.suspend(() =>
-    Effect.forEach(this.#threads(), ([, { snapshot }]) => snapshot, { discard: true }),
+    Effect.forEach(this.#children.threads(), ([, { snapshot }]) => snapshot, { discard: true }),
   );
 
   /** See `WorkerControl.tail`, for a node on a network. Undefined while its thread does not run. */
   tail(after: number, minBytes: number): Effect.Effect<TailReport | undefined, ActorError> {
-    return this.#threads()[0]?.[1].tail(after, minBytes) ?? Effect.undefined;
+    return this.#children.threads()[0]?.[1].tail(after, minBytes) ?? Effect.undefined;
   }
 
   /** Ends the threads of a node, or of one of its roles, immediately, as a crash would. */
   readonly kill = Effect.fnUntraced({ self: this }, function* (this: Supervisor, node: number, role?: NodeRole) {
     const children = yield* this.#select(node, role);
-    yield* Effect.forEach(children, (child) => child.lock.withPermit(this.#end(child)), { concurrency: "unbounded" });
+    yield* Effect.forEach(children, (child) => child.lock.withPermit(this.#children.end(child)), {
+      concurrency: "unbounded",
+    });
     return children.map(({ plan }) => plan);
   });
 
@@ -174,7 +117,7 @@ export class Supervisor {
       if (child.running !== undefined && child.failed.size === 0) return Effect.void;
       stopped.push(child);
       child.ends = [];
-      return Effect.andThen(this.#end(child), () => this.#begin(child));
+      return Effect.andThen(this.#children.end(child), () => this.#children.begin(child));
     });
     if (failure !== undefined) return yield* failure;
     // If roles share a thread, some may have started although others failed.
@@ -207,7 +150,7 @@ export class Supervisor {
   readonly rejects = Effect.fnUntraced({ self: this }, function* (this: Supervisor, node: number, why: string) {
     const children = this.#childrenOf(node);
     if (children.every(({ running }) => running === undefined)) return;
-    yield* this.#endAll(children);
+    yield* this.#children.endAll(children);
     this.#settings.onNotice(`node ${node} has stopped: ${why}`, "stopped");
   });
 
@@ -215,26 +158,18 @@ export class Supervisor {
   readonly turnsAway = this.rejects;
 
   /** Connects a participant outside the threads to all threads, including those that start later. */
-  readonly admit = Effect.fnUntraced({ self: this }, function* (this: Supervisor, participant: Participant) {
-    this.#participants.set(participant.endpoint, participant);
-    yield* atOnce(this.#threads().map((thread) => wireParticipant(participant, thread, this.#settings.paths)));
-  });
+  readonly admit = (participant: Participant) => this.#children.admit(participant);
 
   /** A thread that has ended, or is blocked, has nothing to hand over. */
   readonly #handOver: Effect.Effect<void> = Effect.suspend(() =>
-    Effect.forEach(this.#threads(), ([, { handOver }]) => Effect.raceFirst(Effect.ignore(handOver), pause(3000)), {
-      discard: true,
-    }),
+    Effect.forEach(
+      this.#children.threads(),
+      ([, { handOver }]) => Effect.raceFirst(Effect.ignore(handOver), pause(3000)),
+      {
+        discard: true,
+      },
+    ),
   );
-
-  /** Each running thread once, even if several nodes share it. */
-  #threads(): readonly Wired[] {
-    const threads = new Map<object, Wired>();
-    for (const { plan, running } of this.#children) {
-      if (running !== undefined) threads.set(running.thread.worker, [plan.endpoint, running.thread]);
-    }
-    return [...threads.values()];
-  }
 
   #select(node: number, role?: NodeRole): Effect.Effect<readonly Child[], UnknownActor> {
     const found = this.#nodes.get(node);
@@ -250,7 +185,7 @@ export class Supervisor {
   }
 
   #childrenOf(node: number, role?: NodeRole): readonly Child[] {
-    return [...this.#children].filter(
+    return [...this.#children.all].filter(
       ({ plan }) => plan.node === node && (role === undefined || plan.roles.includes(role)),
     );
   }
@@ -258,7 +193,7 @@ export class Supervisor {
   #addChildren(node: NodePlan): void {
     const { placement, folder } = this.#settings;
     for (const thread of planThreads([node], placement)) {
-      this.#children.add(newChild(thread, newStorage(folder, thread.node, thread.roles)));
+      this.#children.all.add(newChild(thread, newStorage(folder, thread.node, thread.roles)));
     }
   }
 
@@ -266,81 +201,15 @@ export class Supervisor {
   readonly #retire = Effect.fnUntraced({ self: this }, function* (this: Supervisor, node: number, what: string) {
     const children = this.#childrenOf(node);
     if (!this.#nodes.delete(node)) return;
-    yield* this.#endAll(children);
+    yield* this.#children.endAll(children);
     const { onNotice, onRemoved } = this.#settings;
     onNotice(`node ${node} ${what}`, "removed");
     onRemoved?.(node);
     for (const child of children) {
-      this.#children.delete(child);
-      for (const [, thread] of this.#threads()) yield* Effect.ignore(thread.disconnect(child.plan.endpoint));
+      this.#children.all.delete(child);
+      for (const [, thread] of this.#children.threads()) yield* Effect.ignore(thread.disconnect(child.plan.endpoint));
     }
   });
-
-  /** Starts a thread, which should run from now on. */
-  #begin(child: Child): Effect.Effect<void, ActorError> {
-    child.wanted = true;
-    return this.#spawn(child);
-  }
-
-  /** Stops the threads, and lets them close their storage. */
-  #endAll(children: readonly Child[]): Effect.Effect<void> {
-    return Effect.forEach(children, (child) => child.lock.withPermit(this.#end(child, "stop")), {
-      concurrency: "unbounded",
-      discard: true,
-    });
-  }
-
-  /** Ends a thread: immediately with "kill", or with time to close its storage with "stop". */
-  #end(child: Child, how: "kill" | "stop" = "kill"): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      const { running } = child;
-      child.wanted = false;
-      if (running === undefined) return Effect.void;
-      this.#forget(child);
-      const close = Scope.close(running.scope, Exit.void);
-      return how === "stop" ? close : Effect.andThen(running.thread.kill, close);
-    });
-  }
-
-  /** Starts a thread if it should run and does not. */
-  #spawn(child: Child): Effect.Effect<void, ActorError> {
-    const { placement, paths, machine, machines, snapshotBytes, segmentBytes, quota } = this.#settings;
-    const { protocol, configuration } = this.#settings.plan;
-    const ofAll = { placement, protocol, configuration, machine, machines, snapshotBytes, segmentBytes, quota };
-    return Effect.gen({ self: this }, function* () {
-      if (!child.wanted || child.running !== undefined) return;
-      const { plan, storage } = child;
-      child.failed = new Map();
-      child.starts += 1;
-      const signing = yield* Effect.try({
-        try: () => this.#signers?.signingOf(plan.node),
-        catch: (cause) => actorError(showActor(plan), cause),
-      });
-      const scope = yield* Scope.fork(this.#scope);
-      const tls = this.#tls;
-      const network = this.#settings.network && { ...this.#settings.network, tls };
-      const settings = { ...plan, ...ofAll, network, signing, storage };
-      const thread = yield* spawnThread(settings, this.#workers, (message) => this.#receive(child, message)).pipe(
-        Scope.provide(scope),
-        Effect.onExit((exit) => (Exit.isFailure(exit) ? Scope.close(scope, exit) : Effect.void)),
-      );
-      // These two lines must run without a pause. If two threads start at the same time, the later one then connects
-      // the pair.
-      const others = this.#threads();
-      child.running = { thread, scope };
-      yield* Effect.forkIn(this.#watch(child, thread), this.#scope);
-      // The keys may have been renewed while the thread read its log.
-      if (this.#tls !== undefined && this.#tls !== tls) yield* Effect.ignore(thread.renew(this.#tls));
-      yield* wireThread([plan.endpoint, thread], others, [...this.#participants.values()], paths);
-    }).pipe(
-      Effect.tapError(({ storageFailure }) =>
-        Effect.sync(() => {
-          if (storageFailure === undefined) return;
-          child.failed = new Map(child.plan.roles.map((role) => [role, storageFailure]));
-        }),
-      ),
-    );
-  }
 
   #receive(child: Child, message: WorkerMessage): void {
     if (message.kind === "network") return this.#settings.onNotice(message.message, message.event);
@@ -352,14 +221,11 @@ export class Supervisor {
   }
 
   /** Uses these keys for new connections. */
-  readonly renew = Effect.fnUntraced({ self: this }, function* (this: Supervisor, tls: TlsKeys) {
-    this.#tls = tls;
-    for (const [, thread] of this.#threads()) yield* thread.renew(tls);
-  });
+  readonly renew = (tls: TlsKeys) => this.#children.renew(tls);
 
   /** See `WorkerControl.accept`. The port is closed while the roles do not run. */
   accept(port: MessagePort, service?: string): Effect.Effect<void> {
-    const thread = this.#threads()[0]?.[1];
+    const thread = this.#children.threads()[0]?.[1];
     const refuse = Effect.sync(() => port.close());
     if (thread === undefined) return refuse;
     // An error without a cause means that the thread has ended.
@@ -372,7 +238,7 @@ export class Supervisor {
   readonly locate = Effect.fnUntraced(
     { self: this },
     function* (this: Supervisor, addresses: Readonly<Record<number, string>>) {
-      for (const [, thread] of this.#threads()) yield* thread.locate(addresses);
+      for (const [, thread] of this.#children.threads()) yield* thread.locate(addresses);
     },
   );
 
@@ -380,10 +246,7 @@ export class Supervisor {
     if (notice.kind === "failed") {
       child.failed.set(notice.role, notice.message);
       if (notice.isLost === true) this.#settings.onLost?.(notice.message);
-      if (notice.mayPass === true && child.retriedStart !== child.starts) {
-        child.retriedStart = child.starts;
-        runFork(Effect.forkIn(this.#retry(child), this.#scope));
-      }
+      if (notice.mayPass === true) this.#children.retryLater(child);
       // In a cluster within one process, the caller that starts a thread gets the reason for a failure. A separate node
       // reports it here, once, even if the start is repeated.
       const isSeparate = this.#settings.network !== undefined;
@@ -395,75 +258,6 @@ export class Supervisor {
       return;
     }
     this.#settings.onNotice(showNotice(child.plan, notice), eventOf[notice.kind]);
-  }
-
-  /** Starts roles again whose storage failed, until it works. For example, a full disk may have room later. */
-  #retry(child: Child): Effect.Effect<void> {
-    const { starts } = child;
-    const restart = Effect.gen({ self: this }, function* () {
-      if (!child.wanted || child.starts !== starts || (yield* this.#retryInThread(child))) return;
-      yield* this.#end(child);
-      child.wanted = true;
-      yield* this.#spawn(child);
-    });
-    return pause(retryDelayMs(child)).pipe(
-      Effect.andThen(child.lock.withPermit(restart)),
-      // A failure of the storage is already reported, and is tried again if that may help.
-      Effect.catchTag("ActorError", (failure) =>
-        failure.storageFailure === undefined ? this.#startAgain(child, failure.message) : Effect.void,
-      ),
-    );
-  }
-
-  /** The thread of a node on a network stays if its learner works, because it also holds the connections of clients. */
-  #retryInThread(child: Child): Effect.Effect<boolean> {
-    const roles = [...child.failed.keys()];
-    const thread = child.running?.thread;
-    if (this.#settings.network === undefined || thread === undefined || roles.includes("learner"))
-      return Effect.succeed(false);
-    child.failed = new Map();
-    child.starts += 1;
-    // The new thread reports the failure if it happens again.
-    return Effect.orElseSucceed(thread.retry(roles), () => false);
-  }
-
-  /** Starts a thread again when it ends unexpectedly, unless that happens too often. */
-  #watch(child: Child, thread: ActorThread): Effect.Effect<void> {
-    return Effect.gen({ self: this }, function* () {
-      const why = yield* thread.ended;
-      const { running, plan } = child;
-      if (running?.thread !== thread) return;
-      this.#forget(child);
-      yield* Scope.close(running.scope, Exit.void);
-      yield* this.#startAgain(child, `${showActor(plan)} ended unexpectedly: ${why}`);
-    });
-  }
-
-  /** @param before the reason of the attempt before */
-  #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
-    return Effect.gen({ self: this }, function* () {
-      const mayPass = (why: string): boolean => lacksFiles(why) || isDiskError(why);
-      const delayMs = mayPass(what) ? passingPauseMs : restartDelayMs(child);
-      if (delayMs === undefined) {
-        const { onNotice, onGivenUp } = this.#settings;
-        child.failed = new Map(child.plan.roles.map((role) => [role, what]));
-        const why = `${what}; this happened ${child.ends.length} times, so it stays down until you restart it`;
-        onNotice(why, "threadEnded");
-        return onGivenUp?.(why);
-      }
-      if (!mayPass(what) || !mayPass(before)) this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
-      yield* pause(delayMs);
-      yield* child.lock
-        .withPermit(this.#spawn(child))
-        .pipe(Effect.catchTag("ActorError", ({ message }) => this.#startAgain(child, message, what)));
-    });
-  }
-
-  #forget(child: Child): void {
-    child.running = undefined;
-    child.failed = new Map();
-    if (this.#threads().some(([endpoint]) => endpoint === child.plan.endpoint)) return;
-    for (const participant of this.#participants.values()) participant.disconnect(child.plan.endpoint);
   }
 }
 
