@@ -283,6 +283,35 @@ test("a serializable read sees the last put at the same node, and is still answe
   expect(await read(last)).toMatchObject({ count: "1" });
 });
 
+test("deleted keys are listed as of their revision after a node has missed them, and without a majority", async () => {
+  const start = await newCluster(0);
+  const [first, second] = await Promise.all([start(1), start(2)]);
+  await expect.poll(() => first.get("/readyz")).toBe(200);
+  const groups = Array.from({ length: 24 }, (_, group) =>
+    Array.from({ length: 128 }, (_, at) => btoa(`k${10_000 + group + 24 * at}`)),
+  );
+  const value = btoa("v".repeat(500));
+  const write = async (operationOf: (key: string) => object) => {
+    for (const keys of groups)
+      expect(await first.post("kv/txn", { success: keys.map(operationOf) })).toMatchObject({ succeeded: true });
+  };
+  await write((key) => ({ request_put: { key, value } }));
+  await write((key) => ({ request_delete_range: { key } }));
+  const range = { key: btoa("k"), range_end: btoa("l") };
+  const earlier = { revision: 1 + groups.length, serializable: true };
+  const newestFirst = groups.toReversed().flatMap((keys) => keys.map((key) => ({ key, value })));
+  await first.node.signal("SIGKILL");
+  const third = await start(3);
+  await expect.poll(() => third.post("kv/range", range)).toEqual({ header: expect.anything() });
+  await expect.poll(() => third.get("/readyz")).toBe(200);
+  await second.node.signal("SIGKILL");
+  const list = await third.post("kv/range", { ...range, ...earlier, sort_target: "MOD", sort_order: "DESCEND" });
+  expect(list).toMatchObject({ count: "3072", kvs: newestFirst });
+  const some = newestFirst.slice(0, 1000);
+  const answers = await Promise.all(some.map(({ key }) => third.post("kv/range", { key, ...earlier })));
+  expect(answers).toMatchObject(some.map((record) => ({ kvs: [record] })));
+});
+
 test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
   const start = await newCluster(0);
   const member = await start(1);

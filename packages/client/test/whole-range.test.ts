@@ -41,6 +41,13 @@ test("a range that is too large for one answer is read in pages, all of the same
   expect(requests.map(({ revision }) => revision)).toEqual([undefined, 7, 7, undefined, 7, undefined, 7, 7]);
 });
 
+test("the replica neither sorts a range without a limit, nor counts its later pages", async () => {
+  const { read, requests } = newPages();
+  expect(await read({ ...all, order: { by: "value", descending: true } })).toBe("edcba");
+  const later = { order: undefined, isUncounted: true };
+  expect(requests).toEqual([all, expect.objectContaining(later), expect.objectContaining(later)]);
+});
+
 test("a range is read again if its revision is compacted meanwhile, but not for ever", async () => {
   expect(await newPages(4).read(all)).toBe("abcde");
   await expect(newPages(5).read(all)).rejects.toThrow("the revision is compacted");

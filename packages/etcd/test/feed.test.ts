@@ -230,8 +230,9 @@ test("the watches of a stream share one revision of any size, and none reads it 
   const { backing, feed, asked, tell, tellAll } = newStore();
   await feed.reach(5);
   const { sent, read } = slowWatch({ backing, feed }, "a", 2);
-  await tellAll(6, ["a"], Buffer.alloc(17 * 1024 * 1024));
+  await tellAll(6, new Array<string>(40_000).fill("a"), Buffer.alloc(500));
   await tell(7, "a");
+  await tell(8, "a");
   for (let left = 4; left > 0; left--) await read();
   expect([sent, asked.length]).toEqual([[6, 6, 7, 7], 1]);
   feed.close();

@@ -23,3 +23,12 @@ test("the id 0, which takes no bytes, gives no empty part, because Node's client
   const parts = joinFrame(WatchResponse, shared({ cancel_reason: "r".repeat(5000) }), shared({ watch_id: 0 }));
   expect((parts as Uint8Array[]).map(({ length }) => length)).toEqual([5, 5003]);
 });
+
+test.each([
+  [300n, "ac02"],
+  [2n ** 53n - 1n, "ffffffffffffff0f"],
+  [2n ** 53n + 1n, "8180808080808010"],
+  [-1n, "ffffffffffffffffff01"],
+])("the id %s keeps all its bits", (watch_id, varint) => {
+  expect(encode(WatchResponse, { watch_id }).toString("hex")).toBe(`10${varint}`);
+});

@@ -4,6 +4,7 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as calls from "../src/internal.ts";
 import { Versions } from "../src/memory/stored-entries.ts";
+import { Deletions } from "../src/revisions/deletions.ts";
 
 const keyOf = (number: number) => Buffer.from(`k${String(number).padStart(5, "0")}`);
 const all = { key: keyOf(0), end: Uint8Array.of(0) };
@@ -112,4 +113,17 @@ test("a watch of most changes reads its page from the log, and a watch of few us
   expect(search).not.toHaveBeenCalled();
   expect(firstChanges({ key: keyOf(5) })).toEqual(["k00005=a", "k00005=b"]);
   expect(search).toHaveBeenCalledOnce();
+});
+
+test("the last deleted key is found in the revision before, and the index drops it after a compaction", () => {
+  const store = new Store();
+  const revision = store.write([1], "v");
+  store.write([1]);
+  const since = vi.spyOn(Deletions.prototype, "since");
+  onTestFinished(() => since.mockRestore());
+  expect(store.read({ ...all, revision })).toEqual({ count: 1, records: ["k00001=v"] });
+  store.apply(encoded(calls.encodeCompact, store.write([2], "v")));
+  store.write([2], "w");
+  const index = since.mock.contexts[0] as Deletions;
+  expect(index.since(0, { start: all.key, end: undefined })).toEqual([]);
 });
