@@ -117,8 +117,8 @@ test("previous values are requested only for watches that want them", async () =
 });
 
 /** A stream with watches from revision 6 on, whose client reads one message each time that the test says so. */
-function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string, count = 1) {
-  const request = { key: Buffer.from(key), range_end: Buffer.alloc(0), filters: [], start_revision: 0 };
+function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string, count = 1, end = "") {
+  const request = { key: Buffer.from(key), range_end: Buffer.from(end), filters: [], start_revision: 0 };
   const sent: unknown[] = [];
   let room: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
   const ends: WatcherEnds = {
@@ -238,12 +238,26 @@ test("the watches of a stream share one revision of any size, and none reads it 
   feed.close();
 });
 
-test("the references of many watches to small changes count for the limit, too", async () => {
-  const { backing, feed, asked, tellAll } = newStore();
+test.each([
+  ["the same range share their list of changes", () => "b", [6]],
+  ["different ranges give up their lists at the limit", (index: number) => `b${index}`, []],
+])("many watches of %s", async (_, endOf, sent) => {
+  const { backing, feed, tellAll } = newStore();
   await feed.reach(5);
-  const watches = Array.from({ length: 20 }, () => slowWatch({ backing, feed }, "a"));
-  for (const revision of [6, 7, 8]) await tellAll(revision, new Array<string>(3000).fill("a"));
+  const watches = Array.from({ length: 120 }, (_, index) => slowWatch({ backing, feed }, "a", 1, endOf(index)));
+  await settled();
+  await tellAll(6, new Array<string>(10_000).fill("a"));
   await watches[0]?.read();
+  expect(watches[0]?.sent).toEqual(sent);
+  feed.close();
+});
+
+test("the references of many watches to small changes count for the limit, too", async () => {
+  const { backing, feed, asked, tell } = newStore();
+  await feed.reach(5);
+  const { read } = slowWatch({ backing, feed }, "a", 1000);
+  for (let revision = 6; revision < 140; revision++) await tell(revision, "a");
+  await read();
   expect(asked.at(-1)).toBe(`"a" to "" from 6`);
   feed.close();
 });

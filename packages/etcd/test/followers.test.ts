@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { isWithin } from "../src/ranges.ts";
 import type { KeyChange } from "../src/store.ts";
 import { Followers, type Follower } from "../src/watch/followers.ts";
@@ -60,23 +60,16 @@ test("each watch gets a revision once, with only its own changes", () => {
 });
 
 test("a change does not examine watches of other keys, prefixes and ranges, however many there are", () => {
-  let looks = 0;
   const followers = new Followers();
   for (let number = 0; number < 10_000; number++) {
     const prefix = Buffer.from(`/watch/${number}/`);
     const end = Buffer.from(number % 4 === 1 ? `/watch/${number}0` : `/watch/${number}/x`);
     const one = number % 2 === 0 ? { key: prefix, end: undefined } : { key: prefix, end };
-    followers.add({
-      ...listening,
-      end: one.end,
-      get key() {
-        looks += 1;
-        return one.key;
-      },
-    });
+    followers.add({ ...listening, ...one });
   }
-  looks = 0;
+  const compare = vi.spyOn(Buffer, "compare");
+  onTestFinished(() => compare.mockRestore());
   expect(toldOf(followers, Buffer.from("/watch/4321/name"))).toHaveLength(1);
-  // Only the key of the watch that was found is read.
-  expect(looks).toBe(1);
+  // Only the two ends of the watch that was found are compared.
+  expect(compare).toHaveBeenCalledTimes(2);
 });

@@ -9,21 +9,23 @@ import type { Follower } from "./followers.ts";
 const maxBytes = 16 * 1024 * 1024;
 /** A larger revision counts as this much. Otherwise all its watches would give it up at once, and each would read a copy of its own. */
 const maxRevisionBytes = maxBytes / 2;
-/** What a watch needs to refer to a change, at most. */
+/** What a watch needs to refer to a list of changes, and what a list needs for each change, at most. */
 const referenceBytes = 128;
+const elementBytes = 16;
 
 export class Backlogs {
   /** Grows while any watch has a backlog. */
   #addedBytes = 0;
-  /** The references to the changes of the revision that is being distributed. */
-  #references = 0;
+  /** The lists of changes that watches keep of the revision that is being distributed. */
+  readonly #lists = new Set<RevisionChanges["changes"]>();
   /** The watches with a backlog, the oldest first, each with `addedBytes` at its beginning. */
   readonly #since = new Map<Follower, number>();
 
   /** A watch keeps its changes of a revision. */
   add(follower: Follower, { changes }: RevisionChanges): void {
     if (!this.#since.has(follower)) this.#since.set(follower, this.#addedBytes);
-    this.#references += changes.length;
+    this.#addedBytes += referenceBytes;
+    this.#lists.add(changes);
   }
 
   delete(follower: Follower): void {
@@ -32,11 +34,14 @@ export class Backlogs {
 
   /** All watches have got their changes of this revision. */
   fit({ revision, changes }: RevisionChanges): void {
-    let sizeBytes = referenceBytes * this.#references;
-    this.#references = 0;
-    if (this.#since.size === 0) return;
+    if (this.#since.size + this.#lists.size === 0) return;
+    let [references, sizeBytes] = [0, 0];
+    for (const { length } of this.#lists) references += length;
+    this.#lists.clear();
     for (const change of changes) sizeBytes += bytesOf(eventOf(change, true));
     this.#addedBytes += Math.min(sizeBytes, maxRevisionBytes);
+    // Lists of ranges that overlap refer to a change more than once.
+    this.#addedBytes += elementBytes * Math.max(0, references - changes.length);
     for (const [follower, sinceBytes] of this.#since) {
       if (this.#addedBytes - sinceBytes <= maxBytes) return;
       follower.missed(revision + 1);

@@ -18,50 +18,64 @@ export interface Follower {
   missed(from: number): void;
 }
 
+/** The watches of the same keys. They share one list of changes. */
+interface Group extends Pick<Follower, "key" | "end"> {
+  readonly followers: Set<Follower>;
+}
+
 export class Followers {
-  readonly #ofKeys = new Map<string, Set<Follower>>();
-  readonly #ofRanges = new Map<string, Set<Follower>>();
+  readonly #ofKeys = new Map<string, Group>();
+  /** By their beginning, and then by both ends. */
+  readonly #ofRanges = new Map<string, Map<string, Group>>();
   /** The number of beginnings of each length. */
   readonly #lengths = new Map<number, number>();
 
   add(follower: Follower): void {
     const { key, end } = follower;
     const name = nameOf(sharedStart({ key, end }));
-    if (end === undefined) addTo(this.#ofKeys, name, follower);
-    else if (addTo(this.#ofRanges, name, follower)) this.#count(name.length, 1);
+    if (end === undefined) return addTo(this.#ofKeys, name, follower);
+    const ranges = this.#ofRanges.get(name) ?? new Map<string, Group>();
+    if (ranges.size === 0) this.#count(name.length, 1);
+    this.#ofRanges.set(name, ranges);
+    addTo(ranges, rangeNameOf(key, end), follower);
   }
 
   delete(follower: Follower): void {
     const { key, end } = follower;
     const name = nameOf(sharedStart({ key, end }));
-    if (end === undefined) deleteFrom(this.#ofKeys, name, follower);
-    else if (deleteFrom(this.#ofRanges, name, follower)) this.#count(name.length, -1);
+    if (end === undefined) return deleteFrom(this.#ofKeys, name, follower);
+    const ranges = this.#ofRanges.get(name);
+    if (ranges === undefined) return;
+    deleteFrom(ranges, rangeNameOf(key, end), follower);
+    if (ranges.size === 0 && this.#ofRanges.delete(name)) this.#count(name.length, -1);
   }
 
   /** Gives each follower its changes of a revision. */
   tell(all: RevisionChanges): void {
     const [first, second] = all.changes;
     if (first !== undefined && second === undefined) {
-      for (const follower of this.#of(first.record.key)) follower.take(all);
+      for (const group of this.#of(first.record.key)) tellGroup(group, all);
       return;
     }
-    const byFollower = new Map<Follower, KeyChange[]>();
+    const byGroup = new Map<Group, KeyChange[]>();
     for (const change of all.changes) {
-      for (const follower of this.#of(change.record.key)) {
-        const changes = byFollower.get(follower);
-        if (changes === undefined) byFollower.set(follower, [change]);
+      for (const group of this.#of(change.record.key)) {
+        const changes = byGroup.get(group);
+        if (changes === undefined) byGroup.set(group, [change]);
         else changes.push(change);
       }
     }
-    for (const [follower, changes] of byFollower) follower.take({ ...all, changes });
+    for (const [group, changes] of byGroup) tellGroup(group, { ...all, changes });
   }
 
-  #of(key: Uint8Array): readonly Follower[] {
+  #of(key: Uint8Array): readonly Group[] {
     const name = nameOf(key);
-    const found = [...(this.#ofKeys.get(name) ?? [])];
+    const ofKey = this.#ofKeys.get(name);
+    const found = ofKey === undefined ? [] : [ofKey];
     for (const length of this.#lengths.keys()) {
       if (length > name.length) continue;
-      for (const each of this.#ofRanges.get(name.slice(0, length)) ?? []) if (isWithin(each, key)) found.push(each);
+      for (const each of this.#ofRanges.get(name.slice(0, length))?.values() ?? [])
+        if (isWithin(each, key)) found.push(each);
     }
     return found;
   }
@@ -71,8 +85,8 @@ export class Followers {
   }
 
   all(): readonly Follower[] {
-    const groups = [...this.#ofKeys.values(), ...this.#ofRanges.values()];
-    return groups.flatMap((group) => [...group]);
+    const groups = [this.#ofKeys, ...this.#ofRanges.values()].flatMap((each) => [...each.values()]);
+    return groups.flatMap(({ followers }) => [...followers]);
   }
 
   #count(length: number, added: number): void {
@@ -82,19 +96,23 @@ export class Followers {
   }
 }
 
-/** Returns whether it is the first one with this name. */
-function addTo(groups: Map<string, Set<Follower>>, name: string, follower: Follower): boolean {
-  const group = groups.get(name);
-  if (group === undefined) groups.set(name, new Set([follower]));
-  else group.add(follower);
-  return group === undefined;
+function tellGroup({ followers }: Group, changes: RevisionChanges): void {
+  for (const follower of followers) follower.take(changes);
 }
 
-/** Returns whether it was the last one with this name. */
-function deleteFrom(groups: Map<string, Set<Follower>>, name: string, follower: Follower): boolean {
+function addTo(groups: Map<string, Group>, name: string, follower: Follower): void {
   const group = groups.get(name);
-  if (group?.delete(follower) !== true || group.size > 0) return false;
-  return groups.delete(name);
+  if (group === undefined) groups.set(name, { key: follower.key, end: follower.end, followers: new Set([follower]) });
+  else group.followers.add(follower);
+}
+
+function deleteFrom(groups: Map<string, Group>, name: string, follower: Follower): void {
+  const followers = groups.get(name)?.followers;
+  if (followers?.delete(follower) === true && followers.size === 0) groups.delete(name);
+}
+
+function rangeNameOf(key: Uint8Array, end: Uint8Array): string {
+  return `${key.length} ${nameOf(key)}${nameOf(end)}`;
 }
 
 function nameOf({ buffer, byteOffset, length }: Uint8Array): string {
