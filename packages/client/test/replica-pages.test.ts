@@ -100,7 +100,7 @@ test("only a read that accepts any age skips the session", async () => {
   expect((await Promise.all(reads)).map(({ revision }) => revision)).toEqual([99, 99, 99, 6]);
 });
 
-test("a sorted range goes through the session, and a first page waits if other lists do", async () => {
+test("a sorted range with a limit goes through the session, and a first page waits if other lists do", async () => {
   const { query } = listed();
   const steps: string[] = [];
   const submitQuery = (_encode: unknown, _decode: unknown, resolve: (page: unknown) => void): void => {
@@ -115,7 +115,10 @@ test("a sorted range goes through the session, and a first page waits if other l
   await store.range(range, forwarded({}, taker));
   expect(steps.splice(0)).toEqual(["session", "pause", "replica"]);
   await store.range({ ...range, order: { by: "value" } }, forwarded({}, taker));
-  expect(steps).toEqual(["session"]);
+  expect(steps.splice(0)).toEqual(["session"]);
+  // Without a limit, the reader sorts. A single page needs no further pause.
+  await store.range({ key: range.key, end: Buffer.from("c"), order: { by: "value" } }, forwarded({}, taker));
+  expect(steps).toEqual(["session", "pause", "replica"]);
 });
 
 test("a replica that is behind does not answer", async () => {

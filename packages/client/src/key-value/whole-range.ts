@@ -74,9 +74,11 @@ function* passSorted(pages: Telling<EncodedPage>, compare: CompareRecords, taker
     take: (records) => sorted.add(records),
     pause: () => taker.pause(),
   });
+  let isFirst = true;
   for (const records of sorted.pages()) {
+    if (!isFirst) yield* resultOf(taker.pause());
+    isFirst = false;
     taker.take(records);
-    yield* resultOf(taker.pause());
   }
   return reply;
 }

@@ -8,7 +8,7 @@ import { orders } from "./transactions.ts";
 import type { KeyRecord, RangeRequest } from "./types.ts";
 
 /** A sorted page ends when it has this many bytes. */
-const pageBytes = 256 * 1024;
+const pageBytes = 1024 * 1024;
 
 export type CompareRecords = (one: KeyRecord, other: KeyRecord) => number;
 
@@ -44,6 +44,7 @@ export class SortedRecords {
 
   /** Merges each page only when the caller takes it. */
   *pages(): Generator<EncodedRecords, void> {
+    if (this.#runs.length === 1) return yield* this.#runs;
     let page: ViewedRecord[] = [];
     let sizeBytes = 0;
     for (const viewed of mergeSorted(this.#runs.splice(0).map(viewsOf), this.#compare)) {
