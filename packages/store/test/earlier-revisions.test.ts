@@ -127,3 +127,14 @@ test("the last deleted key is found in the revision before, and the index drops 
   const index = since.mock.contexts[0] as Deletions;
   expect(index.since(0, { start: all.key, end: undefined })).toEqual([]);
 });
+
+test("keys with many later versions are counted without following each of them back", () => {
+  const store = new Store();
+  const numbers = Array.from({ length: 100 }, (_, number) => number);
+  const revision = store.write(numbers, "first");
+  for (let count = 0; count < 100; count++) store.write(numbers, "later");
+  const modified = vi.spyOn(Versions.prototype, "modified");
+  onTestFinished(() => modified.mockRestore());
+  expect(store.read({ ...all, revision, limit: 1 })).toEqual({ count: 100, records: ["k00000=first"] });
+  expect(modified.mock.calls.length).toBeLessThan(1000);
+});

@@ -4,6 +4,9 @@ import { isVersionWithin, type Bounds } from "./bounds.ts";
 import { none } from "./changes-log.ts";
 import type { Revisions } from "./revisions.ts";
 
+/** Versions are scattered in memory, and changes are not. So a version takes up to this many times as long. */
+const changesPerVersion = 32;
+
 /** Valid until the next write. */
 export class RangeVersions {
   readonly #revisions: Revisions;
@@ -12,8 +15,10 @@ export class RangeVersions {
   /** The versions that were deleted since. A key may be among them several times, and may exist again. */
   readonly #deleted: readonly Uint32Array[];
   readonly #presentCount: number;
-  /** The number of keys or changes that `count` examines. It is equal on all replicas. */
-  readonly countCost: number;
+  readonly #keyCount: number;
+  readonly #changeCount: number;
+  /** The number of later versions that were passed. */
+  #passed = 0;
 
   /** @param unseen the first change that the reader does not see */
   constructor(revisions: Revisions, bounds: Bounds, unseen: number) {
@@ -23,13 +28,18 @@ export class RangeVersions {
     this.#unseen = unseen;
     this.#deleted = unseen === log.next ? [] : log.deletions.since(unseen, bounds);
     this.#presentCount = state.countRange(bounds.start, bounds.end);
-    const keys = this.#deleted.reduce((sum, { length }) => sum + length, this.#presentCount);
-    this.countCost = Math.min(keys, log.next - unseen);
+    this.#keyCount = this.#deleted.reduce((sum, { length }) => sum + length, this.#presentCount);
+    this.#changeCount = log.next - unseen;
   }
 
-  /** Examines the keys of the range, or the changes since, whichever are fewer. */
+  /** About how many changes could be examined in the time of `count`. It is equal on all replicas. */
+  get countCost(): number {
+    return Math.min(changesPerVersion * this.#keyCount, this.#changeCount);
+  }
+
+  /** Examines the versions of the range if they are few, and otherwise the changes since. */
   count(): number {
-    return this.countCost < this.#revisions.log.next - this.#unseen ? this.#countByKeys() : this.#countByChanges();
+    return this.#countByVersions(this.#changeCount / changesPerVersion) ?? this.#countByChanges();
   }
 
   /** The places of the versions, in the order of their keys. */
@@ -40,10 +50,17 @@ export class RangeVersions {
     return mergeSorted(lists, state.entries.versions.byKey);
   }
 
-  #countByKeys(): number {
-    let count = 0;
-    for (const place of this.#present()) if (this.#seenVersion(place) !== none) count += 1;
-    for (const places of this.#deleted) for (const place of places) if (this.#seenVersion(place) !== none) count += 1;
+  /** Undefined as soon as the first keys have more than their share of `maxVersions`. */
+  #countByVersions(maxVersions: number): number | undefined {
+    if (this.#keyCount >= maxVersions) return undefined;
+    let [count, keys] = [0, 0];
+    for (const places of [this.#present(), ...this.#deleted]) {
+      for (const place of places) {
+        if (this.#passed > (maxVersions * keys) / this.#keyCount) return undefined;
+        keys += 1;
+        if (this.#seenVersion(place) !== none) count += 1;
+      }
+    }
     return count;
   }
 
@@ -70,8 +87,18 @@ export class RangeVersions {
     }
   }
 
-  /** `none` if the key was created later. */
+  /** Follows a key back from a later version. `none` if it was created after the reader's revision. */
   #seenVersion(place: number): number {
-    return this.#revisions.versionBefore(place, this.#unseen);
+    const { log, state, first } = this.#revisions;
+    const { versions } = state.entries;
+    const revision = log.revision(this.#unseen);
+    let version = place;
+    while (version !== none && (versions.modified(version) || first) >= revision) {
+      const writer = log.numberOf(versions.change(version));
+      if (writer < this.#unseen) break;
+      version = log.before(writer);
+      this.#passed += 1;
+    }
+    return version;
   }
 }

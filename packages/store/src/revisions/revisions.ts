@@ -11,7 +11,7 @@ import type { HistorySettings } from "../format/administration.ts";
 import type { Retention } from "../format/types.ts";
 import { Holds } from "./holds.ts";
 import { maxQuotaBytes, Quota } from "./quota.ts";
-import { ChangesLog, none } from "./changes-log.ts";
+import { ChangesLog } from "./changes-log.ts";
 import type { ChangePlace } from "../format/key-value.ts";
 import { absent } from "../memory/key-table.ts";
 import type { KeyValueState } from "../memory/key-value-state.ts";
@@ -301,19 +301,5 @@ export class Revisions {
   readStamp(place: number, stamp: Stamp): void {
     this.state.entries.versions.readStamp(place, stamp);
     completeStamp(stamp, this.first);
-  }
-
-  /** The place of a key's version before a change of the log, found from a later version; or `none`. */
-  versionBefore(place: number, change: number): number {
-    const { log } = this;
-    const { versions } = this.state.entries;
-    const revision = log.revision(change);
-    let version = place;
-    while (version !== none && (versions.modified(version) || this.first) >= revision) {
-      const writer = log.numberOf(versions.change(version));
-      if (writer < change) break;
-      version = log.before(writer);
-    }
-    return version;
   }
 }
