@@ -88,6 +88,8 @@ test("a key or a later page of an earlier revision is read without examining eac
   onTestFinished(() => void vi.restoreAllMocks());
   expect(store.read({ key: keyOf(77), revision })).toEqual({ count: 1, records: ["k00077=v"] });
   expect(store.read({ ...all, revision, limit: 2, isUncounted: true }).records).toEqual(["k00000=v", "k00001=v"]);
+  const filtered = { ...all, revision, limit: 1, minModRevision: 3, isUncounted: true };
+  expect(store.read(filtered).records).toEqual(["k00001=v"]);
   expect(spies.flatMap(({ mock }) => mock.calls).length).toBeLessThan(1000);
 });
 

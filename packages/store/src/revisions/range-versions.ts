@@ -15,7 +15,8 @@ export class RangeVersions {
   /** The versions that were deleted since. A key may be among them several times, and may exist again. */
   readonly #deleted: readonly Uint32Array[];
   readonly #presentCount: number;
-  readonly #keyCount: number;
+  /** The present and the deleted keys; at least `count`. */
+  readonly keyCount: number;
   readonly #changeCount: number;
   /** The number of later versions that were passed. */
   #passed = 0;
@@ -28,13 +29,13 @@ export class RangeVersions {
     this.#unseen = unseen;
     this.#deleted = unseen === log.next ? [] : log.deletions.since(unseen, bounds);
     this.#presentCount = state.countRange(bounds.start, bounds.end);
-    this.#keyCount = this.#deleted.reduce((sum, { length }) => sum + length, this.#presentCount);
+    this.keyCount = this.#deleted.reduce((sum, { length }) => sum + length, this.#presentCount);
     this.#changeCount = log.next - unseen;
   }
 
   /** About how many changes could be examined in the time of `count`. It is equal on all replicas. */
   get countCost(): number {
-    return Math.min(changesPerVersion * this.#keyCount, this.#changeCount);
+    return Math.min(changesPerVersion * this.keyCount, this.#changeCount);
   }
 
   /** Examines the versions of the range if they are few, and otherwise the changes since. */
@@ -52,11 +53,11 @@ export class RangeVersions {
 
   /** Undefined as soon as the first keys have more than their share of `maxVersions`. */
   #countByVersions(maxVersions: number): number | undefined {
-    if (this.#keyCount >= maxVersions) return undefined;
+    if (this.keyCount >= maxVersions) return undefined;
     let [count, keys] = [0, 0];
     for (const places of [this.#present(), ...this.#deleted]) {
       for (const place of places) {
-        if (this.#passed > (maxVersions * keys) / this.#keyCount) return undefined;
+        if (this.#passed > (maxVersions * keys) / this.keyCount) return undefined;
         keys += 1;
         if (this.#seenVersion(place) !== none) count += 1;
       }

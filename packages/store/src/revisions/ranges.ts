@@ -67,9 +67,8 @@ export class Ranges {
       return false;
     }
     const range = new RangeVersions(this.#revisions, boundsOf(request), unseen);
-    const count = isUncounted && !examinesAll(request) ? 0 : range.count();
-    reply.integer(count);
-    this.examined += range.countCost + (examinesAll(request) ? count : 0);
+    reply.integer(isUncounted ? 0 : range.count());
+    this.examined += range.countCost + (examinesAll(request) ? range.keyCount : 0);
     const flagsAt = reply.length;
     reply.u8(0);
     reply.u8(0);
