@@ -257,3 +257,19 @@ test("a list that has read a page is in the queue at once, so that lists which b
   await Promise.all([1, 2].map(() => readList({ range } as never, { key: Buffer.from("a") }, call, receiver)));
   expect(mustPause).toEqual([false, true]);
 });
+
+test("a serializable read that is cancelled while it waits for its turn is not run", async () => {
+  const admits = vi.spyOn(StepQueue.prototype, "admitsAtOnce").mockReturnValue(false);
+  onTestFinished(() => admits.mockRestore());
+  const store = { range: vi.fn() };
+  const backing = {
+    serializableReads: { staleMsFor: () => Infinity },
+    withStore: (_: Call, use: (store: object) => unknown) => use(store),
+  };
+  const range = kvMethods(backing as unknown as Backing)[0] as UnaryMethod;
+  const ending = new AbortController();
+  const answer = range.callJson({ key: btoa("a"), serializable: true }, { signal: ending.signal } as Call);
+  ending.abort();
+  await expect(answer).rejects.toMatchObject({ code: 1 });
+  expect(store.range).not.toHaveBeenCalled();
+});

@@ -34,7 +34,7 @@ import type {
   Transaction,
   TransactionReply,
 } from "../store.ts";
-import { asked, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
+import { asked, cancelled, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
 import { readList } from "./lists.ts";
@@ -54,8 +54,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const maxRequestBytes = Math.min(limits.maxRequestBytes ?? Infinity, requestBytesLimit);
   // Serializable reads of keys bypass the replica's queue, and should not wait behind lists.
   const keyReads = new StepQueue();
-  const asStep = <Answer>(read: () => Promise<Answer>) =>
-    keyReads.admitsAtOnce() ? read() : keyReads.wait().then(read);
+  const asStep = <Answer>(call: Call, read: () => Promise<Answer>) =>
+    keyReads.admitsAtOnce()
+      ? read()
+      : keyReads.wait().then(() => (call.signal.aborted ? Promise.reject(cancelled()) : read()));
   const transact = <Answer>(
     transaction: Transaction,
     call: Call,
@@ -76,7 +78,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     const ask = (store: EtcdStore) => {
       if (range.end !== undefined)
         return readList(store, range, call, { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) });
-      if (range.staleMs !== undefined) return asStep(() => store.range(range, forwardingOf(call)));
+      if (range.staleMs !== undefined) return asStep(call, () => store.range(range, forwardingOf(call)));
       return store.range(range, forwardingOf(call));
     };
     return backing.withStore(call, ask).then(range.staleMs === undefined ? rangeAnswer : staleAnswer, throwGrpcError);
@@ -115,7 +117,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
         const transaction = transactionOf(request, limits.maxOperations);
         const { knownRevision: known } = backing;
         if (known === 0 || !readsKeysSerializably(request)) return transact(transaction, call, txnAnswer);
-        return asStep(() => transact(transaction, call, txnAnswer, withMinRevision(forwardingOf(call), known)));
+        return asStep(call, () => transact(transaction, call, txnAnswer, withMinRevision(forwardingOf(call), known)));
       },
       maxRequestBytes,
     ),
