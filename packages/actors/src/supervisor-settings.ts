@@ -1,7 +1,6 @@
 /** What a supervisor runs, and to whom it reports. */
 import type { QuotaWish } from "@synod/store/internal";
-import type { DefinitionsModule, MachineModule } from "./control.ts";
-import type { NoticeEvent } from "./control.ts";
+import type { DefinitionsModule, MachineModule, NoticeEvent } from "./control.ts";
 import type { Answering } from "./network/answering.ts";
 import type { NodeNetwork } from "./network/settings.ts";
 import type { Placement } from "./placement.ts";
