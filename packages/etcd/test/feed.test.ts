@@ -340,3 +340,14 @@ test.for([
   expect([feed.position, requests()]).toEqual([position, asked]);
   feed.close();
 });
+
+test("a long list of changes counts once for the limit, and not again with each later revision", async () => {
+  const { backing, feed, tell, tellAll } = newStore();
+  await feed.reach(5);
+  const { sent, read } = slowWatch({ backing, feed }, "a");
+  await tellAll(6, new Array<string>(20_000).fill("a"));
+  for (let revision = 7; revision < 70; revision++) await tell(revision, "a");
+  await read();
+  expect(sent).toEqual([6]);
+  feed.close();
+});

@@ -73,3 +73,11 @@ test("a change does not examine watches of other keys, prefixes and ranges, howe
   // Only the two ends of the watch that was found are compared.
   expect(compare).toHaveBeenCalledTimes(2);
 });
+
+test("two ranges differ even if their ends give the same text together", () => {
+  const followers = new Followers();
+  const wide = { ...listening, key: Buffer.from("a"), end: Buffer.from("mz") };
+  const late = { ...listening, key: Buffer.from("am"), end: Buffer.from("z") };
+  for (const each of [wide, late]) followers.add(each);
+  expect(["a", "x"].map((key) => toldOf(followers, Buffer.from(key)))).toEqual([[wide], [late]]);
+});

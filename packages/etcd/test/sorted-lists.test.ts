@@ -1,4 +1,5 @@
 /** A sorted list of several pages, which its reader sorts. */
+import { forwarded, type PageTaker } from "@synod/client/internal";
 import { expect, test } from "vitest";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { startBesideReplica } from "./beside-replica.ts";
@@ -54,4 +55,22 @@ test.each([
     const order = { by, descending: sort_order === "DESCEND" };
     expect(keysOf((await store.range({ key, end, order })).records)).toBe(expected);
   }
+});
+
+test("an unknown order is refused", async () => {
+  const { store } = await startBesideReplica();
+  await expect(store.range({ key, end, order: { by: "size" as never } })).rejects.toThrow("order");
+});
+
+test("other work gets a turn between the pages of a sorted list, when they are read and when they are merged", async () => {
+  const { store, put } = await startBesideReplica();
+  for (const each of ["a", "b"]) await put([each], 1_500_000);
+  const steps: unknown[] = [];
+  const taker: PageTaker = {
+    begin() {},
+    take: (records) => records.forEach((record) => steps.push(keysOf([record]))),
+    pause: async () => void steps.push("pause"),
+  };
+  await store.range({ key, end, order: { by: "value", descending: true } }, forwarded({}, taker));
+  expect(steps).toEqual(["pause", "b", "pause", "a"]);
 });
