@@ -312,6 +312,28 @@ test("deleted keys are listed as of their revision after a node has missed them,
   expect(answers).toMatchObject(some.map((record) => ({ kvs: [record] })));
 });
 
+test("a thousand callers list leased keys after a lost majority and a restart, with a node down", async () => {
+  const start = await newCluster(0);
+  const [first, second] = await Promise.all([start(1), start(2)]);
+  await expect.poll(() => first.get("/readyz")).toBe(200);
+  const ids = [1n, 2n ** 31n, 2n ** 32n, 7_587_869_753_155_676_423n, -5n].map(String);
+  const kvs = ids.map((lease, at) => ({ key: btoa(`l${at}`), value: btoa(lease), lease }));
+  for (const record of kvs) {
+    await first.post("lease/grant", { ID: record.lease, TTL: 600 });
+    expect(await first.post("kv/put", record)).toHaveProperty("header");
+  }
+  const range = { key: btoa("l"), range_end: btoa("m") };
+  expect(await second.post("kv/range", range)).toMatchObject({ kvs });
+  await first.node.signal("SIGKILL");
+  expect(await second.post("kv/range", { ...range, serializable: true })).toMatchObject({ kvs });
+  expect(await second.post("kv/range", range, { "grpc-timeout": "300m" })).toMatchObject({ code: 14 });
+  const restarted = await start(1);
+  await expect.poll(() => restarted.get("/readyz")).toBe(200);
+  expect(await restarted.post("kv/range", range)).toMatchObject({ kvs });
+  const lists = await Promise.all(Array.from({ length: 1000 }, () => restarted.list()));
+  expect(lists.map((values) => values.map(String))).toEqual(Array(1000).fill(ids));
+});
+
 test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
   const start = await newCluster(0);
   const member = await start(1);

@@ -5,6 +5,7 @@
 import { stepCount } from "../in-steps.ts";
 import { putUint32 } from "../uint32.ts";
 import { wire, type List, type MessageType, type NamedField } from "./message.ts";
+import { putVarint, varintBytes } from "./varint.ts";
 
 /** The first size of the buffer, and the largest that is kept between messages. A larger message keeps its buffer. */
 const usualBytes = 64 * 1024;
@@ -34,6 +35,9 @@ export function alreadyEncoded(bytes: Uint8Array): object {
 }
 
 const tooLong = new RangeError("the message is too long to be encoded at once");
+
+/** Splits a bigint without allocating memory. */
+const halves = new DataView(new ArrayBuffer(8));
 
 class Writer {
   #bytes = Buffer.allocUnsafeSlow(usualBytes);
@@ -86,7 +90,9 @@ class Writer {
   }
 
   value(field: NamedField, value: unknown): void {
-    if (field.wire === wire.varint) this.#varint(numberOf(field, value));
+    if (field.kind === "enum") this.#varint(Math.max(field.names.indexOf(value as string), 0));
+    else if (typeof value === "bigint") this.#bigint(value);
+    else if (field.wire === wire.varint) this.#varint(Number(value));
     else {
       const end = this.length;
       if (field.kind === "message") this.#inner(field.inner(), value as object);
@@ -122,8 +128,8 @@ class Writer {
     putUint32(this.#bytes, this.#start + 1, length);
   }
 
-  #varint(number: number | bigint): void {
-    if (typeof number === "bigint") return this.raw(bytesOf(number));
+  #varint(number: number): void {
+    if (number < 0) return this.#bigint(BigInt(number));
     // Most tags, lengths and numbers have one byte.
     if (number < 128 && this.#start > 0) {
       this.#start -= 1;
@@ -136,6 +142,15 @@ class Writer {
     let at = this.#start;
     for (; number > 127; number = Math.floor(number / 128)) this.#bytes[at++] = (number % 128) | 128;
     this.#bytes[at] = number;
+  }
+
+  /** A negative number is written as an unsigned one of 64 bits. */
+  #bigint(number: bigint): void {
+    halves.setBigUint64(0, number);
+    const high = halves.getUint32(0);
+    const low = halves.getUint32(4);
+    this.#reserve(varintBytes(low, high));
+    putVarint(this.#bytes, this.#start, low, high);
   }
 
   #reserve(length: number): void {
@@ -163,37 +178,6 @@ class Writer {
     this.#bytes.copy(copy, 0, this.#start, this.#start + length);
     return copy;
   }
-}
-
-/**
- * The encoded form of recently written 64-bit numbers, because every answer contains the ids of the cluster and the
- * member.
- */
-const written = new Map<bigint, Uint8Array>();
-const mostWritten = 1000;
-
-function bytesOf(number: bigint): Uint8Array {
-  const known = written.get(number);
-  if (known !== undefined) return known;
-  const bytes: number[] = [];
-  let rest = number;
-  for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);
-  bytes.push(Number(rest));
-  if (written.size === mostWritten) written.clear();
-  const made = Uint8Array.from(bytes);
-  written.set(number, made);
-  return made;
-}
-
-const maxSafe = BigInt(Number.MAX_SAFE_INTEGER);
-
-/** The written form of a number. Negative numbers are written as unsigned 64-bit numbers. */
-function numberOf({ kind, names }: NamedField, value: unknown): number | bigint {
-  if (kind === "enum") return Math.max(names.indexOf(value as string), 0);
-  if (kind === "bool") return value === true ? 1 : 0;
-  if (typeof value === "bigint") return value >= 0n && value <= maxSafe ? Number(value) : BigInt.asUintN(64, value);
-  const number = value as number;
-  return number >= 0 ? number : BigInt.asUintN(64, BigInt(number));
 }
 
 const writer = new Writer();
@@ -235,11 +219,20 @@ export function joinFrame<Written>(
   return frame;
 }
 
-/** Undefined if encoding the message at once would block the thread for too long. */
-export function encodeFrameIfShort<Written>(type: MessageType<unknown, Written>, message: Written): Buffer | undefined {
+/**
+ * Undefined if encoding the message at once would block the thread for too long.
+ *
+ * @param before further fields of the message, already encoded
+ */
+export function encodeFrameIfShort<Written>(
+  type: MessageType<unknown, Written>,
+  message: Written,
+  before?: Uint8Array,
+): Buffer | undefined {
   writer.begin(true);
   try {
     writer.message(type, message as object);
+    if (before !== undefined) writer.raw(before);
     writer.frameHead();
     return writer.take();
   } catch (failure) {

@@ -3,6 +3,7 @@
  * look-up for each of its fields, and a second copy of each value.
  */
 import type { EncodedRecords, RecordInReply } from "@synod/client/internal";
+import { putVarint, varintBytes } from "../protobuf/varint.ts";
 
 /** The first byte of each field: its number times 8, plus 2 if a length follows. */
 const tags = { kvs: 18, key: 10, createRevision: 16, modRevision: 24, version: 32, value: 42, lease: 48 } as const;
@@ -16,9 +17,10 @@ export function encodeRecords(records: EncodedRecords): Buffer {
   return bytes;
 }
 
-function sizeOf({ keyBytes, valueBytes, createRevision, modRevision, version, lease }: RecordInReply): number {
+function sizeOf(record: RecordInReply): number {
+  const { keyBytes, valueBytes, createRevision, modRevision, version } = record;
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
-  return bytesSize(keyBytes) + numbers + bytesSize(valueBytes) + leaseSize(lease);
+  return bytesSize(keyBytes) + numbers + bytesSize(valueBytes) + leaseSize(record);
 }
 
 /** Includes the tag. A field with the value 0 is left out. */
@@ -33,8 +35,8 @@ function bytesSize(length: number): number {
   return numberSize(length) + length;
 }
 
-function leaseSize(lease: bigint): number {
-  return lease === 0n ? 0 : 1 + Math.ceil(lease.toString(2).length / 7);
+function leaseSize({ leaseLow, leaseHigh }: RecordInReply): number {
+  return leaseLow === 0 && leaseHigh === 0 ? 0 : 1 + varintBytes(leaseLow, leaseHigh);
 }
 
 /** This function and the next two return the offset behind what they have written. */
@@ -47,7 +49,7 @@ function putRecord(bytes: Buffer, at: number, record: RecordInReply): number {
   at = putNumber(bytes, at, tags.version, record.version);
   at = putNumber(bytes, at, tags.value, record.valueBytes);
   record.copyValue(bytes, at);
-  return putLease(bytes, at + record.valueBytes, record.lease);
+  return putLease(bytes, at + record.valueBytes, record);
 }
 
 function putNumber(bytes: Buffer, at: number, tag: number, number: number): number {
@@ -58,10 +60,8 @@ function putNumber(bytes: Buffer, at: number, tag: number, number: number): numb
   return at + 1;
 }
 
-function putLease(bytes: Buffer, at: number, lease: bigint): number {
-  if (lease === 0n) return at;
-  bytes[at++] = tags.lease;
-  for (; lease > 127n; lease >>= 7n) bytes[at++] = Number(lease & 127n) | 128;
-  bytes[at] = Number(lease);
-  return at + 1;
+function putLease(bytes: Buffer, at: number, { leaseLow, leaseHigh }: RecordInReply): number {
+  if (leaseLow === 0 && leaseHigh === 0) return at;
+  bytes[at] = tags.lease;
+  return putVarint(bytes, at + 1, leaseLow, leaseHigh);
 }

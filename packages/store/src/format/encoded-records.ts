@@ -3,7 +3,6 @@
  * record. That saves a quarter of the processor time of a list.
  */
 import { ByteReader, copyBytes } from "@synod/wire";
-import { readNumber } from "./transactions.ts";
 
 /** One record within a reply. `read` moves it to the next. */
 export class RecordInReply {
@@ -12,8 +11,9 @@ export class RecordInReply {
   createRevision = 0;
   modRevision = 0;
   version = 0;
-  /** Without a sign. */
-  lease = 0n;
+  /** The unsigned halves of the lease's id. */
+  leaseLow = 0;
+  leaseHigh = 0;
   readonly #reply: ByteReader;
   #keyAt = 0;
   #valueAt = 0;
@@ -34,7 +34,8 @@ export class RecordInReply {
     this.createRevision = reply.integer("created");
     this.modRevision = reply.integer("modified");
     this.version = reply.integer("version");
-    this.lease = readNumber(reply, "lease");
+    this.leaseLow = reply.u32("lease");
+    this.leaseHigh = reply.u32("lease");
   }
 
   /** A view of the reply. */
