@@ -33,7 +33,8 @@ const loads: readonly Load[] = [
   ["put with 100 watchers", 2, 2, 1000, "watch-latency --put-rate=200 --streams=10 --watchers-per-stream=10"],
 ];
 /** These follow after the memory is measured. */
-const coordination: readonly Load[] = [
+const further: readonly Load[] = [
+  ["list of 10 keys, 64 clients", 8, 64, 30_000, "range list/100 list/11 --consistency=l"],
   ["watch that resumes with 8 events", 10, 10, 10_000, "watch-get --streams=10 --events=8"],
   ["STM transaction of 4 keys, 32 clients", 8, 32, 5000, "stm --keys=1000 --keys-per-txn=4"],
   ["STM transaction under a lock, 16 clients", 4, 16, 1000, "stm --keys=1000 --stm-locker=lock-client"],
@@ -86,7 +87,7 @@ async function series(both: readonly Servers[]) {
   };
   await measureEach(loads);
   const megabytes = both.map((servers) => servers.megabytes());
-  await measureEach(coordination);
+  await measureEach(further);
   return runs.map(({ idlePercent, rates }, index) => ({ idlePercent, rates, megabytes: megabytes[index] ?? NaN }));
 }
 
@@ -97,7 +98,7 @@ export async function etcdLoads(): Promise<readonly string[]> {
   while (all.length < rounds)
     all.push(await withServers(first, (own) => withServers(second, (theirs) => series([own, theirs]))));
   const results = stores.map((_, index) => all.flatMap((runs) => runs[index] ?? []));
-  const rows = [...loads, ...coordination].map(([label], index) => {
+  const rows = [...loads, ...further].map(([label], index) => {
     const [own = [], theirs = []] = results.map((runs) => runs.map(({ rates }) => rates[index] ?? NaN));
     const ratios = own.map((rate, round) => rate / (theirs[round] ?? NaN));
     return { label, own, theirs, ratios, value: median(ratios) };

@@ -59,6 +59,17 @@ test("lists of any size that are sent at the same time each have their own recor
   for (const client of clients) client.close();
 });
 
+test("an answer is encoded at once only if it has at most one short part", () => {
+  const hexOf = (...elements: readonly Buffer[]) => {
+    const parts = new AnswerParts(RangeResponse);
+    for (const each of elements) parts.add("kvs", each);
+    return parts.endIfShort({ count: 1 })?.toString("hex");
+  };
+  const record = Buffer.from("12030a016b", "hex");
+  expect([hexOf(), hexOf(record)]).toEqual(["00000000022001", "000000000712030a016b2001"]);
+  expect([hexOf(record, record), hexOf(Buffer.alloc(100_000, record))]).toEqual([undefined, undefined]);
+});
+
 test("a sent part is freed, unless it is short or shares its memory", () => {
   const parts = [Buffer.alloc(100_000), Buffer.alloc(200_000).subarray(100_000), Buffer.alloc(10)];
   free(parts);

@@ -6,7 +6,7 @@ import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@s
 import type { Transaction, TransactionReply } from "@synod/machines";
 import { encodePagedTransaction, examinesAll, readEncodedPage, readPagedReply } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
-import { resultOf } from "../base/routine.ts";
+import { resultOf, type Routine } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
 import { queryNow } from "./replica-query.ts";
 import type { EncodedPage, ReadPage } from "./whole-range.ts";
@@ -25,14 +25,22 @@ export function replicaPages(
   ask: ReadPage<EncodedPage>,
   taker?: PageTaker,
 ): ReadPage<EncodedPage> {
-  return function* (request, mayBeBehind) {
-    // Slow reads must wait in the replica's queue, which lets other work through.
-    if (!mayBeBehind || examinesAll(request)) return yield* ask(request, mayBeBehind);
-    const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
-    if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
-    const page = queryNow(replica, encodeRange, request, readEncodedPage);
-    return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
-  };
+  // Slow reads must wait in the replica's queue, which lets other work through.
+  return (request, mayBeBehind) =>
+    mayBeBehind && !examinesAll(request) ? readOwnPage(replica, request, ask, taker) : ask(request, mayBeBehind);
+}
+
+/** This is not a closure, because V8 creates a prototype and a hidden class for each new generator function. */
+function* readOwnPage(
+  replica: LocalReplica,
+  request: PageRequest,
+  ask: ReadPage<EncodedPage>,
+  taker: PageTaker | undefined,
+): Routine<EncodedPage> {
+  const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
+  if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
+  const page = queryNow(replica, encodeRange, request, readEncodedPage);
+  return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
 }
 
 /** Reads one key from the replica's present state, however old that is. Undefined for a range, and if the replica gives no answer. */

@@ -4,6 +4,7 @@
  */
 import { putUint32 } from "../uint32.ts";
 import { decode } from "./decode.ts";
+import { encodeFrameIfShort } from "./encode.ts";
 import { encodeInParts } from "./in-parts.ts";
 import { jsonPieces } from "./json.ts";
 import type { MessageType } from "./message.ts";
@@ -23,10 +24,6 @@ export class AnswerParts<Written> {
     this.#type = type;
   }
 
-  get isEmpty(): boolean {
-    return this.#parts.length === 0;
-  }
-
   /** @param list the repeated field that gets the elements; the same in each call */
   add(list: keyof Written & string, elements: Buffer): void {
     this.#list = list;
@@ -35,6 +32,13 @@ export class AnswerParts<Written> {
 
   clear(): void {
     this.#parts = [];
+  }
+
+  /** The whole answer in the format of gRPC; undefined if it is long. */
+  endIfShort(last: Written): Buffer | undefined {
+    const first = this.#parts.at(0);
+    const isShort = this.#parts.length <= 1 && (first?.length ?? 0) < longBytes;
+    return isShort ? encodeFrameIfShort(this.#type, last, first) : undefined;
   }
 
   /** The whole answer in the format of gRPC. The last piece may have any size. */
@@ -48,7 +52,7 @@ export class AnswerParts<Written> {
 
   /** The whole answer as pieces of JSON. */
   endAsJson(last: Written): Iterable<string> {
-    return jsonPieces(this.#type, this.isEmpty ? last : { ...last, [this.#list]: this.#decoded() });
+    return jsonPieces(this.#type, this.#parts.length === 0 ? last : { ...last, [this.#list]: this.#decoded() });
   }
 
   *#decoded(): Generator<unknown, void> {

@@ -64,17 +64,26 @@ function roomIn(response: ServerResponse): Promise<void> {
 
 class RequestCall implements Call {
   readonly timeoutMs = undefined;
-  readonly signal: AbortSignal;
   readonly #request: IncomingMessage;
   /** A request refers to its socket only until its whole body was read. */
   readonly #socket: Socket;
+  #isClosed = false;
+  #closing: AbortController | undefined;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
-    const controller = new AbortController();
-    response.once("close", () => controller.abort());
-    this.signal = controller.signal;
     this.#request = request;
     this.#socket = request.socket;
+    response.on("close", () => {
+      this.#isClosed = true;
+      this.#closing?.abort();
+    });
+  }
+
+  /** Most calls need no signal, so it is created at its first use. */
+  get signal(): AbortSignal {
+    this.#closing ??= new AbortController();
+    if (this.#isClosed) this.#closing.abort();
+    return this.#closing.signal;
   }
 
   header(name: string): string | undefined {

@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
-import { encode, encodeFrame, encodeFrameIfShort, joinFrame } from "../protobuf/encode.ts";
+import { encode, encodeFrame, joinFrame } from "../protobuf/encode.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -81,7 +81,7 @@ export function unary<Request, Answer>(
       if (request.length > maxBytes) throw etcdError("requestTooLarge");
       const parts = new AnswerParts(answerType);
       const message = await handle(readBinary(requestType, request), call, parts);
-      answer = (parts.isEmpty && encodeFrameIfShort(answerType, message)) || (await parts.end(message));
+      answer = parts.endIfShort(message) ?? (await parts.end(message));
     } catch (failure) {
       return outcome.failed(failure);
     }
