@@ -27,10 +27,13 @@ interface Branch {
 export class LastWrites {
   #root: Branch | undefined;
   #added = 0;
+  #replacedSlot: number | undefined;
 
-  /** Adds a write that comes after all others. */
-  add(part: string, slot: number, index: number): void {
+  /** Adds a write that comes after all others. Returns the slot of the part's write before it, if there is one. */
+  add(part: string, slot: number, index: number): number | undefined {
+    this.#replacedSlot = undefined;
     this.#root = this.#addTo(this.#root, part, slot, index);
+    return this.#replacedSlot;
   }
 
   /** Forgets a part, unless it was written again after that slot. */
@@ -55,6 +58,7 @@ export class LastWrites {
       return { part, slot, index, latest: slot, priority: scatter(this.#added), left: undefined, right: undefined };
     }
     if (part === branch.part) {
+      this.#replacedSlot = branch.slot;
       branch.slot = slot;
       branch.index = index;
     } else if (part < branch.part) {

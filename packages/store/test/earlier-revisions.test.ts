@@ -117,6 +117,48 @@ test("a watch of most changes reads its page from the log, and a watch of few us
   expect(search).toHaveBeenCalledOnce();
 });
 
+test("a write to the index returns the one before it with the same key", () => {
+  const writes = new LastWrites();
+  const earlier = ["a", "a", "b", "a", "b"].map((key, slot) => writes.add(key, slot, 0));
+  expect(earlier).toEqual([undefined, 0, undefined, 1, 2]);
+});
+
+test("the index gives each change of a few keys once and in order, also after it has begun again", () => {
+  const store = new Store();
+  const clear = vi.spyOn(LastWrites.prototype, "clear");
+  onTestFinished(() => clear.mockRestore());
+  const others = Array.from({ length: 4000 }, (_, number) => 1000 + number);
+  const changesFrom = (slot: number, index = 0): readonly unknown[] => {
+    const query = encoded(calls.encodeHistory, {
+      key: Buffer.from("k0005"),
+      end: Buffer.from("k0006"),
+      from: { slot, index },
+    });
+    const {
+      changes,
+      next,
+      revision: last,
+    } = calls.readHistory(encoded((reply) => store.machine.query(query, reply), undefined));
+    const told = changes.map(({ revision, record }) => ({ revision, key: `${Buffer.from(record.key)}` }));
+    return next.slot > last ? told : [...told, ...changesFrom(next.slot, next.index)];
+  };
+  for (let round = 0; round < 2; round++) {
+    // After 100,000 changes without a query, the index begins again.
+    for (let step = 0; step < 26 * round; step++) store.write(others, "v");
+    const first = store.write([50], "v");
+    const written: { readonly revision: number; readonly key: string }[] = [];
+    for (let step = 0; step < 30; step++) {
+      const numbers = Array.from({ length: 200 + round }, (_, at) => (at * 37 + step * 11) % 301);
+      const revision = store.write(numbers, "v");
+      for (const number of numbers)
+        if (number >= 50 && number < 60) written.push({ revision, key: `${keyOf(number)}` });
+      for (const slot of [first + 1, revision])
+        expect(changesFrom(slot)).toEqual(written.filter((change) => change.revision >= slot));
+    }
+  }
+  expect(clear).toHaveBeenCalledOnce();
+});
+
 test("the last deleted key is found in the revision before, and the index drops it after a compaction", () => {
   const store = new Store();
   const revision = store.write([1], "v");

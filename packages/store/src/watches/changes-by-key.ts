@@ -16,15 +16,13 @@ const indexed = 100_000;
 const samples = 32;
 /** Only the beginning of a long key is in the index. */
 const indexedKeyBytes = 1024;
-/**
- * Separates a key from the number of a change. No key contains this character, because the characters of keys are
- * bytes.
- */
-const behindKey = "\u0100";
 
 export class ChangesByKey {
   readonly #revisions: Revisions;
+  /** The last change of each key. */
   readonly #writes = new LastWrites();
+  /** For each added change, the one before it with the same key, or -1. */
+  #earlier: number[] = [];
   /** The range of changes that were added. They are added only when a query needs them, because often none does. */
   #first = 0;
   #next = 0;
@@ -44,10 +42,11 @@ export class ChangesByKey {
     this.#add();
     if (change < this.#first) return this.#allSince(change);
     if (this.#next <= change) return { changes: [], next: change };
-    return {
-      changes: this.#writes.find(beginning.slice(0, indexedKeyBytes), change).map(({ slot }) => slot),
-      next: this.#next,
-    };
+    const changes: number[] = [];
+    for (const { slot: last } of this.#writes.find(beginning.slice(0, indexedKeyBytes), change)) {
+      for (let each = last; each >= change; each = this.#earlier[each - this.#first] ?? -1) changes.push(each);
+    }
+    return { changes: changes.sort((one, other) => one - other), next: this.#next };
   }
 
   /**
@@ -75,13 +74,15 @@ export class ChangesByKey {
     // Older changes are removed only when they are half of all.
     if (this.#next < first || this.#first + 2 * (log.next - first) + addedAtOnce < this.#next) {
       this.#writes.clear();
+      this.#earlier = [];
       this.#first = first;
       this.#next = first;
     }
     const end = Math.min(log.next, this.#next + addedAtOnce);
     for (; this.#next < end; this.#next++) {
-      const key = byteString(state.entries.versions.key(log.keyOf(this.#next)).subarray(0, indexedKeyBytes));
-      this.#writes.add(`${key}${behindKey}${this.#next}`, this.#next, 0);
+      const key = state.entries.versions.key(log.keyOf(this.#next));
+      const name = byteString(key, 0, Math.min(key.length, indexedKeyBytes));
+      this.#earlier.push(this.#writes.add(name, this.#next, 0) ?? -1);
     }
   }
 }
