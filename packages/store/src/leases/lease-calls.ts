@@ -10,6 +10,10 @@ import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
 import { inKeyOrder } from "./key-order.ts";
 import { expiryOf, type Lease } from "./leases.ts";
 
+/** Each put with a time to live gets one of these refusals, and the stack trace of a new error would cost more than the put. */
+const leaseExists = new StoreError("leaseExists");
+const noLease = new StoreError("noLease");
+
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
 export class LeaseCalls {
   readonly #revisions: Revisions;
@@ -39,7 +43,7 @@ export class LeaseCalls {
     if (ttlSeconds < 1) throw new DecodeError("seconds to live", at, "at least 1");
     command.end("grant");
     const { leases } = this.#revisions;
-    if (leases.get(asked) !== undefined) throw new StoreError("leaseExists");
+    if (leases.get(asked) !== undefined) throw leaseExists;
     this.#revisions.requireRoom(leaseBytes);
     const id = asked === 0n ? leases.freeId : asked;
     // The count passes the ids that were skipped, or the next grant could return this id again.
@@ -104,7 +108,7 @@ export class LeaseCalls {
 
   #lease(id: bigint): Lease {
     const lease = this.#revisions.leases.get(id);
-    if (lease === undefined) throw new StoreError("noLease");
+    if (lease === undefined) throw noLease;
     return lease;
   }
 
