@@ -110,13 +110,26 @@ function overOf(wait: Wait): Promise<void> {
   return new Promise((resolve) => wait.whenOver(resolve));
 }
 
-export async function* eachOf<Told>(telling: Telling<Told>): AsyncGenerator<Told, void, void> {
+export function eachOf<Told>(telling: Telling<Told>): AsyncGenerator<Told, void, void> {
+  return eachAs(telling, (told) => told);
+}
+
+/**
+ * Converts each report, and gives none after the signal has fired. A second async generator for this would need several promises for
+ * each report.
+ */
+export async function* eachAs<Told, Item>(
+  telling: Telling<Told>,
+  convert: (told: Told) => Item,
+  signal?: AbortSignal,
+): AsyncGenerator<Item, void, void> {
   try {
     for (;;) {
       const next = telling.next();
       if (next.done === true) return;
       if (next.value instanceof Wait) await overOf(next.value);
-      else yield next.value;
+      else if (signal?.aborted === true) return;
+      else yield convert(next.value);
     }
   } finally {
     telling.return();

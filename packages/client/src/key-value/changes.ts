@@ -20,7 +20,7 @@ import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
-import { answerTo, eachOf, type Routine, type Telling } from "../base/routine.ts";
+import { answerTo, eachAs, eachOf, type Routine, type Telling } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
 import type { Session } from "../session/session.ts";
 import { isComplete, PushedChanges } from "./pushed-changes.ts";
@@ -113,18 +113,10 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
 
   [Symbol.asyncIterator](): AsyncGenerator<RevisionChanges, undefined, void> {
     const isPushed = pushedKey in this.#options;
-    return leavable((signal) => (isPushed ? eachOf(this.tell(signal)) : this.#each(signal)), this.#options.signal);
-  }
-
-  async *#each(signal: AbortSignal): AsyncGenerator<RevisionChanges, void, void> {
-    for await (const revision of eachOf(this.tell(signal))) {
-      if (signal.aborted) return;
-      for (const { record, previous } of revision.changes) {
-        withJson(record);
-        if (previous !== undefined) withJson(previous);
-      }
-      yield revision;
-    }
+    return leavable(
+      (signal) => (isPushed ? eachOf(this.tell(signal)) : eachAs(this.tell(signal), changesWithJson, signal)),
+      this.#options.signal,
+    );
   }
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {
@@ -234,4 +226,12 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       if (isNudged) over.abort();
     }
   }
+}
+
+function changesWithJson(revision: RevisionChanges): RevisionChanges {
+  for (const { record, previous } of revision.changes) {
+    withJson(record);
+    if (previous !== undefined) withJson(previous);
+  }
+  return revision;
 }

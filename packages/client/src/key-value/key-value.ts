@@ -6,17 +6,14 @@ import {
   encodeCas,
   encodeCount,
   encodeDelete,
-  encodeEntries,
   encodeGet,
-  encodeKeys,
   encodePut,
   LimitError,
   readBytes,
-  readEntries,
   readInteger,
-  readKeys,
   readOk,
 } from "@synod/machines";
+import { asCopy } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
 import { afterEarlierSteps, type CallOptions, type QueryOptions } from "../base/admission.ts";
@@ -27,11 +24,11 @@ import { leavable } from "../base/leavable.ts";
 import { mayBeTooLarge, type MembersKnow } from "../legacy/earlier-store.ts";
 import { CoordinationClient } from "./coordination.ts";
 import { encodeWhere, readRevision } from "./lock-store.ts";
-import { eachOf } from "../base/routine.ts";
+import { eachAs, type Telling } from "../base/routine.ts";
 import { appendLocked, casByRevision, casLocked, deleteLocked, putLocked } from "./locked-writes.ts";
 import { Collection } from "./collection.ts";
 import { putExpiring, putOptions, type PutOptions } from "./expiring-put.ts";
-import { mostOf, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
+import { entryPage, keyPage, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
 import { nothingToDo, ownOptions, storeOptions, type WriteOptions } from "./write-options.ts";
@@ -222,9 +219,7 @@ export class KeyValueClient extends CoordinationClient {
    */
   async keys(prefix: string | Uint8Array = "", options?: PageOptions): Promise<KeyPage> {
     requireKnown("keys", options, pageOptions);
-    const page = await this.keysBytes(prefix, options);
-    const keys = page.keys.map((key) => decodeText(key, "keysBytes"));
-    return { keys, next: page.next && keys.at(-1) };
+    return keyPage(this.#connection.session, prefix, options, (key) => decodeText(key, "keysBytes"));
   }
 
   /** Like `keys`, but with bytes. */
@@ -233,14 +228,8 @@ export class KeyValueClient extends CoordinationClient {
     asked: PageOptions = {},
   ): Promise<KeyPage<Uint8Array<ArrayBuffer>>> {
     requireKnown("keysBytes", asked, pageOptions);
-    const { after, limit, ...options } = asked;
-    const most = mostOf(limit);
-    const { keys, more } = await this.#connection.session.query(
-      (query) => encodeKeys(query, prefix, after, most),
-      readKeys,
-      options,
-    );
-    return withJson({ keys: withJson(keys), next: more ? keys.at(-1) : undefined });
+    const { keys, next } = await keyPage(this.#connection.session, prefix, asked, asCopy);
+    return withJson({ keys: withJson(keys), next });
   }
 
   /**
@@ -260,7 +249,8 @@ export class KeyValueClient extends CoordinationClient {
     let { after } = options;
     do {
       const page = await this.keys(prefix, { ...options, after });
-      yield* page.keys;
+      // `yield*` would create further promises for each key.
+      for (const key of page.keys) yield key;
       after = page.next;
     } while (after !== undefined);
   }
@@ -272,12 +262,7 @@ export class KeyValueClient extends CoordinationClient {
    */
   async entries(prefix: string | Uint8Array = "", options?: PageOptions): Promise<EntryPage> {
     requireKnown("entries", options, pageOptions);
-    const page = await this.entriesBytes(prefix, options);
-    const entries = page.entries.map(({ key, value }) => ({
-      key: decodeText(key, "entriesBytes"),
-      value: decodeText(value, "entriesBytes"),
-    }));
-    return { entries, next: page.next && entries.at(-1)?.key };
+    return entryPage(this.#connection.session, prefix, options, (data) => decodeText(data, "entriesBytes"));
   }
 
   /** Like `entries`, but with bytes. */
@@ -286,14 +271,8 @@ export class KeyValueClient extends CoordinationClient {
     asked: PageOptions = {},
   ): Promise<EntryPage<Uint8Array<ArrayBuffer>>> {
     requireKnown("entriesBytes", asked, pageOptions);
-    const { after, limit, ...options } = asked;
-    const most = mostOf(limit);
-    const { entries, more } = await this.#connection.session.query(
-      (query) => encodeEntries(query, prefix, after, most),
-      readEntries,
-      options,
-    );
-    return withJson({ entries: entries.map(withJson), next: more ? entries.at(-1)?.key : undefined });
+    const { entries, next } = await entryPage(this.#connection.session, prefix, asked, asCopy);
+    return withJson({ entries: entries.map(withJson), next });
   }
 
   /**
@@ -312,18 +291,11 @@ export class KeyValueClient extends CoordinationClient {
    */
   watch(prefix: string | Uint8Array = "", options?: WatchOptions): AsyncGenerator<Change, void, void> {
     requireKnown("watch", options, watchOptions);
-    return leavable((signal) => this.#watchTexts(copyOf(prefix), { ...options, signal }), options?.signal);
-  }
-
-  async *#watchTexts(prefix: string | Uint8Array, options: WatchOptions): AsyncGenerator<Change, void, void> {
-    this.#connection.requireRevisions();
-    for await (const { key, value, revision } of this.#watchBytes(prefix, options)) {
-      yield {
-        key: decodeText(key, "watchBytes"),
-        value: value && decodeText(value, "watchBytes"),
-        revision,
-      };
-    }
+    return this.#watchAs(prefix, options, ({ key, value, revision }) => ({
+      key: decodeText(key, "watchBytes"),
+      value: value && decodeText(value, "watchBytes"),
+      revision,
+    }));
   }
 
   /** Like `watch`, but with bytes. */
@@ -333,14 +305,19 @@ export class KeyValueClient extends CoordinationClient {
   ): AsyncGenerator<Change<Uint8Array<ArrayBuffer>>, void, void> {
     requireKnown("watchBytes", options, watchOptions);
     this.#connection.requireRevisions();
-    return leavable((signal) => this.#watchBytes(copyOf(prefix), { ...options, signal }), options?.signal);
+    return this.#watchAs(prefix, options, withJson);
   }
 
-  async *#watchBytes(prefix: string | Uint8Array, options: WatchOptions): AsyncGenerator<Told, void, void> {
-    for await (const change of eachOf(watch(this.#connection.session, prefix, options))) {
-      if (options.signal?.aborted === true) return;
-      yield withJson(change);
-    }
+  #watchAs<Item>(prefix: string | Uint8Array, options: WatchOptions | undefined, convert: (change: Told) => Item) {
+    return leavable(
+      (signal) => eachAs(this.#tellChanges(copyOf(prefix), { ...options, signal }), convert, signal),
+      options?.signal,
+    );
+  }
+
+  *#tellChanges(prefix: string | Uint8Array, options: WatchOptions): Telling<Told> {
+    this.#connection.requireRevisions();
+    yield* watch(this.#connection.session, prefix, options);
   }
 
   /**

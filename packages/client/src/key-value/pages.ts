@@ -1,7 +1,10 @@
-/** The options and the answers of calls that list keys page by page. */
+/** The calls that list keys page by page. */
+import { encodeEntries, encodeKeys } from "@synod/machines";
 import { limits } from "@synod/protocol";
+import { readEntriesAs, readKeysAs } from "@synod/store/internal";
 import type { QueryOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
+import type { Session } from "../session/session.ts";
 import { storeOptions } from "./write-options.ts";
 
 /** Selects a part of the keys. */
@@ -28,8 +31,40 @@ export interface EntryPage<Data extends string | Uint8Array = string> {
 
 export const pageOptions: Known<PageOptions> = { after: true, limit: true, ...storeOptions };
 
+/** @param convert gets a view of the reply. A text is decoded straight from it, because a copy costs more than the decoding. */
+export async function keyPage<Key extends string | Uint8Array>(
+  session: Pick<Session, "query">,
+  prefix: string | Uint8Array,
+  { after, limit, ...options }: PageOptions = {},
+  convert: (view: Uint8Array) => Key,
+): Promise<KeyPage<Key>> {
+  const most = mostOf(limit);
+  const { keys, more } = await session.query(
+    (query) => encodeKeys(query, prefix, after, most),
+    (reply) => readKeysAs(reply, convert),
+    options,
+  );
+  return { keys, next: more ? keys.at(-1) : undefined };
+}
+
+/** Like `keyPage`, but with values. */
+export async function entryPage<Data extends string | Uint8Array>(
+  session: Pick<Session, "query">,
+  prefix: string | Uint8Array,
+  { after, limit, ...options }: PageOptions = {},
+  convert: (view: Uint8Array) => Data,
+): Promise<EntryPage<Data>> {
+  const most = mostOf(limit);
+  const { entries, more } = await session.query(
+    (query) => encodeEntries(query, prefix, after, most),
+    (reply) => readEntriesAs(reply, convert),
+    options,
+  );
+  return { entries, next: more ? entries.at(-1)?.key : undefined };
+}
+
 /** @throws RangeError */
-export function mostOf(limit: number = limits.listedKeys): number {
+function mostOf(limit: number = limits.listedKeys): number {
   if (Number.isInteger(limit) && limit > 0) return Math.min(limit, limits.listedKeys);
   throw new RangeError(`limit: expected an integer from 1, got ${limit}`);
 }

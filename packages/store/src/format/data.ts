@@ -47,6 +47,11 @@ export function isBytes(given: unknown): given is Uint8Array {
   return given instanceof Uint8Array || typeName(given) === "Uint8Array";
 }
 
+/** For a key or value that is kept longer than the reply that contains it. */
+export function asCopy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(bytes);
+}
+
 function bytesOf(field: string, given: unknown): Uint8Array {
   if (typeof given === "string") {
     const fault = illFormed(field, given);

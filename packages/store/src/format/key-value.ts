@@ -26,7 +26,7 @@
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { exactText, shortLength, tooLargeToStore } from "@synod/replica/internal";
-import { keyData, largeValueData, writeLargeValue } from "./data.ts";
+import { asCopy, keyData, largeValueData, writeLargeValue } from "./data.ts";
 import { StoreError } from "./store-error.ts";
 
 /** The kinds from 30 to 34 belong to the defined machines that run beside the store. */
@@ -258,10 +258,15 @@ function writeKeyAndValue(
 
 /** @throws DecodeError */
 export function readKeys(reply: ByteReader): Listing {
+  return readKeysAs(reply, asCopy);
+}
+
+/** @param convert gets a view of the reply for each key. @throws DecodeError */
+export function readKeysAs<Key>(reply: ByteReader, convert: (view: Uint8Array) => Key) {
   expectKind(reply, replyKind.keys, "keys");
   const more = reply.flag("more keys");
-  const keys: Uint8Array<ArrayBuffer>[] = [];
-  while (reply.remaining > 0) keys.push(new Uint8Array(reply.bytes("key")));
+  const keys: Key[] = [];
+  while (reply.remaining > 0) keys.push(convert(reply.bytes("key")));
   return { keys, more };
 }
 
@@ -271,14 +276,16 @@ export function readEntries(reply: ByteReader): {
   readonly entries: readonly Entry[];
   readonly more: boolean;
 } {
+  return readEntriesAs(reply, asCopy);
+}
+
+/** @param convert gets a view of the reply for each key and each value. @throws DecodeError */
+export function readEntriesAs<Data>(reply: ByteReader, convert: (view: Uint8Array) => Data) {
   expectKind(reply, replyKind.entries, "entries");
   const slot = reply.integer("slot");
   const more = reply.flag("more entries");
-  const entries: Entry[] = [];
-  while (reply.remaining > 0) {
-    const key = new Uint8Array(reply.bytes("key"));
-    entries.push({ key, value: new Uint8Array(reply.bytes("value")) });
-  }
+  const entries: { readonly key: Data; readonly value: Data }[] = [];
+  while (reply.remaining > 0) entries.push({ key: convert(reply.bytes("key")), value: convert(reply.bytes("value")) });
   return { slot, entries, more };
 }
 

@@ -11,6 +11,7 @@
  *                                 a range, a transaction    as above
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { asCopy } from "./data.ts";
 import { EncodedRecords } from "./encoded-records.ts";
 import { replyKind, throwRefusal } from "./key-value.ts";
 import type { StoreError } from "./store-error.ts";
@@ -28,7 +29,6 @@ export interface RangePage extends RangeReply {
 /** A page with its records in another form. */
 export type PageOf<Records> = Omit<RangePage, "records"> & { readonly records: Records };
 
-const asCopy = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
 export const asView = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
   bytes.buffer instanceof ArrayBuffer ? (bytes as Uint8Array<ArrayBuffer>) : asCopy(bytes);
 
