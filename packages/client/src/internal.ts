@@ -2,7 +2,7 @@
 export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./machines/types.ts";
 export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
-export { examinesAll, sharedStart, type StoreStatus } from "@synod/store/internal";
+export { sharedStart, type StoreStatus } from "@synod/store/internal";
 export type { RangePage } from "@synod/machines";
 export { continued, pushed } from "./key-value/changes.ts";
 export type { WholeRevisions } from "./key-value/replica-history.ts";

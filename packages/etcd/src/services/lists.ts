@@ -1,6 +1,6 @@
 /** Reads a list page by page, and encodes each page when it arrives, so that it needs no objects. Other calls run between the pages. */
 import type { RangeQuery } from "@synod/client";
-import { examinesAll, forwarded, type PageTaker } from "@synod/client/internal";
+import { forwarded, type PageTaker } from "@synod/client/internal";
 import { codes, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import { steps } from "../step-queue.ts";
@@ -30,9 +30,8 @@ export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiv
       requireOpen(call);
     },
   };
-  // A signal costs more than a short list. Only slow reads need one, to leave the replica's queue.
-  const options = examinesAll(range) ? { ...optionsOf(call), signal: call.signal } : optionsOf(call);
-  return store.range(range, forwarded(options, taker)).catch((failure: unknown) => {
+  // Without the signal, cancelled lists would pile up while there is no majority.
+  return store.range(range, forwarded({ ...optionsOf(call), signal: call.signal }, taker)).catch((failure: unknown) => {
     requireOpen(call);
     throw failure;
   });
