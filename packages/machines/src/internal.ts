@@ -13,15 +13,7 @@ export { Versions } from "./defined/versions.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./revision-times.ts";
 export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./revoked-keys.ts";
-export {
-  encodeCheck,
-  encodeHalted,
-  exactText,
-  isOfClient,
-  ReadQueue,
-  utf8Text,
-  type Check,
-} from "@synod/replica/internal";
+export { encodeCheck, encodeHalted, isOfClient, ReadQueue, utf8Text, type Check } from "@synod/replica/internal";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";
 export type { DeadLetterPage, JobSettings, TakenJob, WorkerReport } from "./jobs/queues.ts";

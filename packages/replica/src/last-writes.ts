@@ -27,6 +27,7 @@ interface Branch {
 export class LastWrites {
   #root: Branch | undefined;
   #added = 0;
+  /** The slot that `#addTo` has overwritten during the present `add`. */
   #replacedSlot: number | undefined;
 
   /** Adds a write that comes after all others. Returns the slot of the part's write before it, if there is one. */

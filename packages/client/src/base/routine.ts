@@ -114,10 +114,7 @@ export function eachOf<Told>(telling: Telling<Told>): AsyncGenerator<Told, void,
   return eachAs(telling, (told) => told);
 }
 
-/**
- * Converts each report, and gives none after the signal has fired. A second async generator for this would need several promises for
- * each report.
- */
+/** Converts each report, and gives none after the signal has fired. Nested async generators would cost several promises for each report. */
 export async function* eachAs<Told, Item>(
   telling: Telling<Told>,
   convert: (told: Told) => Item,

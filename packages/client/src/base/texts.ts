@@ -2,7 +2,6 @@
  * Callers use keys and values as text or bytes; messages contain bytes.
  */
 import { illFormed, keyData, largeValueData, LimitError, NotText, readValue, valueData } from "@synod/machines";
-import { exactText as strictText } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import type { ByteReader } from "@synod/wire";
 import { CommandRefused, UnreadableReply } from "../errors.ts";
@@ -45,12 +44,14 @@ export function encodeShortValue(value: string | Uint8Array): Uint8Array {
   return new Uint8Array(valueData(sound("value", value)));
 }
 
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
+
 /** @param asBytes the method that reads any value. @throws UnreadableReply if the bytes are not UTF-8 */
 export function decodeText(bytes: Uint8Array, asBytes: string): string {
   try {
-    return strictText(bytes, "text", 0);
+    return decoder.decode(bytes);
   } catch (cause) {
-    if (cause instanceof NotText) throw notText(cause, asBytes);
+    if (cause instanceof TypeError) throw notText(cause, asBytes);
     throw cause;
   }
 }
@@ -58,9 +59,9 @@ export function decodeText(bytes: Uint8Array, asBytes: string): string {
 /** Decodes UTF-8; undefined when the bytes are invalid. */
 export function exactText(bytes: Uint8Array): string | undefined {
   try {
-    return strictText(bytes, "text", 0);
+    return decoder.decode(bytes);
   } catch (failure) {
-    if (failure instanceof NotText) return undefined;
+    if (failure instanceof TypeError) return undefined;
     throw failure;
   }
 }

@@ -21,7 +21,7 @@ export class ChangesByKey {
   readonly #revisions: Revisions;
   /** The last change of each key. */
   readonly #writes = new LastWrites();
-  /** For each added change, the one before it with the same key, or -1. */
+  /** For each change from `#first` on, the one before it whose key is the same in the index, or -1. */
   #earlier: number[] = [];
   /** The range of changes that were added. They are added only when a query needs them, because often none does. */
   #first = 0;
