@@ -13,7 +13,9 @@ test("texts of any length keep their characters and their byte order mark", asyn
   await Promise.all(texts.map((text) => client.put(text, text)));
   expect(await client.keys()).toEqual({ keys: texts });
   expect(await client.entries()).toEqual({ entries: texts.map((text) => ({ key: text, value: text })) });
-  expect(await Array.fromAsync(client.allKeys("", { limit: 100 }))).toEqual(texts);
+  const all: string[] = [];
+  for await (const key of client.allKeys("", { limit: 100 })) all.push(key);
+  expect(all).toEqual(texts);
   await using watch = client.watch();
   for (const text of texts) expect((await watch.next()).value).toMatchObject({ key: text, value: text });
 });
