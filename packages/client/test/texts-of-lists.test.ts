@@ -40,7 +40,7 @@ test("listed bytes have their own memory", async () => {
   expect([keys[0], entries[0]?.key, entries[0]?.value].map((bytes) => bytes?.buffer.byteLength)).toEqual([2, 2, 3]);
 });
 
-test("after their signal, watches leave out the changes that have already arrived", async () => {
+test.for(["before", "just after"])("a watch that is aborted %s next() gives no further change", async (when) => {
   using client = newClient();
   for (const key of ["a", "b"]) await client.put(key, "");
   const over = new AbortController();
@@ -48,6 +48,8 @@ test("after their signal, watches leave out the changes that have already arrive
   const changes = client.changes({ prefix: "", ...options })[Symbol.asyncIterator]();
   const watches = [client.watch("", options), client.watchBytes("", options), changes];
   for (const watch of watches) expect((await watch.next()).value).toMatchObject({ revision: 2 });
+  if (when === "before") over.abort();
+  const results = watches.map((watch) => watch.next());
   over.abort();
-  for (const watch of watches) expect(await watch.next()).toEqual({ done: true, value: undefined });
+  for (const result of results) expect(await result).toEqual({ done: true, value: undefined });
 });

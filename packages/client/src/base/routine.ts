@@ -124,9 +124,14 @@ export async function* eachAs<Told, Item>(
     for (;;) {
       const next = telling.next();
       if (next.done === true) return;
-      if (next.value instanceof Wait) await overOf(next.value);
-      else if (signal?.aborted === true) return;
-      else yield convert(next.value);
+      if (next.value instanceof Wait) {
+        await overOf(next.value);
+        continue;
+      }
+      // The reader may abort just after it has asked for this report.
+      if (signal !== undefined) await Promise.resolve();
+      if (signal?.aborted === true) return;
+      yield convert(next.value);
     }
   } finally {
     telling.return();
