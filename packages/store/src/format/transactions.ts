@@ -145,7 +145,7 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
     case operationKind.delete:
       return { kind: "delete", ...readKeyRange(reader), previous: reader.flag("previous") };
     case operationKind.range:
-      return readRange(reader);
+      return { kind: "range", ...readRange(reader) };
     case operationKind.transaction:
       return { kind: "transaction", transaction: readTransaction(reader, depth + 1, taken) };
     default:
@@ -185,13 +185,11 @@ function setInteger(writer: ByteWriter, at: number, value: number, field: string
   writer.setInteger(at, value);
 }
 
-/** The result is also an operation of a transaction. Adding its kind later would take longer than reading it. */
-export function readRange(reader: ByteReader): PageQuery & { readonly kind: "range" } {
+export function readRange(reader: ByteReader): PageQuery {
   const { key, end } = readKeyRange(reader);
   const flag = reader.u8("flags");
   const by = named(orders, reader, "order");
   return {
-    kind: "range",
     key,
     end,
     keysOnly: (flag & rangeFlag.keysOnly) !== 0,
