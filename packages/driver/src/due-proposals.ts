@@ -49,6 +49,8 @@ export class DueProposals {
 
   readonly tick = (): void => {
     const { propose, clock, hearsLeader, members } = this.#proposing;
+    // Before the first leader, a proposal would be dropped, and repeated only a second later.
+    if (hearsLeader === true && this.#ballot === 0) return;
     const now = clock();
     if (now < this.#checksAt) return;
     this.#checksAt = now + everyTicks;

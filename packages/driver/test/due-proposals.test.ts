@@ -59,6 +59,21 @@ test("a renewal between two heartbeats gets its full time", () => {
   expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);
 });
 
+test("a command that is due before the first election is proposed with the first heartbeat", () => {
+  const machine = jsonMachine({ name: "early/1", initial: () => 0, apply: () => 0 });
+  const due = () => [{ name: "begin", afterMs: 0, write: (command: ByteWriter) => command.u8(1) }];
+  const replica = new Replica({ machine: Object.assign(machine, { due }), node: 1 });
+  const proposedAt: number[] = [];
+  let ticks = 0;
+  const propose = () => void proposedAt.push(ticks);
+  const proposals = new DueProposals(replica, { clock: () => ticks, hearsLeader: true, propose });
+  for (; ticks < 100; ticks += 5) {
+    if (ticks >= 30) proposals.heard({ kind: "Heartbeat", ballot: 1 });
+    proposals.tick();
+  }
+  expect(proposedAt).toEqual([30]);
+});
+
 test("a machine whose `due` throws halts its replica, and not the thread", () => {
   const machine = jsonMachine({ name: "late/1", initial: () => 0, apply: () => 0 });
   const due = (): never => {

@@ -1,3 +1,4 @@
+import { revisionTimes } from "@synod/machines/internal";
 import { expect, test, vi } from "vitest";
 import { all, Drill, patiently } from "./drill.ts";
 import { Load } from "./load.ts";
@@ -26,6 +27,11 @@ test(
         expect({ code, unchecked }).toEqual({ code: kinds.length === 0 ? 0 : 1, unchecked: [] });
       }, patiently);
 
+    // Writes from before the cluster's first recorded time have none.
+    await vi.waitUntil(
+      async () => (await load.cluster.clientOf(revisionTimes).marks(undefined, patient)).length,
+      patiently,
+    );
     // More keys than fit into one transaction.
     const settings = Object.fromEntries(
       Array.from({ length: 1100 }, (_, index) => [`config/${index}`, `value ${index}`]),

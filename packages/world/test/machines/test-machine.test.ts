@@ -83,7 +83,7 @@ test("clocks that differ by more than a minute are no error of the machine", asy
 test("a test fails if its faults have kept the machine from being upgraded", async () => {
   const previous = defineMachine(import.meta, { ...adding, version: 1 });
   const sum = defineMachine(import.meta, { ...adding, version: 2, previous, migrate: (state) => state });
-  const tested = testMachine(sum, { seeds: 1, faults: ["all"], calls: (machine) => machine.add() });
+  const tested = testMachine(sum, { seeds: 1, faults: ["network", "process"], calls: (machine) => machine.add() });
   await expect(tested).rejects.toThrow("the machine sum was not tested");
 });
 
