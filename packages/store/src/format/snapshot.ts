@@ -81,6 +81,7 @@ export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueStat
   const contents = start === revisionsMark ? readContents(reader, state) : undefined;
   if (contents === undefined) readEntries(reader, start, state);
   reader.end("key-value snapshot");
+  state.sort();
   return { state, contents };
 }
 
@@ -208,7 +209,9 @@ function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValue
   for (let keyBytes = firstKeyBytes; keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
     readEntry(reader, keyBytes, entry);
     const bytes = entry.view();
-    state.put(state.find(bytes, 0, keyBytes), bytes, 0, keyBytes, keyBytes, bytes.length);
+    const found = state.find(bytes, 0, keyBytes);
+    if (found === absent) state.addUnsorted(bytes, keyBytes);
+    else state.entries.replace(found, bytes, keyBytes, bytes.length);
   }
 }
 
@@ -272,7 +275,7 @@ class VersionsReader {
       const { leaseLow, leaseHigh } = this.#readVersion(keyBytes, this.#changes);
       const bytes = this.#entry.view();
       if (state.find(bytes, 0, keyBytes) !== absent) throw reader.error("key", "each key once");
-      const entry = state.add(bytes, 0, keyBytes, bytes, keyBytes, bytes.length);
+      const entry = state.addUnsorted(bytes, keyBytes);
       state.entries.stamp(entry, this.#stamp);
       if (this.#writtenBy >= 0) (this.#present[this.#writtenBy >>> 22] ??= new Map()).set(this.#writtenBy, entry);
       if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);

@@ -10,13 +10,14 @@
  */
 import { absent, keyHash, newKeyTables, tableOf } from "./key-table.ts";
 import { shardCount, shardOf, type Captured } from "./snapshot-order.ts";
+import { sortEntries } from "./sort-entries.ts";
 import { compareBytes, copyOf, SortedKeys } from "./sorted-keys.ts";
 import { StoredEntries } from "./stored-entries.ts";
 
 export class KeyValueState {
   readonly entries = new StoredEntries();
   readonly #tables = newKeyTables();
-  readonly #sorted = new SortedKeys(this.entries);
+  #sorted = new SortedKeys(this.entries);
   #size = 0;
   readonly #hash: typeof keyHash;
   readonly #captures = new Set<Captured>();
@@ -119,10 +120,31 @@ export class KeyValueState {
     valueEnd: number,
   ): number {
     const number = this.entries.add(bytes, keyStart, keyEnd, value, valueStart, valueEnd);
+    this.#sorted.add(number, bytes, keyStart, keyEnd);
+    this.#index(number, bytes, keyStart, keyEnd);
+    return number;
+  }
+
+  /**
+   * Like `add`, for filling a new state: the key is in no range until `sort` is called, and no key may be deleted before that.
+   *
+   * @param bytes the key, and the value behind it
+   */
+  addUnsorted(bytes: Uint8Array, keyBytes: number): number {
+    const number = this.entries.add(bytes, 0, keyBytes, bytes, keyBytes, bytes.length);
+    this.#index(number, bytes, 0, keyBytes);
+    return number;
+  }
+
+  sort(): void {
+    this.#sorted = new SortedKeys(this.entries, sortEntries(this.entries, this.#size));
+  }
+
+  /** Puts a new entry into its table and its shard. */
+  #index(number: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void {
     const hash = this.#hash(bytes, keyStart, keyEnd);
     tableOf(this.#tables, hash).add(hash, number);
     this.#size += 1;
-    this.#sorted.add(number, bytes, keyStart, keyEnd);
     const shard = shardOf(bytes, keyStart, keyEnd);
     if (number === this.#shards.length) {
       const shards = new Uint16Array(2 * number);
@@ -131,7 +153,6 @@ export class KeyValueState {
     }
     this.#shards[number] = shard;
     this.#shardSizes[shard] = (this.#shardSizes[shard] ?? 0) + 1;
-    return number;
   }
 }
 

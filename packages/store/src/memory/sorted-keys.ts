@@ -11,6 +11,8 @@
 const mostKeys = 512;
 /** If two adjacent blocks together have at most this many keys, they are joined. */
 const fewKeys = mostKeys / 4;
+/** The blocks of a restored state begin with this many keys. */
+const firstKeys = mostKeys - fewKeys;
 
 /** Reads keys by the numbers of their entries. */
 export interface Keys {
@@ -37,8 +39,16 @@ export class SortedKeys {
   /** No block is empty. */
   readonly #blocks: Block[] = [];
 
-  constructor(keys: Keys) {
+  /** @param sorted the entries that it begins with, in the order of their keys */
+  constructor(keys: Keys, sorted: Int32Array = new Int32Array(0)) {
     this.#keys = keys;
+    for (let at = 0; at < sorted.length; at += firstKeys) {
+      const numbers = sorted.subarray(at, at + firstKeys);
+      const block = this.#newBlock(this.#blocks.length, keys.key(numbers[0] ?? 0));
+      block.numbers.set(numbers);
+      block.size = numbers.length;
+      this.#readHeads(block);
+    }
   }
 
   /** Adds the entry of a key that does not exist yet. */

@@ -1,0 +1,37 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { KeyValueState } from "../src/memory/key-value-state.ts";
+
+const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
+
+function filledWith(keys: readonly string[]): KeyValueState {
+  const state = new KeyValueState();
+  for (const key of keys) state.addUnsorted(bytesOf(`${key}value`), key.length);
+  state.sort();
+  return state;
+}
+
+function keysOf(state: KeyValueState, from = ""): readonly string[] {
+  const entries = state.range(bytesOf(from), undefined);
+  return Array.from(entries, (entry) => Buffer.from(state.entries.key(entry)).toString("latin1"));
+}
+
+test("keys that were added unsorted are in order, also after further changes", () => {
+  const key = fc.string({ unit: fc.constantFrom("\0", "a", "\xff", "/shared/"), maxLength: 9 });
+  fc.assert(
+    fc.property(fc.uniqueArray(key, { maxLength: 2500, size: "max" }), key, (all, from) => {
+      const [keys, later] = [all.slice(0, all.length >> 1), all.slice(all.length >> 1)];
+      const state = filledWith(keys);
+      expect(keysOf(state)).toEqual(keys.toSorted());
+      for (const each of later) state.add(bytesOf(each), 0, each.length, bytesOf(""), 0, 0);
+      for (const bytes of keys.map(bytesOf)) state.delete(state.find(bytes, 0, bytes.length), bytes, 0, bytes.length);
+      expect(keysOf(state, from)).toEqual(later.filter((each) => each >= from).sort());
+    }),
+    { numRuns: 25, examples: [[[], ""]] },
+  );
+});
+
+test.each([0, 50_001])("keys that differ only in their last zeros are in order, after %i equal bytes", (length) => {
+  const keys = Array.from({ length: 40 }, (_, zeros) => "k".repeat(length) + "\0".repeat(zeros));
+  expect(keysOf(filledWith(keys.toReversed()))).toEqual(keys);
+});
