@@ -285,7 +285,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const { appliedSlot } = replica;
     if (slot > appliedSlot || this.#comparisons?.needs(slot) === true) {
       try {
-        this.#restore(parts, slot);
+        this.#restore(drain(parts), slot);
       } catch (failure) {
         if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError)) throw failure;
         this.#snapshotsRefused += 1;
@@ -305,4 +305,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     act((out) => learner.installed(replica.appliedSlot, out, this.#membershipBytes));
     this.#writing.whenDue();
   }
+}
+
+/** Removes each part as it is read, so that the new state can take its memory. */
+function* drain(parts: Uint8Array[]): Generator<Uint8Array, void> {
+  parts.reverse();
+  for (let part = parts.pop(); part !== undefined; part = parts.pop()) yield part;
 }
