@@ -49,6 +49,18 @@ test("a node that is behind gets the values from the disk, and a segment is read
   expect(reads).toHaveBeenCalledTimes(3);
 });
 
+test("of a long log that a node reads, only the last four segments stay in memory", () => {
+  const { accept, chosenFrom, reads } = acceptor();
+  const texts = [..."abcdef"];
+  for (const [index, text] of [...texts, "not chosen"].entries()) accept(1, index + 1, index, text);
+  expect(texts.flatMap((_, index) => chosenFrom(index + 1))).toEqual(texts);
+  reads.mockClear();
+  expect(chosenFrom(3)).toEqual([..."cdef"]);
+  expect(reads).not.toHaveBeenCalled();
+  expect(chosenFrom(2)).toEqual(["b"]);
+  expect(reads).toHaveBeenCalledOnce();
+});
+
 test("an acceptor promises without reading its unloaded values", () => {
   const { accept, take, sent, reads } = acceptor();
   accept(1, 1, 0, "a");

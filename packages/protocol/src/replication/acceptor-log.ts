@@ -29,6 +29,9 @@ export function isLargePage({ values }: Chosen): boolean {
   return values.reduce((sum, { value }) => sum + value.length, 0) >= largePageBytes;
 }
 
+/** The values of this many reads of the disk stay in memory: one each for the learners and acceptors of two nodes that are behind. */
+const maxKeptReads = 4;
+
 export class AcceptorLog {
   readonly #limits: Bounds;
   readonly #accepted = new Proposals();
@@ -42,8 +45,9 @@ export class AcceptorLog {
   /** The commit point that the leader with the highest ballot has reported. */
   #commit: { readonly ballot: Ballot; readonly through: Slot } = { ballot: noBallot, through: 0 };
   #readAgain: ReadAgain | undefined;
-  /** The values up to here are only on the disk. */
+  /** The values up to here are only on the disk, except for the slots of the last reads. */
   #unloadedThrough: Slot = 0;
+  readonly #reads: Slot[][] = [];
   #unreadable: Slot = 0;
 
   constructor(limits: Bounds) {
@@ -118,15 +122,16 @@ export class AcceptorLog {
       proposal.value = undefined;
     }
     this.#unloadedThrough = this.chosenThrough;
+    while (this.#reads.length > 0) this.#unloadOldestRead();
   }
 
-  /** Takes a logged value back into memory, until the next `unload`. An Accept of another ballot may have a value that was not chosen. */
+  /** Takes a logged value back into memory for a while. An Accept of another ballot may have a value that was not chosen. */
   reload(slot: Slot, value: Value, acceptedIn?: Ballot): void {
     const proposal = this.#accepted.get(slot);
     if (proposal === undefined || proposal.value !== undefined) return;
     if (acceptedIn !== undefined && acceptedIn !== proposal.loggedIn) return;
     proposal.value = value;
-    this.#unloadedThrough = Math.min(this.#unloadedThrough, slot - 1);
+    this.#reads.at(-1)?.push(slot);
   }
 
   /** After a restart: all slots up to `through` were known to be chosen, with the values that are stored now. */
@@ -181,6 +186,7 @@ export class AcceptorLog {
     const values: { readonly value: Value }[] = [];
     const { answerBytes, answerValues } = this.#limits;
     if (this.#isUnloaded(from) && !this.isUnreadable(from)) {
+      if (this.#reads.push([]) > maxKeptReads) this.#unloadOldestRead();
       this.#readAgain?.(from);
       if (this.#isUnloaded(from)) this.#unreadable = from;
     }
@@ -197,6 +203,13 @@ export class AcceptorLog {
   /** Whether the value of a slot was needed, and the disk has failed to give it. */
   isUnreadable(slot: Slot): boolean {
     return slot === this.#unreadable && this.#isUnloaded(slot);
+  }
+
+  #unloadOldestRead(): void {
+    for (const slot of this.#reads.shift() ?? []) {
+      const proposal = this.#accepted.get(slot);
+      if (proposal !== undefined) proposal.value = undefined;
+    }
   }
 
   #isUnloaded(slot: Slot): boolean {
