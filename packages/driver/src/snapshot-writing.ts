@@ -50,6 +50,8 @@ interface Outgoing {
   /** The history of memberships after `slot`. */
   readonly memberships: Uint8Array;
   readonly writer: SnapshotWriter;
+  /** The bytes written so far. */
+  sizeBytes: number;
 }
 
 export class SnapshotWriting<Message, Entry> {
@@ -98,6 +100,7 @@ export class SnapshotWriting<Message, Entry> {
   /** The replica has restored a snapshot of its own, so its machine can write one. */
   restoredOwn(): void {
     this.#nextTrial = Infinity;
+    this.#keepLog(this.#snapshots.latest()?.sizeBytes ?? 0);
   }
 
   /** The replica has the snapshot of another node. It needs its own soon, because its log may lack earlier slots. */
@@ -160,7 +163,7 @@ export class SnapshotWriting<Message, Entry> {
     const writer = this.#snapshots.begin(slot);
     const own = this.#ownParts(writer);
     const parts = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
-    const writing = { slot, parts, memberships, writer };
+    const writing = { slot, parts, memberships, writer, sizeBytes: 0 };
     this.#writing = writing;
     this.#writeNext(writing);
   }
@@ -183,6 +186,7 @@ export class SnapshotWriting<Message, Entry> {
       const { writer } = writing;
       if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
       writer.append(part.value);
+      writing.sizeBytes += part.value.length;
       const next = (): void => this.#options.later(() => this.#writeNext(writing));
       if (writer.whenReady === undefined) next();
       else writer.whenReady(next);
@@ -203,7 +207,14 @@ export class SnapshotWriting<Message, Entry> {
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
     act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
+    this.#keepLog(writing.sizeBytes);
     this.whenDue();
+  }
+
+  /** The log grows to about the size of the last snapshot before the next one is due, and further while that is written. */
+  #keepLog(snapshotBytes: number): void {
+    const { act, learner } = this.#options;
+    act((out) => learner.needsLog?.(2 * snapshotBytes, out));
   }
 
   /**
@@ -215,6 +226,7 @@ export class SnapshotWriting<Message, Entry> {
     this.withoutRoom += 1;
     if (!this.lacksRoom) this.#options.lacksRoom?.(failure);
     this.lacksRoom = true;
+    this.#keepLog(0);
     this.#goOnWithout();
     // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
     // due earlier.

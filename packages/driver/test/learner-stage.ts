@@ -33,6 +33,7 @@ const configuration = multi.configurationOf(3);
 
 export interface LearnerStageOptions {
   readonly node?: number;
+  readonly isThrifty?: boolean;
   readonly machine?: StateMachine;
   readonly snapshots?: SnapshotStore;
   readonly snapshotBytes?: number;
@@ -77,7 +78,7 @@ export class LearnerStage {
     const { node = 1, machine = newKeyValueMachine(), snapshots, snapshotBytes = 1_000_000 } = options;
     this.#address = addressOf("learner", node);
     this.replica = new Replica({ machine, node, ...(options.nowMs && { nowMs: options.nowMs }) });
-    this.learner = new multi.Learner(configuration, node);
+    this.learner = new multi.Learner({ ...configuration, isThrifty: options.isThrifty === true }, node);
     this.snapshots = snapshots ?? new MemorySnapshots(newMemorySnapshotArea(1_000_000));
     const send = (to: Address, message: multi.Message): void => void this.sent.push({ to, message });
     const log = new MemoryLog(newMemoryLogArea(1_000_000));

@@ -344,6 +344,25 @@ test.each(["begin", "append", "commit"] as const)("a learner without room for a 
   expect(stage.get(`k${stage.replica.appliedSlot}`)).toBeDefined();
 });
 
+test("a separate node keeps a log of twice its snapshot, also after a restart, but not without room", () => {
+  const wishes = ({ sent }: LearnerStage) =>
+    sent.flatMap(({ to, message }) => (message.kind === "KeepLog" ? [[to, message.sizeBytes]] : []));
+  const acceptor = addressOf("acceptor", 1);
+  const first = withSnapshot(4, { isThrifty: true });
+  const { snapshots } = first;
+  const twice = [acceptor, 2 * Number(snapshots.latest()?.sizeBytes)];
+  expect([wishes(first), wishes(withSnapshot(4))]).toEqual([[twice], []]);
+  const { store } = failingStore("begin", "full");
+  const restarted = new LearnerStage({
+    snapshots: { ...store, latest: () => snapshots.latest(), read: (...part) => snapshots.read(...part) },
+    isThrifty: true,
+  });
+  restarted.recover();
+  restarted.fill(1);
+  restarted.replication.snapshot();
+  expect(wishes(restarted)).toEqual([twice, [acceptor, 0]]);
+});
+
 test("a lack of room is reported once, and again after a snapshot has fit", () => {
   const { store, failure } = failingStore("begin", "full");
   const roomy = new MemorySnapshots(newMemorySnapshotArea(1_000_000));

@@ -50,7 +50,7 @@ export const limits = {
   /**
    * Bytes of accepted values that an acceptor keeps until the learner of its own node has a snapshot of them. Above
    * this limit, the acceptor relies on durable snapshots of other nodes. There must be so many of these that one
-   * remains after any failure that the quorums tolerate.
+   * remains after any failure that the quorums tolerate. The learner of a large state may ask for more.
    */
   logBytes: 128 * 1024 * 1024,
   /**

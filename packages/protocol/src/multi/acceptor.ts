@@ -108,6 +108,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
         this.#sources.hear(message);
         if (this.#isAuxiliary) return this.#relieved(from, message, out);
         return this.#keeper.trim(from, message, out);
+      case "KeepLog":
+        return this.#keeper.keep(from, message.sizeBytes);
       default:
         return;
     }

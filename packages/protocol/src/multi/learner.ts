@@ -177,6 +177,12 @@ export class Learner
     }
   }
 
+  /** Only a separate node can afford a longer log, because it keeps older values on its disk alone. */
+  needsLog(sizeBytes: number, out: Output): void {
+    if (this.#configuration.isThrifty !== true) return;
+    out.send.push({ to: addressOf("acceptor", this.#node), message: { kind: "KeepLog", sizeBytes } });
+  }
+
   get isBehind(): boolean {
     return this.#known > this.#delivered;
   }

@@ -36,6 +36,7 @@
  *                            learner  -> learner      : FetchSnapshot     when the log no longer goes back so far
  *                            learner  -> learner      : SnapshotPart
  *                            learner  -> acceptors    : Trim              its snapshot covers everything up to here
+ *                            learner  -> own acceptor : KeepLog           its next snapshot is due only after a long log
  *                            leader   -> learner      : CatchUp           likewise, when members change and it is missing
  */
 import type { Ballot } from "../ballot.ts";
@@ -154,6 +155,12 @@ export interface Trim extends SlotTrim {
   readonly memberships: Uint8Array;
 }
 
+/** A learner asks the acceptor of its own node to keep this much of the log, even above `limits.logBytes`. It never leaves a node. */
+export interface KeepLog {
+  readonly kind: "KeepLog";
+  readonly sizeBytes: number;
+}
+
 /** A confirmed read. The learner must answer it from a state that includes `slot`. */
 export interface ReadAt {
   readonly kind: "ReadAt";
@@ -201,7 +208,8 @@ export type Message =
   | StaleRead
   | ClockReading
   | Learned
-  | ReadIndex;
+  | ReadIndex
+  | KeepLog;
 
 /**
  * What goes to stable storage: a promise, as a Prepare whose `from` is the first slot that the acceptor does not know
@@ -233,4 +241,5 @@ export const layout = layouts<Message>({
   ClockReading: { ballot: "integer", round: "integer", shown: "integer" },
   Learned: { slot: "integer", value: "bytes" },
   ReadIndex: { ballot: "integer", commitPoint: "integer", node: "integer", query: "bytes" },
+  KeepLog: { sizeBytes: "integer" },
 });

@@ -65,6 +65,8 @@ export class LogKeeper<T extends Trim = Trim> {
   #source: number;
   /** The slot of the newest durable snapshot that this node's own learner has reported. */
   #ownSnapshot: Slot = 0;
+  /** The size of the log that this learner has asked for. */
+  #neededBytes = 0;
 
   constructor(keeping: Keeping<T>, node: number, log: KeptLog) {
     this.#keeping = keeping;
@@ -168,6 +170,11 @@ export class LogKeeper<T extends Trim = Trim> {
     }
   }
 
+  /** The learner of this node needs a log of up to this size, to restart without the snapshot of another node. */
+  keep(from: Address, sizeBytes: number): void {
+    if (from === this.#ownLearner) this.#neededBytes = sizeBytes;
+  }
+
   /**
    * Asks the other acceptors, in turn, for values that a leader reports as chosen and that this log lacks, because the
    * acceptor missed the Accept or has one of an older ballot. Otherwise a single acceptor might be the only one with
@@ -192,11 +199,14 @@ export class LogKeeper<T extends Trim = Trim> {
     this.#stuckTicks = 0;
   }
 
-  /** The own learner may be down or behind, or its next snapshot may not be due yet. But the log must not grow for ever. */
+  /** The own learner may be down or behind, or may fail to write its snapshot. But the log must not grow for ever. */
   get #dueTrim(): T | undefined {
-    if (this.#log.sizeBytes <= this.#keeping.limits.logBytes) return undefined;
+    const { sizeBytes, trimmedThrough, chosenThrough } = this.#log;
+    if (sizeBytes <= this.#keeping.limits.logBytes) return undefined;
     const held = this.#heldElsewhere();
-    return held !== undefined && held.slot > this.#log.trimmedThrough ? held : undefined;
+    if (held === undefined || held.slot <= trimmedThrough) return undefined;
+    // Values behind a gap would not help the learner, and they stay in memory.
+    return sizeBytes > this.#neededBytes || held.slot > chosenThrough ? held : undefined;
   }
 
   /**

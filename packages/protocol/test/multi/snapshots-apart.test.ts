@@ -147,3 +147,17 @@ test("an acceptor with a long log sleeps until enough other nodes have a snapsho
   tick(role);
   expect([role.status().trimmedThrough, role.quietTicks]).toEqual([5, Infinity]);
 });
+
+test.each([
+  ["keeps as much as its own learner needs", 2, 6, 5, 0],
+  ["keeps no more than that", 2, 5, 5, 5],
+  ["keeps nothing for the learner of another node", 3, 6, 5, 5],
+  ["keeps nothing if it lacks slots of the others' snapshots", 2, 6, 8, 8],
+])("above its limit, a log %s", (_, asking, sizeBytes, snapshotSlot, trimmedThrough) => {
+  const role = new Acceptor(configurationOf(3, { limits: { ...limits, logBytes: 1 } }), 2);
+  step(role, learner(asking), { kind: "KeepLog", sizeBytes });
+  for (let slot = 1; slot <= 6; slot++) step(role, proposer(1), accept(1, slot, "a", slot - 1));
+  for (const node of [1, 3]) step(role, learner(node), { kind: "Trim", slot: snapshotSlot, memberships: unchanged });
+  tick(role);
+  expect(role.status()).toMatchObject({ trimmedThrough });
+});
