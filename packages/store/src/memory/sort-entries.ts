@@ -9,8 +9,10 @@ import type { StoredEntries } from "./stored-entries.ts";
 const headBytes = 4;
 /** An arena has no room for more entries. */
 const numberBits = 29;
-/** Up to this many keys are compared instead, because they may share a long beginning. */
+/** Up to this many keys are compared instead. */
 const fewKeys = 16;
+/** A pass skips at most this many common bytes. Its last key may differ at once, and then the others were read in vain. */
+const maxSkippedBytes = 512;
 /** The positions of an integer's halves in the byte order of this machine. */
 const [high = 1, low = 0] = new Uint32Array(BigUint64Array.of(1n).buffer);
 
@@ -34,7 +36,8 @@ export function sortEntries(entries: StoredEntries, count: number): Int32Array {
 
   const runs: Run[] = [{ start: 0, end: count, shared: 0 }];
   for (let run = runs.pop(); run !== undefined; run = runs.pop()) {
-    const { start, end, shared } = run;
+    const { start, end } = run;
+    const shared = sharedBytesOf(entries, numbers.subarray(start, end), run.shared);
     for (let at = start; at < end; at++) {
       const number = numbers[at] ?? 0;
       halves[2 * at + high] = entries.keyHead(number, shared);
@@ -49,4 +52,12 @@ export function sortEntries(entries: StoredEntries, count: number): Int32Array {
     }
   }
   return numbers;
+}
+
+/** The length of a beginning that all these keys share. It has at least `known` bytes. */
+function sharedBytesOf(entries: StoredEntries, numbers: Int32Array, known: number): number {
+  let shared = known + maxSkippedBytes;
+  for (let at = 0; at < numbers.length && shared > known; at++)
+    shared = entries.firstDifference(numbers[0] ?? 0, numbers[at] ?? 0, known, shared);
+  return shared;
 }

@@ -373,6 +373,16 @@ export class StoredEntries implements Keys {
     return keyBytes >= prefix.length && isSame(chunk.bytes, key, prefix, 0, prefix.length);
   }
 
+  /** The first position from `start` on at which two keys differ or one of them ends; at most `end`. */
+  firstDifference(one: number, other: number, start: number, end: number): number {
+    const { chunk, key, keyBytes } = this.#present(one);
+    const { chunk: otherChunk, key: otherKey, keyBytes: otherBytes } = this.#present(other);
+    const last = Math.min(end, keyBytes, otherBytes);
+    let at = start;
+    while (at < last && chunk.bytes[key + at] === otherChunk.bytes[otherKey + at]) at += 1;
+    return at;
+  }
+
   /** A copy of an entry's key. */
   key(number: number): Uint8Array {
     return this.versions.key(this.#arena.place(number));
