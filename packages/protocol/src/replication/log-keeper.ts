@@ -201,12 +201,9 @@ export class LogKeeper<T extends Trim = Trim> {
 
   /** The own learner may be down or behind, or may fail to write its snapshot. But the log must not grow for ever. */
   get #dueTrim(): T | undefined {
-    const { sizeBytes, trimmedThrough, chosenThrough } = this.#log;
-    if (sizeBytes <= this.#keeping.limits.logBytes) return undefined;
+    if (this.#log.sizeBytes <= Math.max(this.#keeping.limits.logBytes, this.#neededBytes)) return undefined;
     const held = this.#heldElsewhere();
-    if (held === undefined || held.slot <= trimmedThrough) return undefined;
-    // Values behind a gap would not help the learner, and they stay in memory.
-    return sizeBytes > this.#neededBytes || held.slot > chosenThrough ? held : undefined;
+    return held !== undefined && held.slot > this.#log.trimmedThrough ? held : undefined;
   }
 
   /**

@@ -152,7 +152,7 @@ test.each([
   ["keeps as much as its own learner needs", 2, 6, 5, 0],
   ["keeps no more than that", 2, 5, 5, 5],
   ["keeps nothing for the learner of another node", 3, 6, 5, 5],
-  ["keeps nothing if it lacks slots of the others' snapshots", 2, 6, 8, 8],
+  ["is kept although its last slot is not known to be chosen", 2, 6, 6, 0],
 ])("above its limit, a log %s", (_, asking, sizeBytes, snapshotSlot, trimmedThrough) => {
   const role = new Acceptor(configurationOf(3, { limits: { ...limits, logBytes: 1 } }), 2);
   step(role, learner(asking), { kind: "KeepLog", sizeBytes });
