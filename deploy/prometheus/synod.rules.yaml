@@ -157,11 +157,13 @@ groups:
           action: Put the data folder on a faster disk, or on a disk of its own. A disk that used to be fast may be about to fail.
 
       - alert: SynodLogGrows
-        expr: max by (job, instance) (synod_log_bytes) > 1024 * 1024 * 1024
+        expr: >-
+          max by (job, instance) (synod_log_bytes) > 1024 * 1024 * 1024
+          unless max by (job, instance) (synod_log_bytes) <= 1.5 * max by (job, instance) (synod_snapshot_bytes)
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: A log is larger than 1 GiB and is not shortened.
+          summary: A log stays above 1 GiB, and above 1.5 times the size of its snapshot.
           action: >-
             Snapshots are missing, on this node or on others that are down. Restart or replace these members, and check that the
             disks have room for a snapshot.
