@@ -24,6 +24,7 @@ import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Backing } from "./role-actor.ts";
+import { neededLogBytes } from "./snapshot-interval.ts";
 import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
 /** `Replica.answerNow`; undefined also while the state is in doubt, and after the replica has stopped. */
@@ -119,6 +120,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
       learner.snapshotted(newest, out, this.#membershipBytes);
+      learner.needsLog?.(neededLogBytes(this.#snapshots.latest()?.sizeBytes ?? 0), out);
     });
     return newest;
   }

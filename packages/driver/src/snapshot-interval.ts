@@ -22,3 +22,8 @@ export const mostDeclined = 32;
 export function snapshotIntervalBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? sizeBytes : Math.max(sizeBytes, Math.min(8 * sizeBytes, shortLogBytes));
 }
+
+/** The log grows to about the size of a large snapshot before the next one is due, and further while that is written. */
+export function neededLogBytes(snapshotBytes: number): number {
+  return 2 * snapshotBytes;
+}

@@ -10,7 +10,7 @@ import { MachineError, type Replica } from "@synod/machines";
 import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
-import { mostDeclined, mostValues, snapshotIntervalBytes } from "./snapshot-interval.ts";
+import { mostDeclined, mostValues, neededLogBytes, snapshotIntervalBytes } from "./snapshot-interval.ts";
 
 export interface WritingOptions<Message, Entry> {
   readonly learner: ReplicatedLearner<Message, Entry, ReplicaDelivery>;
@@ -100,7 +100,6 @@ export class SnapshotWriting<Message, Entry> {
   /** The replica has restored a snapshot of its own, so its machine can write one. */
   restoredOwn(): void {
     this.#nextTrial = Infinity;
-    this.#keepLog(this.#snapshots.latest()?.sizeBytes ?? 0);
   }
 
   /** The replica has the snapshot of another node. It needs its own soon, because its log may lack earlier slots. */
@@ -206,15 +205,11 @@ export class SnapshotWriting<Message, Entry> {
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
-    act((out) => learner.snapshotted(writing.slot, out, writing.memberships));
-    this.#keepLog(writing.sizeBytes);
+    act((out) => {
+      learner.snapshotted(writing.slot, out, writing.memberships);
+      learner.needsLog?.(neededLogBytes(writing.sizeBytes), out);
+    });
     this.whenDue();
-  }
-
-  /** The log grows to about the size of the last snapshot before the next one is due, and further while that is written. */
-  #keepLog(snapshotBytes: number): void {
-    const { act, learner } = this.#options;
-    act((out) => learner.needsLog?.(2 * snapshotBytes, out));
   }
 
   /**
@@ -226,12 +221,13 @@ export class SnapshotWriting<Message, Entry> {
     this.withoutRoom += 1;
     if (!this.lacksRoom) this.#options.lacksRoom?.(failure);
     this.lacksRoom = true;
-    this.#keepLog(0);
     this.#goOnWithout();
     // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
     // due earlier.
     const rest = snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0);
     this.#bytesSince = Math.max(0, rest - this.#options.snapshotBytes);
+    const { act, learner } = this.#options;
+    if (learner.needsLog !== undefined) act((out) => learner.needsLog?.(0, out));
   };
 
   #goOnWithout(): void {
