@@ -36,8 +36,8 @@
  *                            learner  -> learner      : FetchSnapshot     when the log no longer goes back so far
  *                            learner  -> learner      : SnapshotPart
  *                            learner  -> acceptors    : Trim              its snapshot covers everything up to here
- *                            learner  -> own acceptor : KeepLog           its next snapshot is due only after a long log
  *                            leader   -> learner      : CatchUp           likewise, when members change and it is missing
+ *                            learner  -> own acceptor : KeepLog           its next snapshot is due only after a long log
  */
 import type { Ballot } from "../ballot.ts";
 import type { Value } from "../value.ts";
@@ -156,7 +156,7 @@ export interface Trim extends SlotTrim {
 }
 
 /** A learner asks the acceptor of its own node to keep this much of the log, even above `limits.logBytes`. It never leaves a node. */
-export interface KeepLog {
+interface KeepLog {
   readonly kind: "KeepLog";
   readonly sizeBytes: number;
 }
