@@ -1,5 +1,7 @@
+import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { readSnapshot } from "../src/format/snapshot.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 
 const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
@@ -34,4 +36,17 @@ test("keys that were added unsorted are in order, also after further changes", (
 test.each([0, 50_001])("keys that differ only in their last zeros are in order, after %i equal bytes", (length) => {
   const keys = Array.from({ length: 40 }, (_, zeros) => "k".repeat(length) + "\0".repeat(zeros));
   expect(keysOf(filledWith(keys.toReversed()))).toEqual(keys);
+});
+
+test("a value that looks like the rest of the other keys does not count as a part of its key", () => {
+  expect(keysOf(filledWith(["a value", "a val", "a "]))).toEqual(["a ", "a val", "a value"]);
+});
+
+test("a key that a snapshot without revisions repeats exists once, with its last value", () => {
+  const writer = new ByteWriter();
+  for (const text of ["b", "first", "a", "other", "b", "last"]) writer.bytes(bytesOf(text));
+  writer.u32(0xffffffff);
+  const { state } = readSnapshot([writer.view()]);
+  expect(keysOf(state)).toEqual(["a", "b"]);
+  expect(Buffer.from(state.entries.value(state.find(bytesOf("b"), 0, 1))).toString()).toBe("last");
 });
