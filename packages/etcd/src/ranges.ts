@@ -24,6 +24,12 @@ export interface WholeRange extends Range {
   readonly end: Uint8Array;
 }
 
+/** Whether a range that is not empty lies within `outer`. */
+export function contains(outer: WholeRange, { key, end }: Range): boolean {
+  if (!isWithin(outer, key)) return false;
+  return end === undefined || isOpen(outer.end) || (!isOpen(end) && Buffer.compare(end, outer.end) <= 0);
+}
+
 /** The smallest range that contains all of these ranges; undefined if there are none. */
 export function rangeOfAll(ranges: Iterable<Range>): WholeRange | undefined {
   let all: WholeRange | undefined;

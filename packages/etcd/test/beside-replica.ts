@@ -55,6 +55,7 @@ export async function startBesideReplica() {
     time: { now: () => 0 },
     hasRevisions: true,
     requireRevisions: () => undefined,
+    requireLeases: () => undefined,
     requireAdministration: () => undefined,
   } as never);
   await internalsOf(store)?.status();

@@ -1,4 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { WatchResponse } from "../src/messages/watch.ts";
+import { decode } from "../src/protobuf/decode.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { steps } from "../src/step-queue.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
@@ -58,6 +60,7 @@ const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(
 const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString());
 
 const newTurns = () => ({ pastReads: new Semaphore(1), backlogSends: new Semaphore(1) });
+const fastClient = { send: () => undefined, sendEncoded: () => undefined, room: async () => {}, hasRoom: () => true };
 
 function follower(key: string, end?: string) {
   const taken: number[] = [];
@@ -121,8 +124,10 @@ function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string,
   const request = { key: Buffer.from(key), range_end: Buffer.from(end), filters: [], start_revision: 0 };
   const sent: unknown[] = [];
   let room: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
+  const send = (_: unknown, revision: number) => (sent.push(revision), (room ??= Promise.withResolvers()).promise);
   const ends: WatcherEnds = {
-    send: (_, revision) => (sent.push(revision), (room ??= Promise.withResolvers()).promise),
+    send,
+    sendEncoded: send,
     room: async () => room?.promise,
     hasRoom: () => room === undefined,
     ...newTurns(),
@@ -282,8 +287,8 @@ test("a watch that catches up sends a revision of any size in a message of its o
   await feed.reach(9);
   const request = { key: Buffer.from("a"), range_end: Buffer.from("b"), filters: [], prev_kv: false };
   const sent: unknown[] = [];
-  const send = (events: readonly unknown[]): undefined => void sent.push(events.length);
-  const ends = { room: () => Promise.resolve(), hasRoom: () => true, send, failed: (why: unknown) => sent.push(why) };
+  const sendEncoded = (events: Buffer): undefined => void sent.push(decode(WatchResponse, events).events.length);
+  const ends = { ...fastClient, sendEncoded, failed: (why: unknown) => sent.push(why) };
   const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, { ...ends, ...newTurns() });
   watcher.start();
   await settled();
@@ -314,7 +319,7 @@ test("a watch that has overtaken the feed reports no progress until the feed has
   const { feed, backing, tell } = newStore();
   await feed.reach(5);
   const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), start_revision: 3, filters: [] };
-  const ends = { ...newTurns(), send: () => undefined, room: async () => undefined, hasRoom: () => true, failed() {} };
+  const ends = { ...newTurns(), ...fastClient, failed() {} };
   const watcher = new Watcher(1, request as unknown as Request, 3, { backing, feed }, ends);
   watcher.start();
   await settled();
@@ -327,9 +332,9 @@ test("a watch that has overtaken the feed reports no progress until the feed has
 });
 
 test.for([
-  ["knows of no change for its watches", { revisions: [], through: 9 }, 9, 0],
-  ["has a change that the watches have not got", { revisions: [{ revision: 7 }], through: 9 }, 5, 1],
-  ["is behind", { revisions: [], through: 8 }, 5, 1],
+  ["knows of no change for its watches", { changes: [], through: 9 }, 9, 0],
+  ["has a change that the watches have not got", { changes: [{ revision: 7 }], through: 9 }, 5, 1],
+  ["is behind", { changes: [], through: 8 }, 5, 1],
   ["gives no answer", undefined, 5, 1],
 ] as const)("the feed skips only unchanged revisions: the node's replica %s", async ([, page, position, asked]) => {
   const { feed, backing, requests } = newStore();

@@ -255,18 +255,16 @@ test("a request for progress is answered, not too low, if a watch overtakes the 
     revision: async () => reads.shift(),
     access: { of: async () => ({ requireRead: () => undefined }) },
     header: (revision: number) => ({ revision }),
-    internals: {
-      hasLocalReplica: true,
-      localChanges: ({ from }: { from: { slot: number } }) => ({
-        revisions: from.slot > 4 ? [] : [written],
-        through: 7,
-      }),
-    },
     store: {
-      changes: () => ({
-        [Symbol.asyncIterator]: () => ({ next: () => once(signal, "abort").then(() => ({ done: true })) }),
+      changes: ({ from }: { from: number }) => ({
+        requestProgress: () => undefined,
+        async *[Symbol.asyncIterator]() {
+          if (from === 3) yield* [written, { revision: 7, changes: [] }];
+          await once(signal, "abort");
+        },
       }),
     },
+    internals: { localChanges: () => ({ changes: [], through: 7 }) },
   } as unknown as Backing;
   const feed = new Feed(backing);
   const [method] = watchMethods(backing, feed);

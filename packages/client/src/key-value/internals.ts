@@ -8,7 +8,7 @@ import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { eachOf } from "../base/routine.ts";
 import { mayBeOfEarlierStore, type EarlierStore } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
-import { readRevisionsNow, type WholeRevisions } from "./replica-history.ts";
+import { readRevisionsNow, type ReplicaChanges } from "./replica-history.ts";
 import { presentRevisionOf } from "./replica-pages.ts";
 import { tellPages, type ReadPage } from "./whole-range.ts";
 
@@ -92,7 +92,7 @@ export class StoreInternals {
   }
 
   /** The next changes, at once; undefined if no replica in this thread can give them. */
-  localChanges(request: HistoryRequest): WholeRevisions | undefined {
+  localChanges(request: HistoryRequest): ReplicaChanges | undefined {
     const { localReplica } = this.#connection;
     return localReplica && readRevisionsNow(localReplica, request);
   }

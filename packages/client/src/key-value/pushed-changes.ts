@@ -2,7 +2,7 @@
  * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
  * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
  */
-import type { HistoryPage, HistoryRequest } from "@synod/machines";
+import { readHistory, type HistoryPage, type HistoryRequest } from "@synod/machines";
 import { setTimeout } from "node:timers";
 import type { LocalReplica } from "../session/connection.ts";
 import { readHistoryNow } from "./replica-history.ts";
@@ -58,7 +58,7 @@ export class PushedChanges {
 
   /** @returns whether there were changes */
   #ask(waiting: Waiting): boolean {
-    const page = readHistoryNow(this.#replica, waiting.request);
+    const page = readHistoryNow(this.#replica, waiting.request, readHistory);
     const hasChanges = page !== undefined && page.changes.length > 0;
     this.#latest = page;
     waiting.page = page ?? waiting.page;

@@ -77,11 +77,10 @@ export class Http2Stream {
   missingBytes: number | undefined;
   #keptBytes = 0;
   #isCalling = false;
-  /** Headers and parts of the answer that wait for space in the client's window. */
-  readonly #waiting: (readonly Header[] | Uint8Array)[] = [];
+  /** Headers and parts of the answer that wait for space in the client's window, and the callbacks of `whenSent`. */
+  readonly #waiting: (readonly Header[] | Uint8Array | (() => void))[] = [];
   /** Whether the answer is complete after the waiting parts. */
   #isWhole = false;
-  #sent: (() => void) | undefined;
   #room: PromiseWithResolvers<void> | undefined;
   #closing: AbortController | undefined;
 
@@ -193,6 +192,13 @@ export class Http2Stream {
     return this.#waiting.length === 0;
   }
 
+  /** Calls back when the socket no longer needs the parts that were just written, unless the stream closes before. */
+  whenSent(sent: () => void): void {
+    if (this.isClosed || this.#isWhole) return;
+    if (this.#waiting.length === 0) this.connection.whenSent(sent);
+    else this.#waiting.push(sent);
+  }
+
   /** Resolves when all parts were sent, or the stream was closed. */
   room(): Promise<void> {
     if (this.#waiting.length === 0) return Promise.resolve();
@@ -200,10 +206,9 @@ export class Http2Stream {
     return this.#room.promise;
   }
 
-  /** Ends the answer. For gRPC, further headers follow. @param sent may be called when the parts are no longer needed */
-  end(trailers?: readonly Header[], sent?: () => void): void {
+  /** Ends the answer. For gRPC, further headers follow. */
+  end(trailers?: readonly Header[]): void {
     if (this.isClosed || this.#isWhole) return;
-    this.#sent = sent;
     this.#isWhole = true;
     this.#waiting.push(trailers ?? new Uint8Array(0));
     this.proceed();
@@ -214,6 +219,11 @@ export class Http2Stream {
     const { connection } = this;
     if (this.isClosed) return;
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      if (typeof next === "function") {
+        connection.whenSent(next);
+        this.#waiting.shift();
+        continue;
+      }
       const isLast = this.#isWhole && this.#waiting.length === 1 ? flags.endStream : 0;
       if (!(next instanceof Uint8Array)) {
         if (connection.isFull) return connection.block(this);
@@ -279,13 +289,11 @@ export class Http2Stream {
     const { reader } = this;
     // The map of streams may keep this one until the next full garbage collection.
     this.reader = noReader;
-    this.#sent = undefined;
     reader.closed();
   }
 
   /** If the client still sends its request after it has received the answer, it is asked to stop (section 8.1). */
   #finish(): void {
-    if (this.#sent !== undefined) this.connection.whenSent(this.#sent);
     if (this.hasRequest) this.close();
     else this.connection.reset(this.id, errorCodes.none);
   }

@@ -69,7 +69,10 @@ export class AnswerParts<Written> {
  * after every few lists.
  */
 export function free(parts: readonly Buffer[]): void {
-  for (const { buffer, length } of parts) {
-    if (length >= longBytes && length === buffer.byteLength && buffer instanceof ArrayBuffer) buffer.transfer(0);
-  }
+  for (const part of parts) if (isWorthFreeing(part)) part.buffer.transfer(0);
+}
+
+/** Whether a part is long, and shares its memory with no other. */
+export function isWorthFreeing(part: Buffer): part is Buffer<ArrayBuffer> {
+  return part.length >= longBytes && part.length === part.buffer.byteLength && part.buffer instanceof ArrayBuffer;
 }

@@ -198,7 +198,6 @@ export function encodeFrame<Written>(type: MessageType<unknown, Written>, messag
 
 /**
  * The same for a message that consists of the fields of two shared ones. Protocol Buffers reads messages that follow each other as one.
- * If the first is long, the frame comes in parts and refers to its bytes, because thousands of frames may contain them.
  */
 export function joinFrame<Written>(
   type: MessageType<unknown, Written>,
@@ -207,6 +206,11 @@ export function joinFrame<Written>(
 ): Buffer | readonly Uint8Array[] {
   const first = ((one as Shared)[encodedKey] ??= encode(type, one));
   const second = ((other as Shared)[encodedKey] ??= encode(type, other));
+  return joinEncoded(first, second);
+}
+
+/** If the first is long, the frame comes in parts and refers to its bytes, because thousands of frames may contain them. */
+export function joinEncoded(first: Uint8Array, second: Uint8Array): Buffer | readonly Uint8Array[] {
   const length = first.length + second.length;
   const isLong = first.length > maxCopiedBytes;
   const frame = Buffer.allocUnsafe(frameHeadBytes + (isLong ? 0 : length));

@@ -67,7 +67,7 @@ export class CallCounts {
       kind: "stream",
       callBinary: (requests, send, call) =>
         this.#count(counts, call, () =>
-          method.callBinary(mapped(requests, received), (answer) => send(sent(answer)), call),
+          method.callBinary(mapped(requests, received), (answer, owned) => send(sent(answer), owned), call),
         ),
       callJson: (requests, send, call) => this.#count(counts, call, () => method.callJson(requests, send, call)),
     };

@@ -6,12 +6,12 @@ import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
-import { free } from "../protobuf/answer-parts.ts";
+import { free, isWorthFreeing } from "../protobuf/answer-parts.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
 import type { Requests, Take } from "./requests.ts";
-import type { Call, Frame, Method, Outcome, StreamMethod, UnaryMethod } from "./method.ts";
+import type { Call, Method, Outcome, SendFrame, StreamMethod, UnaryMethod } from "./method.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
 export const mostMessageBytes = 2 * 1024 * 1024;
@@ -126,7 +126,8 @@ class UnaryRequest implements RequestReader, Outcome {
     const parts = [answer].flat();
     stream.begin(responseHeaders);
     for (const part of parts) stream.write(part);
-    stream.end(succeeded, () => free(parts));
+    stream.whenSent(() => free(parts));
+    stream.end(succeeded);
   }
 
   failed(failure: unknown): void {
@@ -140,9 +141,10 @@ class UnaryRequest implements RequestReader, Outcome {
 async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<void> {
   const requests = new StreamRequests(stream);
   stream.reader = requests;
-  const send = (answer: Frame): Promise<void> | undefined => {
+  const send: SendFrame = (answer, owned) => {
     stream.begin(responseHeaders);
     const hasRoom = Buffer.isBuffer(answer) ? stream.write(answer) : answer.map((part) => stream.write(part)).at(-1);
+    if (owned !== undefined && isWorthFreeing(owned)) stream.whenSent(() => free([owned]));
     return hasRoom === true ? undefined : stream.room();
   };
   stream.beginCall();

@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
-import { encode, encodeFrame, joinFrame } from "../protobuf/encode.ts";
+import { encode, encodeFrame, joinEncoded, joinFrame } from "../protobuf/encode.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -25,9 +25,9 @@ export interface Call {
 /**
  * Sends an answer. If the next answer must wait, returns a promise that resolves when it can be sent.
  *
- * @param rest more fields of the answer. Both parts must then be `shared`.
+ * @param rest more fields of the answer. If they are encoded, the stream takes over their bytes. Otherwise both parts must be `shared`.
  */
-export type Send<Answer> = (answer: Answer, rest?: Answer) => Promise<void> | undefined;
+export type Send<Answer> = (answer: Answer, rest?: Answer | Buffer) => Promise<void> | undefined;
 
 /** Receives the outcome of a call with one answer. A promise for each step on its way would cost as much as the call itself. */
 export interface Outcome {
@@ -50,11 +50,14 @@ export interface UnaryMethod {
 /** A message in the format of gRPC, whole or in parts. Other streams may send the same parts, so they must not change. */
 export type Frame = Buffer | readonly Uint8Array[];
 
+/** @param owned a part that is freed when it was sent */
+export type SendFrame = (frame: Frame, owned?: Buffer) => Promise<void> | undefined;
+
 export interface StreamMethod {
   readonly kind: "stream";
   readonly path: string;
   readonly routes: readonly string[];
-  readonly callBinary: (requests: Requests<Buffer>, send: Send<Frame>, call: Call) => Promise<void>;
+  readonly callBinary: (requests: Requests<Buffer>, send: SendFrame, call: Call) => Promise<void>;
   readonly callJson: (requests: Requests<unknown>, send: Send<unknown>, call: Call) => Promise<void>;
 }
 
@@ -115,17 +118,31 @@ export function stream<Request, Answer>(
     callBinary: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readBinary(requestType, request)),
-        (answer, rest) =>
-          send(rest === undefined ? encodeFrame(answerType, answer) : joinFrame(answerType, answer, rest)),
+        (answer, rest) => {
+          if (rest === undefined) return send(encodeFrame(answerType, answer));
+          if (Buffer.isBuffer(rest)) return send(joinEncoded(rest, encode(answerType, answer)), rest);
+          return send(joinFrame(answerType, answer, rest));
+        },
         call,
       ),
     callJson: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readJson(requestType, request)),
-        (answer, rest) => send(toJson(answerType, { ...answer, ...rest })),
+        (answer, rest) => send(jsonOf(answerType, answer, rest)),
         call,
       ),
   };
+}
+
+function jsonOf<Answer>(
+  type: MessageType<unknown, Answer>,
+  answer: Answer,
+  rest: Answer | Buffer | undefined,
+): unknown {
+  return toJson(
+    type,
+    Buffer.isBuffer(rest) ? { ...(decode(type, rest) as Answer), ...answer } : { ...answer, ...rest },
+  );
 }
 
 /** Makes each call of a method wait first, if `wait` returns a promise. If that rejects, the call fails. */

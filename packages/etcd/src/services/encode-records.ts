@@ -10,14 +10,14 @@ const tags = { kvs: 18, key: 10, createRevision: 16, modRevision: 24, version: 3
 
 export function encodeRecords(records: EncodedRecords): Buffer {
   let sizeBytes = 0;
-  records.forEach((record) => (sizeBytes += bytesSize(sizeOf(record))));
+  records.forEach((record) => (sizeBytes += bytesSize(recordSize(record))));
   const bytes = Buffer.allocUnsafe(sizeBytes);
   let at = 0;
-  records.forEach((record) => (at = putRecord(bytes, at, record)));
+  records.forEach((record) => (at = putRecord(bytes, at, tags.kvs, record)));
   return bytes;
 }
 
-function sizeOf(record: RecordInReply): number {
+export function recordSize(record: RecordInReply): number {
   const { keyBytes, valueBytes, createRevision, modRevision, version } = record;
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
   return bytesSize(keyBytes) + numbers + bytesSize(valueBytes) + leaseSize(record);
@@ -31,7 +31,7 @@ function numberSize(number: number): number {
   return size;
 }
 
-function bytesSize(length: number): number {
+export function bytesSize(length: number): number {
   return numberSize(length) + length;
 }
 
@@ -40,8 +40,8 @@ function leaseSize({ leaseLow, leaseHigh }: RecordInReply): number {
 }
 
 /** This function and the next two return the offset behind what they have written. */
-function putRecord(bytes: Buffer, at: number, record: RecordInReply): number {
-  at = putNumber(bytes, at, tags.kvs, sizeOf(record));
+export function putRecord(bytes: Buffer, at: number, tag: number, record: RecordInReply): number {
+  at = putNumber(bytes, at, tag, recordSize(record));
   at = putNumber(bytes, at, tags.key, record.keyBytes);
   record.copyKey(bytes, at);
   at = putNumber(bytes, at + record.keyBytes, tags.createRevision, record.createRevision);
@@ -52,7 +52,7 @@ function putRecord(bytes: Buffer, at: number, record: RecordInReply): number {
   return putLease(bytes, at + record.valueBytes, record);
 }
 
-function putNumber(bytes: Buffer, at: number, tag: number, number: number): number {
+export function putNumber(bytes: Buffer, at: number, tag: number, number: number): number {
   if (number === 0) return at;
   bytes[at++] = tag;
   for (; number > 127; number = Math.floor(number / 128)) bytes[at++] = (number & 127) | 128;

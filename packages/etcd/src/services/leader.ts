@@ -6,7 +6,7 @@
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
 import { etcdError } from "../errors.ts";
-import { after, type Call, type Method, type Send } from "../server/method.ts";
+import { after, type Call, type Method } from "../server/method.ts";
 import { within } from "./within.ts";
 
 /** How long a result is valid, and how often it is checked for streams, in milliseconds: etcd's election timeout. */
@@ -117,8 +117,8 @@ export function requiringLeader(leader: Leader, method: Method): Method {
     }, method);
   }
   const stream =
-    <Requests, Answer>(handle: (requests: Requests, send: Send<Answer>, call: Call) => Promise<void>) =>
-    (requests: Requests, send: Send<Answer>, call: Call): Promise<void> =>
+    <Requests, Send>(handle: (requests: Requests, send: Send, call: Call) => Promise<void>) =>
+    (requests: Requests, send: Send, call: Call): Promise<void> =>
       requiresLeader(call) ? whileLed(leader, () => handle(requests, send, call)) : handle(requests, send, call);
   return { ...method, callBinary: stream(method.callBinary), callJson: stream(method.callJson) };
 }

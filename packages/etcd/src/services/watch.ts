@@ -6,6 +6,7 @@ import { codes, etcdError, nameOfCode } from "../errors.ts";
 import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from "../messages/watch.ts";
 import { shared } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
+import { split } from "../protobuf/split.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
 import { stream, type Call, type Method, type Send } from "../server/method.ts";
 import type { Peer } from "../server/peer.ts";
@@ -38,6 +39,9 @@ const maxPastReads = 8;
 /** How much memory the watches of one connection may take, and what a watch takes beside its keys. */
 const maxWatchBytes = 128 * 1024 * 1024;
 const watchBytes = 1024;
+
+/** The room in a fragment for the fields other than events. */
+const otherFieldsBytes = 128;
 
 /** The memory that the watches of a connection take, on all its streams. */
 interface Usage {
@@ -154,8 +158,8 @@ class WatchStream {
       return this.#write(position, refused);
     }
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
-    const idPart = shared({ watch_id: id });
-    const watcher = new Watcher(
+    let idPart: Draft<typeof WatchResponse> | undefined;
+    const watcher: Watcher = new Watcher(
       id,
       // Otherwise, the keys would keep everything in memory that was received with them.
       { ...request, key: new Uint8Array(request.key), range_end: new Uint8Array(request.range_end) },
@@ -164,7 +168,9 @@ class WatchStream {
       {
         send: request.fragment
           ? (events, revision) => this.#writeFragments(id, events, revision)
-          : (events, revision) => this.#answer(answerWith(events, revision, this.#backing), idPart),
+          : (events, revision) =>
+              this.#answer(answerWith(events, revision, this.#backing), (idPart ??= shared({ watch_id: id }))),
+        sendEncoded: (events, revision) => this.#writeEncoded(watcher, events, revision),
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
         pastReads: this.#pastReads,
@@ -276,11 +282,21 @@ class WatchStream {
     return answers.at(-1);
   }
 
+  #writeEncoded({ id, request }: Watcher, events: Buffer, revision: number): Promise<void> | undefined {
+    const header = this.#backing.header(revision);
+    const parts = request.fragment ? [...split(events, mostMessageBytes - otherFieldsBytes)] : [events];
+    for (const part of parts) void this.#answer({ header, watch_id: id, fragment: part !== parts.at(-1) }, part);
+    return this.#room;
+  }
+
   #write(revision: number, response: Draft<typeof WatchResponse>): Promise<void> | undefined {
     return this.#answer({ ...response, header: this.#backing.header(revision) });
   }
 
-  #answer(response: Draft<typeof WatchResponse>, rest?: Draft<typeof WatchResponse>): Promise<void> | undefined {
+  #answer(
+    response: Draft<typeof WatchResponse>,
+    rest?: Draft<typeof WatchResponse> | Buffer,
+  ): Promise<void> | undefined {
     const room = this.#send(response, rest);
     if (room !== undefined && this.#room === undefined) {
       this.#room = room.then(() => {

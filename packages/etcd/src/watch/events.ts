@@ -4,7 +4,26 @@ import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Backing } from "../services/backing.ts";
 import { keyValueOf } from "../services/conversions.ts";
-import type { KeyChange } from "../store.ts";
+import type { KeyChange, RevisionChanges } from "../store.ts";
+
+/** What a watch wants of the changes in its range. */
+export interface EventFilter {
+  readonly hasPuts: boolean;
+  readonly hasDeletes: boolean;
+  /** The first revision whose events have the previous record; Infinity for none. */
+  readonly previousFrom: number;
+}
+
+export function wantedEvents(
+  { revision, changes }: RevisionChanges,
+  { hasPuts, hasDeletes, previousFrom }: EventFilter,
+  convert: typeof eventOf,
+): readonly Draft<typeof Event>[] {
+  const events: Draft<typeof Event>[] = [];
+  for (const change of changes)
+    if (change.kind === "put" ? hasPuts : hasDeletes) events.push(convert(change, revision >= previousFrom));
+  return events;
+}
 
 export function eventOf({ kind, record, previous }: KeyChange, hasPrevious: boolean): Draft<typeof Event> {
   const prev_kv = hasPrevious && previous !== undefined ? keyValueOf(previous) : undefined;
@@ -51,7 +70,7 @@ function areSame(some: readonly unknown[], others: readonly unknown[]): boolean 
 }
 
 /** The largest size of the numbers in an event, with the headers of its fields. */
-const eventHeadBytes = 128;
+export const eventHeadBytes = 128;
 
 /** An upper bound for the size of an event in a message. */
 export function bytesOf({ kv, prev_kv: previous }: Draft<typeof Event>): number {

@@ -8,7 +8,7 @@ import { continued, pushed } from "@synod/client/internal";
 import { setTimeout } from "node:timers/promises";
 import type { Backing } from "../services/backing.ts";
 import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
-import { isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
+import { contains, isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
@@ -117,7 +117,7 @@ export class Feed {
     if (this.#needs === undefined || this.#waiting.size > 0) return false;
     const from = { slot: this.#position + 1, index: 0 };
     const page = this.#backing.internals?.localChanges({ ...this.#needs.range, from, isContinued: true });
-    return page?.revisions.length === 0 && page.through >= revision;
+    return page?.changes.length === 0 && page.through >= revision;
   }
 
   #findNeeds(): Needs | undefined {
@@ -174,10 +174,11 @@ export class Feed {
 }
 
 function withFollower(needs: Needs | undefined, follower: Follower): Needs | undefined {
+  if (needs !== undefined && covers(needs, follower)) return needs;
   const range = rangeOfAll(needs === undefined ? [follower] : [needs.range, follower]);
   return range && { range, hasPrevious: needs?.hasPrevious === true || follower.wantsPrevious === true };
 }
 
 function covers({ range, hasPrevious }: Needs, follower: Follower): boolean {
-  return isSameRange(rangeOfAll([range, follower]), range) && (hasPrevious || follower.wantsPrevious !== true);
+  return contains(range, follower) && (hasPrevious || follower.wantsPrevious !== true);
 }

@@ -1,25 +1,25 @@
 /**
- * The earlier changes of a watch that catches up. The node's own replica gives them page by page, so they cross no network, and are garbage
- * before the next page is read. The store's client reads what that replica lacks, and revisions that are larger than a page.
+ * The earlier changes of a watch that catches up. The node's own replica gives them page by page, so they cross no network, and
+ * need no objects. The store's client reads what that replica lacks, and revisions that are larger than a page.
  */
-import { continued, type WholeRevisions } from "@synod/client/internal";
+import { continued } from "@synod/client/internal";
 import type { Range } from "../ranges.ts";
 import type { Backing } from "../services/backing.ts";
 import { steps } from "../step-queue.ts";
+import { encodePage, encodeRevision, type EncodedEvents } from "./encode-events.ts";
+import type { EventFilter } from "./events.ts";
 
 /** The store's client reports single revisions. Other work runs after this many. */
 const stepRevisions = 500;
 
 export interface PastRequest extends Range {
   readonly from: number;
-  readonly previous: boolean;
-  /** Pages of the replica have only changes of this kind, because each record keeps its whole page in memory. */
-  readonly only: "put" | "delete" | undefined;
+  readonly filter: EventFilter;
   /** Whether the feed still holds the changes, so that they may be read even if they are compacted. */
   readonly isContinued: boolean;
 }
 
-export interface PastPage extends WholeRevisions {
+export interface PastPage extends EncodedEvents {
   /** Whether the store has no later changes. The next page may then take long. */
   readonly isProgress?: boolean;
 }
@@ -27,14 +27,17 @@ export interface PastPage extends WholeRevisions {
 /** Goes on until its reader leaves. @param ending is read only if needed, because Node creates its signal at the first use */
 export async function* pastChanges(
   { store, internals }: Backing,
-  { key, end, previous, only, from, isContinued }: PastRequest,
+  { key, end, filter, from, isContinued }: PastRequest,
   ending: AbortController,
 ): AsyncGenerator<PastPage, void> {
+  const previous = filter.previousFrom < Infinity;
+  const only = onlyKindOf(filter);
   while (internals?.hasLocalReplica === true) {
-    await steps.wait();
+    // Without a pause, the first events leave in one write with the answer that has created their watch.
+    if (isContinued || !steps.admitsAtOnce()) await steps.wait();
     const page = internals.localChanges({ key, end, previous, only, from: { slot: from, index: 0 }, isContinued });
     if (page === undefined) break;
-    yield page;
+    for (const events of encodePage(page, filter)) yield events;
     from = page.through + 1;
     isContinued = true;
   }
@@ -44,7 +47,12 @@ export async function* pastChanges(
   let count = 0;
   for await (const changes of all) {
     if (count++ % stepRevisions === 0) await steps.wait();
-    yield { revisions: [changes], through: changes.revision, isProgress: changes.changes.length === 0 };
+    yield { ...encodeRevision(changes, filter), isProgress: changes.changes.length === 0 };
     all.requestProgress();
   }
+}
+
+function onlyKindOf({ hasPuts, hasDeletes }: EventFilter): "put" | "delete" | undefined {
+  if (!hasPuts) return "delete";
+  return hasDeletes ? undefined : "put";
 }

@@ -9,7 +9,8 @@ import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
 import { steps } from "../step-queue.ts";
 import type { RevisionChanges } from "../store.ts";
-import { bytesOf, eventOf, sharedEventOf } from "./events.ts";
+import { maxPastBytes } from "./encode-events.ts";
+import { sharedEventOf, wantedEvents, type EventFilter } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 import { pastChanges } from "./past.ts";
@@ -20,6 +21,7 @@ export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 export interface WatcherEnds {
   /** Sends events. Returns a promise when the next ones must wait. */
   readonly send: (events: readonly Draft<typeof Event>[], revision: number) => Promise<void> | undefined;
+  readonly sendEncoded: (events: Buffer, revision: number) => Promise<void> | undefined;
   /** Resolves when more events can be sent. */
   readonly room: () => Promise<void>;
   readonly hasRoom: () => boolean;
@@ -29,9 +31,6 @@ export interface WatcherEnds {
   /** The watch has ended, because its revisions were compacted or the store has failed. */
   readonly failed: (failure: unknown) => void;
 }
-
-/** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
-const pastBytes = 1024 * 1024;
 
 export class Watcher implements Follower {
   readonly id: WatchId;
@@ -54,8 +53,7 @@ export class Watcher implements Follower {
   /** The changes from the feed that wait for room; never empty. */
   #backlog: RevisionChanges[] | undefined;
   #isClosed = false;
-  /** The revision whose events have no previous values. */
-  #withoutPrevious: number | undefined;
+  #filter: EventFilter;
 
   constructor(
     id: WatchId,
@@ -70,6 +68,7 @@ export class Watcher implements Follower {
     this.end = request.range_end.length === 0 ? undefined : request.range_end;
     this.wantsPrevious = request.prev_kv;
     this.#next = from;
+    this.#filter = filterOf(request, from);
     this.#backing = place.backing;
     this.#feed = place.feed;
     this.#ends = ends;
@@ -94,7 +93,7 @@ export class Watcher implements Follower {
    * revision, and Kubernetes concludes from their absence that the watch is too old.
    */
   start(isPastCompacted = false): void {
-    if (isPastCompacted) this.#withoutPrevious = this.#next;
+    if (isPastCompacted) this.#filter = filterOf(this.request, this.#next + 1);
     if (this.#next > this.#feed.position) this.#follow();
     else void this.#catchUp(false);
   }
@@ -109,8 +108,7 @@ export class Watcher implements Follower {
   take(changes: RevisionChanges): void {
     // It may have got this revision from the store. Sending to another watch of its stream may have closed it.
     if (changes.revision < this.#next || this.#isClosed) return;
-    if (this.#backlog === undefined && this.#ends.hasRoom())
-      return void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+    if (this.#backlog === undefined && this.#ends.hasRoom()) return this.#send(changes);
     this.#feed.backlogs.add(this, changes);
     if (this.#backlog === undefined) void this.#sendBacklog((this.#backlog = [changes]));
     else this.#backlog.push(changes);
@@ -141,7 +139,7 @@ export class Watcher implements Follower {
         const changes = backlog.shift();
         if (changes === undefined) return;
         if (backlog.length === 0) this.#endBacklog();
-        void this.#send(this.#pass(changes, sharedEventOf), changes.revision);
+        this.#send(changes);
       } catch (failure) {
         if (!this.#isClosed) this.#ends.failed(failure);
       } finally {
@@ -160,34 +158,29 @@ export class Watcher implements Follower {
   /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
   async #catchUp(hasFollowed: boolean): Promise<void> {
     const ending = (this.#catchingUp = new AbortController());
-    const { key, end, wantsPrevious: previous } = this;
     const endTurn = await this.#ends.pastReads.begin();
     let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
       endRead = await this.#feed.pastReads.begin();
       if (this.#isClosed) return;
-      const wanted = { key, end, previous, only: onlyKindOf(this.request), from: this.#next, isContinued: hasFollowed };
+      const wanted = { key: this.key, end: this.end, filter: this.#filter, from: this.#next, isContinued: hasFollowed };
       // Like etcd, it sends earlier changes in as few answers as possible.
-      let events: Draft<typeof Event>[] = [];
-      let sizeBytes = 0;
-      const flush = async (revision: number): Promise<void> => {
+      const unsent: Buffer[] = [];
+      let unsentBytes = 0;
+      const flush = async (): Promise<void> => {
         // From here on, it may wait for a slow client.
         endRead?.();
-        await this.#send(events, Math.max(revision, this.#feed.position));
+        await this.#sendPast(unsent.splice(0));
         endTurn();
-        [events, sizeBytes] = [[], 0];
+        unsentBytes = 0;
       };
-      for await (const { revisions, through, isProgress = false } of pastChanges(this.#backing, wanted, ending)) {
-        for (const changes of revisions) {
-          const added = this.#pass(changes, eventOf);
-          const addedBytes = added.reduce((sum, event) => sum + bytesOf(event), 0);
-          if (events.length > 0 && sizeBytes + addedBytes > pastBytes) await flush(changes.revision - 1);
-          for (const event of added) events.push(event);
-          sizeBytes += addedBytes;
-        }
+      for await (const { bytes, sizeBytes, through, isProgress } of pastChanges(this.#backing, wanted, ending)) {
+        if (unsentBytes > 0 && unsentBytes + sizeBytes > maxPastBytes) await flush();
+        if (sizeBytes > 0) unsent.push(bytes);
+        unsentBytes += sizeBytes;
         this.#next = Math.max(this.#next, through + 1);
-        if (this.#next > this.#feed.position || isProgress) await flush(through);
+        if (this.#next > this.#feed.position || isProgress === true) await flush();
         if (this.#isClosed) return;
         if (this.#next > this.#feed.position) return this.#follow();
       }
@@ -200,30 +193,31 @@ export class Watcher implements Follower {
     }
   }
 
-  /** Continues after a revision. Returns the changes that the client wants. */
-  #pass({ revision, changes }: RevisionChanges, convert: typeof eventOf): readonly Draft<typeof Event>[] {
+  #send(changes: RevisionChanges): void {
+    const { revision } = changes;
     this.#next = Math.max(this.#next, revision + 1);
-    const { filters } = this.request;
-    const hasPrevious = this.wantsPrevious && revision !== this.#withoutPrevious;
-    const events: Draft<typeof Event>[] = [];
-    for (const change of changes) {
-      if (filters.length > 0 && filters.includes(change.kind === "put" ? "NOPUT" : "NODELETE")) continue;
-      events.push(convert(change, hasPrevious));
-    }
-    return events;
-  }
-
-  #send(events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
-    if (events.length === 0 || this.#isClosed) return undefined;
+    const events = wantedEvents(changes, this.#filter, sharedEventOf);
+    if (events.length === 0 || this.#isClosed) return;
     this.isBusy = true;
     this.#sentAt = revision;
-    return this.#ends.send(events, revision);
+    void this.#ends.send(events, revision);
+  }
+
+  #sendPast(parts: readonly Buffer[]): Promise<void> | undefined {
+    const first = parts[0];
+    if (first === undefined || this.#isClosed) return undefined;
+    this.isBusy = true;
+    this.#sentAt = Math.max(this.#next - 1, this.#feed.position);
+    return this.#ends.sendEncoded(parts.length === 1 ? first : Buffer.concat(parts), this.#sentAt);
   }
 }
 
-function onlyKindOf({ filters }: Message<typeof WatchCreateRequest>): "put" | "delete" | undefined {
-  if (filters.includes("NOPUT")) return "delete";
-  return filters.includes("NODELETE") ? "put" : undefined;
+function filterOf({ filters, prev_kv }: Message<typeof WatchCreateRequest>, previousFrom: number): EventFilter {
+  return {
+    hasPuts: !filters.includes("NOPUT"),
+    hasDeletes: !filters.includes("NODELETE"),
+    previousFrom: prev_kv ? previousFrom : Infinity,
+  };
 }
 
 /** The oldest revision that can still be watched; undefined when the watch failed for another reason. */

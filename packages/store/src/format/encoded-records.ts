@@ -18,8 +18,8 @@ export class RecordInReply {
   #keyAt = 0;
   #valueAt = 0;
 
-  constructor(bytes: Uint8Array) {
-    this.#reply = new ByteReader(bytes);
+  constructor(reply: ByteReader) {
+    this.#reply = reply;
   }
 
   /** @throws DecodeError */
@@ -63,7 +63,7 @@ export class EncodedRecords {
 
   /** Each record is valid only during its visit. */
   forEach(visit: (record: RecordInReply) => void): void {
-    const record = new RecordInReply(this.bytes);
+    const record = new RecordInReply(new ByteReader(this.bytes));
     for (let left = this.length; left > 0; left--) {
       record.read();
       visit(record);

@@ -10,6 +10,7 @@
 import { limits } from "@synod/protocol";
 import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { ChangesByKey } from "./changes-by-key.ts";
+import { EncodedChanges } from "./encoded-changes.ts";
 import { none } from "../revisions/changes-log.ts";
 import { queryKind, replyKind, type ChangePlace } from "../format/key-value.ts";
 import type { Recent } from "@synod/replica/internal";
@@ -18,12 +19,14 @@ import type { Ranges } from "../revisions/ranges.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
-import { asView, expectReply, readRecord } from "../format/replies.ts";
+import { expectReply, readRecord } from "../format/replies.ts";
 import type { KeyChange, KeyRange } from "../format/types.ts";
 
 const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8, isContinued: 16 } as const;
 /** An answer ends when it has this many bytes. One more change still fits, together with the previous value. */
 const answerBytes = limits.answerBytes / 8;
+/** What follows the changes of an answer. */
+const endBytes = 8 + 4 + 8;
 
 export interface HistoryRequest extends KeyRange {
   /** The revision to continue at, and how many of its changes were already returned. */
@@ -44,6 +47,9 @@ export interface HistoryPage {
   /** The revision of the store at the time of the answer. */
   readonly revision: number;
 }
+
+/** A page with its changes in another form. */
+export type HistoryOf<Changes> = Omit<HistoryPage, "changes"> & { readonly changes: Changes };
 
 /** Writes the query. `readHistory` reads the answer. @throws LimitError, TypeError */
 export function encodeHistory(
@@ -71,24 +77,26 @@ export function encodeHistory(
 
 /** @throws StoreError when the requested revision is compacted; DecodeError */
 export function readHistory(reply: ByteReader): HistoryPage {
-  return readPage(reply);
-}
-
-/** The same, but keys and values are views of the reply. */
-export function viewHistory(reply: ByteReader): HistoryPage {
-  return readPage(reply, asView);
-}
-
-function readPage(reply: ByteReader, keep?: typeof asView): HistoryPage {
   expectReply(reply, "history");
   const changes: HistoryPage["changes"][number][] = [];
   for (let left = reply.u32("count of changes"); left > 0; left--) {
     const revision = reply.integer("revision");
     const kind = reply.flag("deleted") ? "delete" : "put";
-    const record = readRecord(reply, keep);
-    const previous = reply.flag("previous") ? readRecord(reply, keep) : undefined;
+    const record = readRecord(reply);
+    const previous = reply.flag("previous") ? readRecord(reply) : undefined;
     changes.push(previous === undefined ? { revision, kind, record } : { revision, kind, record, previous });
   }
+  return readEnd(reply, changes);
+}
+
+/** The same with changes that stay encoded. */
+export function readEncodedHistory(reply: ByteReader): HistoryOf<EncodedChanges> {
+  expectReply(reply, "history");
+  const count = reply.u32("count of changes");
+  return readEnd(reply, new EncodedChanges(count, reply.raw(reply.remaining - endBytes, "changes")));
+}
+
+function readEnd<Changes>(reply: ByteReader, changes: Changes): HistoryOf<Changes> {
   const next = { slot: reply.integer("next revision"), index: reply.u32("next place") };
   return { changes, next, revision: reply.integer("revision") };
 }
