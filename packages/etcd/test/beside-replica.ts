@@ -67,7 +67,7 @@ export async function startBesideReplica() {
   /** Writes one revision, as a client of another node would. */
   const put = (keys: readonly string[], sizeBytes = 1) =>
     store.transact({ success: keys.map((key) => ({ kind: "put", key, value: Buffer.alloc(sizeBytes, key) })) });
-  return { state, store, client, put };
+  return { state, store, client, put, own };
 }
 
 function bytesOf(encode: Encode): Uint8Array {

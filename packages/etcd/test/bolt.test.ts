@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
+import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
 
 let folder = "";
@@ -115,7 +116,7 @@ test("a name that is too long for bbolt is refused", () => {
 test("revisions above 32 bits keep their value and order", async () => {
   const keys = new KeyEntries();
   const record = { key: Uint8Array.of(1), value: Uint8Array.of(1), createRevision: 2, version: 1, lease: 0n };
-  keys.add([2 ** 32 + 5, 7, 2 ** 40].map((modRevision) => ({ ...record, modRevision })));
+  keys.add(encodeKeys([2 ** 32 + 5, 7, 2 ** 40].map((modRevision) => ({ ...record, modRevision }))));
   using file = new BoltFile(await write("revisions", new Map([["key", await keys.sorted()]])));
   expect(Array.from(file.entries("key"), ({ key }) => Number(key.readBigUInt64BE()))).toEqual([
     7,
@@ -127,7 +128,7 @@ test("revisions above 32 bits keep their value and order", async () => {
 test("other work runs while many keys are sorted, and while their pages are planned", async () => {
   const keys = new KeyEntries();
   const record = { key: Buffer.from("k"), value: Buffer.alloc(0), createRevision: 2, version: 1, lease: 0n };
-  keys.add(Array.from({ length: 20_000 }, (_, index) => ({ ...record, modRevision: 20_001 - index })));
+  keys.add(encodeKeys(Array.from({ length: 20_000 }, (_, index) => ({ ...record, modRevision: 20_001 - index }))));
   let turns = 0;
   setImmediate(() => (turns += 1));
   const many = await keys.sorted();
@@ -143,7 +144,7 @@ test("keys are sorted by revision, and those of one revision keep their order", 
     modRevision: 2 + ((index * 7919) % 1000) ** 3,
   }));
   const keys = new KeyEntries();
-  keys.add(records);
+  keys.add(encodeKeys(records));
   using file = new BoltFile(await write("sorted", new Map([["key", await keys.sorted()]])));
   const expected = records.toSorted((one, other) => one.modRevision - other.modRevision).map(({ key }) => String(key));
   const found = Array.from(file.entries("key"), ({ value }) => /key \d{5}/.exec(String(Buffer.from(value)))?.[0]);

@@ -37,6 +37,7 @@ import { stream, unary, type Call } from "../src/server/method.ts";
 import { Received } from "../src/server/received.ts";
 import { NoBoltFile } from "../src/snapshot/bolt-reader.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
+import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
 import { EtcdSnapshot } from "../src/snapshot/read-snapshot.ts";
 import { buckets, StoredLease, StoredRole, StoredUser } from "../src/snapshot/schema.ts";
@@ -322,7 +323,9 @@ async function database(): Promise<Buffer> {
   const keys = new KeyEntries();
   const record = { key: Buffer.from("key"), createRevision: 2, version: 1, lease: 0n };
   keys.add(
-    [10, 3000, 10, 5000, 10].map((size, index) => ({ ...record, value: Buffer.alloc(size), modRevision: 2 + index })),
+    encodeKeys(
+      [10, 3000, 10, 5000, 10].map((size, index) => ({ ...record, value: Buffer.alloc(size), modRevision: 2 + index })),
+    ),
   );
   const name = Buffer.from("name");
   const only = (value: Buffer, key = name) => entriesOf([[key, value]]);

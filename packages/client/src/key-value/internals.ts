@@ -3,6 +3,7 @@ import { StoreError, type HistoryRequest, type RangePage, type RangeRequest } fr
 import { encodeAccounts, encodeImport, encodeKeepHistory, encodeWriteAccounts } from "@synod/store/internal";
 import { readAccounts, readAccountsWritten, readImported, readStoreRevision } from "@synod/store/internal";
 import type { AccountsWritten, HistorySettings, ImportBatch, StoreStatus } from "@synod/store/internal";
+import type { EncodedRecords, PageOf } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { eachOf } from "../base/routine.ts";
@@ -10,7 +11,7 @@ import { mayBeOfEarlierStore, type EarlierStore } from "../legacy/earlier-store.
 import type { Connection } from "../session/connection.ts";
 import { readRevisionsNow, type ReplicaChanges } from "./replica-history.ts";
 import { presentRevisionOf } from "./replica-pages.ts";
-import { tellPages, type ReadPage } from "./whole-range.ts";
+import { convertPages, tellPages, type EncodedPage, type ReadPage } from "./whole-range.ts";
 
 /** The property of a client that has its internals. It is the same in all copies of this module. */
 export const internalsKey = Symbol.for("synod.store.internals");
@@ -20,20 +21,21 @@ export function internalsOf(client: object): StoreInternals | undefined {
   return Reflect.get(client, internalsKey);
 }
 
-/** All calls but `status`, `upgrade`, `pages` and the local ones reject with the StoreError `earlierStore` until the store is current. */
+interface PageReaders {
+  decoded(options: QueryOptions | undefined): ReadPage;
+  encoded(options: QueryOptions | undefined): ReadPage<EncodedPage>;
+}
+
+/** All calls but `status`, `upgrade`, those for pages and the local ones reject with the StoreError `earlierStore` until the store is current. */
 export class StoreInternals {
   readonly #connection: Connection;
   readonly #earlier: EarlierStore;
-  readonly #pagesFor: (options: QueryOptions | undefined) => ReadPage;
+  readonly #readers: PageReaders;
 
-  constructor(
-    connection: Connection,
-    earlier: EarlierStore,
-    pagesFor: (options: QueryOptions | undefined) => ReadPage,
-  ) {
+  constructor(connection: Connection, earlier: EarlierStore, readers: PageReaders) {
     this.#connection = connection;
     this.#earlier = earlier;
-    this.#pagesFor = pagesFor;
+    this.#readers = readers;
   }
 
   status(options?: QueryOptions): Promise<StoreStatus> {
@@ -78,7 +80,16 @@ export class StoreInternals {
 
   /** The pages of a range, all as of one revision. The options apply to each page. */
   pages(request: RangeRequest, options?: QueryOptions): AsyncIterable<RangePage> {
-    return eachOf(tellPages(request, this.#pagesFor(options)));
+    return eachOf(tellPages(request, this.#readers.decoded(options)));
+  }
+
+  /** The same without an object for each record, and from the replica in this thread if there is one. */
+  convertedPages<Records>(
+    request: RangeRequest,
+    convert: (records: EncodedRecords) => Records,
+    options?: QueryOptions,
+  ): AsyncIterable<PageOf<Records>> {
+    return eachOf(convertPages(tellPages(request, this.#readers.encoded(options)), convert));
   }
 
   get hasLocalReplica(): boolean {

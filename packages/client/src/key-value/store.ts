@@ -49,7 +49,7 @@ import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { isForwarded, minRevisionOf, pageTakerOf } from "../base/forwarded.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { onlyRevision, readAtOnce, replicaPages, transactAtOnce } from "./replica-pages.ts";
-import { passRange, readRange, type ReadPage } from "./whole-range.ts";
+import { passRange, readRange, type EncodedPage, type ReadPage } from "./whole-range.ts";
 import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Asking } from "../session/queries.ts";
@@ -91,7 +91,10 @@ export class StoreClient {
   constructor(connection: Connection, membersKnow?: MembersKnow) {
     this.#connection = connection;
     this.earlier = new EarlierStore(connection, membersKnow);
-    const internals = new StoreInternals(connection, this.earlier, (options) => this.#pagesFor(options));
+    const internals = new StoreInternals(connection, this.earlier, {
+      decoded: (options) => this.#pagesFor(options),
+      encoded: (options) => this.#encodedPagesFor(options),
+    });
     Object.defineProperty(this, internalsKey, { value: internals });
   }
 
@@ -133,9 +136,7 @@ export class StoreClient {
   #list(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
     const taker = pageTakerOf(options);
     if (taker === undefined) return promiseOf(readRange(request, this.#pagesFor(options)));
-    const ask = this.#pagesAs(readEncodedPage, options);
-    const { localReplica } = this.#connection;
-    return promiseOf(passRange(request, localReplica ? replicaPages(localReplica, ask, taker) : ask, taker));
+    return promiseOf(passRange(request, this.#encodedPagesFor(options), taker));
   }
 
   /**
@@ -365,6 +366,12 @@ export class StoreClient {
 
   #pagesFor(options: QueryOptions | undefined): ReadPage {
     return this.#pagesAs(isForwarded(options) ? viewRangePage : readRangePage, options);
+  }
+
+  #encodedPagesFor(options: QueryOptions | undefined): ReadPage<EncodedPage> {
+    const ask = this.#pagesAs(readEncodedPage, options);
+    const { localReplica } = this.#connection;
+    return localReplica ? replicaPages(localReplica, ask, pageTakerOf(options)) : ask;
   }
 
   #pagesAs<Page>(decode: (reply: ByteReader) => Page, options: QueryOptions | undefined): ReadPage<Page> {

@@ -122,6 +122,15 @@ export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage:
   }
 }
 
+/** Converts the records of each page at once, because the next query of a replica may overwrite them. */
+export function* convertPages<Records>(
+  pages: Telling<EncodedPage>,
+  convert: (records: EncodedRecords) => Records,
+): Telling<PageOf<Records>> {
+  for (let page = yield* nextOf(pages); page !== undefined; page = yield* nextOf(pages))
+    yield { ...page, records: convert(page.records) };
+}
+
 /** All replicas that have reached the revision of the first page give the same answer. */
 function* readLaterPage<Page>(request: PageQuery, readPage: ReadPage<Page>): Routine<Page> {
   try {

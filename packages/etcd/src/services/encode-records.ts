@@ -39,9 +39,12 @@ function leaseSize({ leaseLow, leaseHigh }: RecordInReply): number {
   return leaseLow === 0 && leaseHigh === 0 ? 0 : 1 + varintBytes(leaseLow, leaseHigh);
 }
 
-/** This function and the next two return the offset behind what they have written. */
+/** This function and the next three return the offset behind what they have written. */
 export function putRecord(bytes: Buffer, at: number, tag: number, record: RecordInReply): number {
-  at = putNumber(bytes, at, tag, recordSize(record));
+  return putFields(bytes, putNumber(bytes, at, tag, recordSize(record)), record);
+}
+
+export function putFields(bytes: Buffer, at: number, record: RecordInReply): number {
   at = putNumber(bytes, at, tags.key, record.keyBytes);
   record.copyKey(bytes, at);
   at = putNumber(bytes, at + record.keyBytes, tags.createRevision, record.createRevision);

@@ -17,16 +17,16 @@ import {
   SnapshotResponse,
   StatusResponse,
 } from "../messages/cluster.ts";
-import { KeyValue } from "../messages/kv.ts";
+import { free } from "../protobuf/answer-parts.ts";
 import { encode } from "../protobuf/encode.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
-import { pagesOf } from "../snapshot/read-store.ts";
+import { encodedPagesOf } from "../snapshot/encoded-keys.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";
+import { steps } from "../step-queue.ts";
 import { compactedAt } from "../watch/watcher.ts";
 import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { administrationOf } from "./cluster.ts";
-import { keyValueOf } from "./conversions.ts";
 import { stateFor, stateOf } from "./member-state.ts";
 
 /** The version of etcd whose protocol is supported. Clients check it before they use newer features. */
@@ -35,8 +35,6 @@ export const storageVersion = "3.6.0";
 const clusterVersion = "3.6";
 
 const path = "/etcdserverpb.Maintenance";
-/** The size of the parts in which a snapshot is sent. */
-const blobBytes = 256 * 1024;
 
 export function maintenanceMethods(backing: Backing): readonly Method[] {
   const requireAdministrator = async (call: Call): Promise<void> => {
@@ -80,12 +78,12 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     unary(`${path}/Hash`, ["/v3/maintenance/hash"], Nothing, HashResponse, async (_, call) => {
       await requireAdministrator(call);
-      const { hash, hashed } = await hashAt(backing, 0, call);
+      const { hash, hashed } = await asked(hashAt(backing, 0, call));
       return { header: backing.header(hashed), hash };
     }),
     unary(`${path}/HashKV`, ["/v3/maintenance/hashkv"], HashKVRequest, HashKVResponse, async (request, call) => {
       await requireAdministrator(call);
-      const { hash, hashed } = await hashAt(backing, request.revision, call);
+      const { hash, hashed } = await asked(hashAt(backing, request.revision, call));
       const compacted = await compactedBefore(backing, call);
       return { header: await backing.headerNow(call), hash, compact_revision: compacted, hash_revision: hashed };
     }),
@@ -95,10 +93,14 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
         snapshotOf(backing, backing.access.accounts, { signal: call.signal }),
       );
       let left = sizeBytes;
-      for (const blob of joined(parts)) {
+      for (const blob of parts) {
         if (call.signal.aborted) return;
         left -= blob.length;
-        await send({ header: backing.header(revision), remaining_bytes: left, blob, version: storageVersion });
+        const encoded = encode(SnapshotResponse, { blob });
+        free([blob]);
+        await send({ header: backing.header(revision), remaining_bytes: left, version: storageVersion }, encoded);
+        // With a fast client there is room again at once, and no other work would run in between.
+        await steps.wait();
       }
     }),
     unary(
@@ -142,32 +144,15 @@ function downgradeRefusal(version: string): GrpcError {
   return new GrpcError(codes.unimplemented, "synod: a Synod cluster cannot be downgraded like an etcd cluster");
 }
 
-/** Joins small parts to larger ones, so that each is worth a message. */
-function* joined(parts: Iterable<Buffer>): Generator<Buffer, void> {
-  let waiting: Buffer[] = [];
-  let sizeBytes = 0;
-  for (const part of parts) {
-    waiting.push(part);
-    sizeBytes += part.length;
-    if (sizeBytes < blobBytes) continue;
-    yield Buffer.concat(waiting);
-    [waiting, sizeBytes] = [[], 0];
-  }
-  yield Buffer.concat(waiting);
-}
-
-/** A checksum of all keys at a revision, or now for revision 0. All members return the same one. */
+/** A checksum of this member's keys at a revision, or now for revision 0. */
 async function hashAt(backing: Backing, at: number, call: Call) {
   let [hash, hashed] = [0, at];
-  const pages = pagesOf(backing, { ...optionsOf(call), signal: call.signal }, at > 0 ? at : undefined);
-  await asked(
-    (async () => {
-      for await (const { revision, records } of pages) {
-        hashed = revision;
-        for (const record of records) hash = crc32(encode(KeyValue, keyValueOf(record)), hash);
-      }
-    })(),
-  );
+  const options = { ...optionsOf(call), signal: call.signal };
+  for await (const { revision, keys } of encodedPagesOf(backing, options, at > 0 ? at : undefined)) {
+    hashed = revision;
+    hash = crc32(keys.bytes, hash);
+    free([keys.bytes]);
+  }
   return { hash, hashed };
 }
 

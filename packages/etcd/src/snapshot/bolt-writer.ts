@@ -16,6 +16,8 @@ import {
 } from "./bolt-format.ts";
 
 const pageBytes = 4096;
+/** Pages share a buffer until it has this size. */
+const partBytes = 256 * 1024;
 /** Two meta pages, and the list of free pages. */
 const firstPages = 3;
 /** bbolt panics when it rebalances the only child of a branch page. */
@@ -92,7 +94,7 @@ export async function boltFile(buckets: ReadonlyMap<string, Entries>): Promise<B
 function* pagesOf(trees: readonly Tree[], root: Tree): Generator<Buffer, void> {
   yield metaPage(0, root);
   yield metaPage(1, root);
-  yield newPage(2, pageKind.free, 0, 1);
+  yield withHead(Buffer.alloc(pageBytes), 2, pageKind.free, 0);
   for (const tree of trees) yield* tree.pages();
 }
 
@@ -104,7 +106,7 @@ function bucketValue(root: number): Buffer {
 
 /** Both meta pages have the same content, except for the transaction number. */
 function metaPage(number: number, root: Tree): Buffer {
-  const page = newPage(number, pageKind.meta, 0, 1);
+  const page = withHead(Buffer.alloc(pageBytes), number, pageKind.meta, 0);
   const meta = page.subarray(pageHeadBytes, pageHeadBytes + metaBytes);
   meta.writeUInt32LE(magic, 0);
   meta.writeUInt32LE(version, 4);
@@ -121,12 +123,12 @@ function metaPage(number: number, root: Tree): Buffer {
   return page;
 }
 
-function newPage(number: number, kind: number, count: number, pages: number): Buffer {
-  const page = Buffer.alloc(pages * pageBytes);
+/** @param page includes the pages into which it overflows */
+function withHead(page: Buffer, number: number, kind: number, count: number): Buffer {
   page.writeBigUInt64LE(BigInt(number));
   page.writeUInt16LE(kind, 8);
   page.writeUInt16LE(count, 10);
-  page.writeUInt32LE(pages - 1, 12);
+  page.writeUInt32LE(page.length / pageBytes - 1, 12);
   return page;
 }
 
@@ -163,20 +165,27 @@ class Tree {
   *pages(): Generator<Buffer, void> {
     for (const [height, level] of this.#levels.entries()) {
       const below = this.#levels[height - 1];
-      for (const index of level.numbers.keys()) yield this.#page(level, index, below);
+      const offsetOf = (index: number): number => (level.numbers[index] ?? endOf(level)) * pageBytes;
+      for (let first = 0, end = 0; first < level.numbers.length; first = end) {
+        const start = offsetOf(first);
+        while (end < level.numbers.length && offsetOf(end) - start < partBytes) end += 1;
+        const part = Buffer.alloc(offsetOf(end) - start);
+        for (let index = first; index < end; index++)
+          this.#write(part.subarray(offsetOf(index) - start, offsetOf(index + 1) - start), level, index, below);
+        yield part;
+      }
     }
   }
 
-  #page({ numbers, lengths, elements, count }: Level, index: number, below: Level | undefined): Buffer {
+  #write(page: Buffer, { numbers, elements, count }: Level, index: number, below: Level | undefined): void {
     const [first = 0, end = count] = elements.slice(index, index + 2);
     const kind = below === undefined ? pageKind.leaf : pageKind.branch;
-    const page = newPage(numbers[index] ?? 0, kind, end - first, lengths[index] ?? 1);
+    withHead(page, numbers[index] ?? 0, kind, end - first);
     let at = pageHeadBytes + (end - first) * elementBytes;
     for (let element = first; element < end; element++) {
       const head = pageHeadBytes + (element - first) * elementBytes;
       at += below === undefined ? this.#leaf(page, head, at, element) : this.#branch(page, head, at, element, below);
     }
-    return page;
   }
 
   /** Writes an element, and its key and value at `at`. Returns the size of key and value. */

@@ -3,11 +3,8 @@
  * bytes are collected in large buffers.
  */
 import { inSteps } from "../in-steps.ts";
-import { KeyValue } from "../messages/kv.ts";
-import { encode } from "../protobuf/encode.ts";
-import { keyValueOf } from "../services/conversions.ts";
-import type { KeyRecord } from "../store.ts";
 import type { Entries } from "./bolt-writer.ts";
+import type { EncodedKeys } from "./encoded-keys.ts";
 import { revisionBytes, writeRevision } from "./schema.ts";
 
 /** The position of a record. */
@@ -24,16 +21,15 @@ export class KeyEntries {
   readonly #starts: number[] = [];
   readonly #revisions: number[] = [];
 
-  add(records: readonly KeyRecord[]): void {
-    const encoded = records.map((record) => encode(KeyValue, keyValueOf(record)));
+  add({ bytes, sizes, revisions }: EncodedKeys): void {
     let start = 0;
-    for (const [index, { modRevision }] of records.entries()) {
-      this.#revisions.push(modRevision);
+    for (const sizeBytes of sizes) {
       this.#chunkOf.push(this.#chunks.length);
       this.#starts.push(start);
-      start += encoded[index]?.length ?? 0;
+      start += sizeBytes;
     }
-    this.#chunks.push(Buffer.concat(encoded));
+    for (const revision of revisions) this.#revisions.push(revision);
+    this.#chunks.push(bytes);
   }
 
   /** All records sorted by revision. Records of the same revision are numbered in the order of their keys. */

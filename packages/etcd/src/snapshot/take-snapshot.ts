@@ -8,8 +8,9 @@ import { encode } from "../protobuf/encode.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";
+import { encodedPagesOf } from "./encoded-keys.ts";
 import { KeyEntries } from "./key-entries.ts";
-import { leasesOf, pagesOf, readable, refusalOf, type ReadableStore } from "./read-store.ts";
+import { leasesOf, readable, refusalOf, type ReadableStore } from "./read-store.ts";
 import {
   authKey,
   buckets,
@@ -77,14 +78,12 @@ async function readKeysOnce(store: ReadableStore, options?: CallOptions) {
   // A new store has revision 1 without any change.
   let [revision, lastChange] = [1, 1];
   let lastKey: Uint8Array = new Uint8Array(0);
-  for await (const page of pagesOf(store, options)) {
+  for await (const page of encodedPagesOf(store, options)) {
     revision = page.revision;
-    keys.add(page.records);
-    for (const { key, lease, modRevision } of page.records) {
-      if (lease !== 0n) leases.add(lease);
-      lastChange = Math.max(lastChange, modRevision);
-      lastKey = key;
-    }
+    keys.add(page.keys);
+    for (const lease of page.keys.leases) leases.add(lease);
+    for (const changed of page.keys.revisions) lastChange = Math.max(lastChange, changed);
+    lastKey = page.keys.lastKey ?? lastKey;
   }
   const entries = await keys.sorted();
   const count = entries.count;

@@ -3,6 +3,7 @@
  * record. That saves a quarter of the processor time of a list.
  */
 import { ByteReader, copyBytes } from "@synod/wire";
+import { numberOf } from "./transactions.ts";
 
 /** One record within a reply. `read` moves it to the next. */
 export class RecordInReply {
@@ -36,6 +37,10 @@ export class RecordInReply {
     this.version = reply.integer("version");
     this.leaseLow = reply.u32("lease");
     this.leaseHigh = reply.u32("lease");
+  }
+
+  get lease(): bigint {
+    return numberOf(this.leaseLow, this.leaseHigh);
   }
 
   /** A view of the reply. */

@@ -1,0 +1,85 @@
+/** Hashes and snapshots come from the node's own replica. */
+import { ByteReader } from "@synod/wire";
+import { crc32 } from "node:zlib";
+import { expect, test, vi } from "vitest";
+import { noAccounts } from "../src/auth/accounts.ts";
+import { HashKVRequest, HashKVResponse, Nothing, SnapshotResponse } from "../src/messages/cluster.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
+import { encodedPagesOf } from "../src/snapshot/encoded-keys.ts";
+import { readable } from "../src/snapshot/read-store.ts";
+import { snapshotOf } from "../src/snapshot/take-snapshot.ts";
+import { startBesideReplica } from "./beside-replica.ts";
+import { messagesOf, type RawClient } from "./raw-client.ts";
+
+async function hashOf(client: RawClient, revision = 0) {
+  const answer = await client.call("/etcdserverpb.Maintenance/HashKV", [HashKVRequest, HashKVResponse], { revision });
+  return [Object(answer).hash, Object(answer).hash_revision];
+}
+
+/** The `KeyValue` of a key with one letter that was written once. */
+const message = (key: string, revision: number, value = key) =>
+  `\x0a\x01${key}\x10${String.fromCharCode(revision, 0x18, revision)}\x20\x01\x2a\x01${value}`;
+
+/** Several pages of keys. */
+async function startFilled() {
+  const node = await startBesideReplica();
+  for (const key of "dbacfe") await node.put([key, `${key}2`], 400_000);
+  await node.put(Array.from({ length: 3000 }, (_, index) => `g${index}`));
+  return node;
+}
+
+test("a hash is the CRC-32 of all keys at a revision", async () => {
+  const { client, put } = await startBesideReplica();
+  expect(await hashOf(client)).toEqual([0, 1]);
+  await put(["b"]);
+  await put(["a"]);
+  expect(await hashOf(client)).toEqual([crc32(message("a", 3) + message("b", 2)), 3]);
+  expect(await hashOf(client, 2)).toEqual([crc32(message("b", 2)), 2]);
+});
+
+test("a hash shows that the node has other data than the leader", async () => {
+  const { client, put, own } = await startBesideReplica();
+  const apply = own.machine.apply.bind(own.machine);
+  vi.spyOn(own.machine, "apply").mockImplementationOnce((command, ...rest) => {
+    const damaged = Buffer.from(command.source);
+    damaged.write("x", damaged.lastIndexOf("a"));
+    apply(new ByteReader(damaged), ...rest);
+  });
+  await put(["a"]);
+  expect(await hashOf(client)).toEqual([crc32(message("a", 2, "x")), 2]);
+});
+
+test("a node that is behind answers with the hash of the leader", async () => {
+  const { client, put, state } = await startBesideReplica();
+  state.isBehind = true;
+  await put(["a"]);
+  expect(await hashOf(client)).toEqual([crc32(message("a", 2)), 2]);
+});
+
+test("a snapshot has the same bytes as one that is made of decoded records", async () => {
+  const { client, store } = await startFilled();
+  const { id } = await store.grantLease({ id: 2n ** 40n, ttlSeconds: 1000 });
+  await store.transact({ success: [{ kind: "put", key: "z", value: "", lease: id }] });
+  await store.transact({ success: [{ kind: "delete", key: "a" }] });
+  // As if the lease had ended while the keys were read.
+  vi.spyOn(store, "leases").mockResolvedValue([]);
+  const expected = await snapshotOf({ store, internals: undefined }, noAccounts);
+  const stream = client.open("/etcdserverpb.Maintenance/Snapshot");
+  stream.end(encodeFrame(Nothing, {}));
+  const blobs: Uint8Array[] = [];
+  let left = expected.sizeBytes;
+  for await (const { blob, remaining_bytes } of messagesOf(stream, SnapshotResponse)) {
+    blobs.push(blob);
+    expect(Number(remaining_bytes)).toBe((left -= blob.length));
+  }
+  expect(Buffer.concat(blobs).equals(Buffer.concat([...expected.parts]))).toBe(true);
+});
+
+test("reading stops after the page during which its caller has gone", async () => {
+  const { store } = await startFilled();
+  const leaving = new AbortController();
+  const pages = encodedPagesOf(readable(store), { signal: leaving.signal });
+  await pages.next();
+  leaving.abort();
+  await expect(pages.next()).rejects.toThrow("context canceled");
+});
