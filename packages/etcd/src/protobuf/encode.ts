@@ -16,6 +16,9 @@ const frameHeadBytes = 5;
 /** Up to this size, a copy of a shared message costs less than sending it as a part of its own. */
 const maxCopiedBytes = 4096;
 
+/** The largest inner message whose bytes are kept. */
+const maxSharedBytes = 2048;
+
 const encodedKey = Symbol("encoded");
 
 /** A message that is a part of many others, with its bytes once it was written. */
@@ -81,7 +84,8 @@ class Writer {
     if (encoded instanceof Uint8Array) return this.raw(encoded);
     const end = this.length;
     this.message(type, message);
-    if (encoded === null) message[encodedKey] = this.#copy(this.length - end);
+    // A long message consists mostly of its values, so encoding it again costs no more than a copy.
+    if (encoded === null && this.length - end <= maxSharedBytes) message[encodedKey] = this.#copy(this.length - end);
   }
 
   /** A field with its default value is left out. */
