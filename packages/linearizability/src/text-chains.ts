@@ -67,25 +67,27 @@ export class TextChains {
  * @param lengths the lengths of all written texts
  */
 function endsOf(text: string, writers: ReadonlyMap<string, Writers>, lengths: readonly number[]): readonly number[] {
-  /** For each place: in how many ways operations can have written the text up to there, and where the last one began. */
-  const ways = [{ count: 1, from: 0 }];
-  for (let end = 1; end <= text.length; end++) {
-    const way = { count: 0, from: 0 };
+  /** For each place: in how many ways operations can have written the text up to there. */
+  const ways = new Uint8Array(text.length + 1);
+  /** Where the last of these operations began. */
+  const starts = new Map<number, number>();
+  ways[0] = 1;
+  for (let from = 0; from < text.length; from++) {
+    const before = ways[from] ?? 0;
+    // Only few places of a long text are the end of an operation.
+    if (before === 0) continue;
     for (const length of lengths) {
-      const from = end - length;
-      const before = ways[from]?.count ?? 0;
-      if (before === 0) continue;
-      const writing = writers.get(text.slice(from, end));
+      const end = from + length;
+      const writing = end <= text.length ? writers.get(text.slice(from, end)) : undefined;
       const count = (from === 0 ? writing?.all : writing?.appending) ?? 0;
       if (count === 0) continue;
       // More than two ways make no difference.
-      way.count = Math.min(2, way.count + before * count);
-      way.from = from;
+      ways[end] = Math.min(2, (ways[end] ?? 0) + before * count);
+      starts.set(end, from);
     }
-    ways.push(way);
   }
-  if (ways[text.length]?.count !== 1) return [];
+  if (ways[text.length] !== 1) return [];
   const ends: number[] = [];
-  for (let end = text.length; end > 0; end = ways[end]?.from ?? 0) ends.push(end);
+  for (let end = text.length; end > 0; end = starts.get(end) ?? 0) ends.push(end);
   return ends.reverse();
 }
