@@ -19,14 +19,21 @@ export async function startBesideReplica() {
   /** Each command answers all long polls. */
   const polls: (() => void)[] = [];
   let slot = 0;
+  const missed: [Uint8Array, number][] = [];
+  /** Reads of the leader wait for this. */
+  const majority = { answered: undefined as Promise<void> | undefined };
+
+  /** The own replica applies a slot. Returns for each follower whether it has waited for that. */
+  function applyNext(): readonly unknown[] {
+    for (const [bytes, at] of missed.splice(0, 1)) own.machine.apply(new ByteReader(bytes), new ByteWriter(), at);
+    return [...followers].map((applied) => applied());
+  }
 
   async function command(encode: Encode, decode: Decode): Promise<unknown> {
     const [bytes, reply] = [bytesOf(encode), new ByteWriter()];
     leader.machine.apply(new ByteReader(bytes), reply, ++slot);
-    if (!state.isBehind) {
-      own.machine.apply(new ByteReader(bytes), new ByteWriter(), slot);
-      for (const applied of followers) applied();
-    }
+    missed.push([bytes, slot]);
+    if (!state.isBehind) applyNext();
     for (const wake of polls.splice(0)) wake();
     return decode(new ByteReader(reply.view()));
   }
@@ -35,6 +42,7 @@ export async function startBesideReplica() {
     const answer = () => decode(new ByteReader(new Uint8Array(leader.answerNow(bytesOf(encode)) ?? [])));
     if (options?.isPatient !== true) state.leaderReads += 1;
     else if (!(Object(answer()).changes?.length > 0)) await new Promise<void>((wake) => polls.push(wake));
+    if (majority.answered !== undefined) await majority.answered;
     return answer();
   }
 
@@ -67,7 +75,7 @@ export async function startBesideReplica() {
   /** Writes one revision, as a client of another node would. */
   const put = (keys: readonly string[], sizeBytes = 1) =>
     store.transact({ success: keys.map((key) => ({ kind: "put", key, value: Buffer.alloc(sizeBytes, key) })) });
-  return { state, store, client, put, own };
+  return { state, store, client, put, own, majority, applyNext };
 }
 
 function bytesOf(encode: Encode): Uint8Array {

@@ -190,3 +190,32 @@ test.each([
   // The rest of one slice and a whole one.
   expect([1, 2]).toContain(maxInTurn);
 });
+
+describe("a serializable read of a write that the replica lacks", () => {
+  async function readAfter(writes: number) {
+    const node = await startBesideReplica();
+    node.state.isBehind = true;
+    for (let left = writes; left > 0; left--) await putThrough(node.client);
+    const answering = Promise.withResolvers<void>();
+    node.majority.answered = answering.promise;
+    onTestFinished(() => answering.resolve());
+    const { leaderReads } = node.state;
+    const read = node.client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key, serializable: true });
+    await expect.poll(() => node.state.leaderReads).toBeGreaterThan(leaderReads);
+    return { ...node, answering, read };
+  }
+
+  test("is answered as soon as the replica has it, and tells the node that a client has waited", async () => {
+    const { applyNext, read } = await readAfter(1);
+    expect(applyNext()).toEqual([true]);
+    expect(await read).toMatchObject({ kvs: [{ version: 1 }] });
+    expect(applyNext()).toEqual([]);
+  });
+
+  test("is not answered from a replica that has got only an earlier write", async () => {
+    const { applyNext, answering, read } = await readAfter(2);
+    applyNext();
+    answering.resolve();
+    expect(await read).toMatchObject({ kvs: [{ version: 2 }] });
+  });
+});

@@ -102,6 +102,11 @@ export class StoreInternals {
     return localReplica && presentRevisionOf(localReplica);
   }
 
+  /** Calls back after each slot of the replica in this thread, until the returned function is called. */
+  followSlots(applied: () => void): (() => void) | undefined {
+    return this.#connection.localReplica?.follow(() => (applied(), true));
+  }
+
   /** The next changes, at once; undefined if no replica in this thread can give them. */
   localChanges(request: HistoryRequest): ReplicaChanges | undefined {
     const { localReplica } = this.#connection;

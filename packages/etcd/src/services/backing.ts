@@ -6,7 +6,7 @@ import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
-import { asked, forwardingOf, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
+import { asked, forwardingOf, grpcErrorOf, revisionOnly } from "./asking.ts";
 import { Leader } from "./leader.ts";
 import { SerializableReads } from "./serializable-reads.ts";
 import { Term } from "./term.ts";
@@ -102,7 +102,7 @@ export class Backing {
     this.store = store;
     this.cluster = cluster;
     this.access = access;
-    this.serializableReads = new SerializableReads(store, () => this.knownRevision);
+    this.serializableReads = new SerializableReads(store, () => this.knownRevision, internals);
   }
 
   /** The store for a caller. It refuses what the caller may not do. @throws GrpcError for an unknown caller */
@@ -139,7 +139,7 @@ export class Backing {
 
   async isCompacted(revision: number, call: Call): Promise<boolean> {
     try {
-      await this.store.range({ ...revisionOnly, revision }, optionsOf(call));
+      await this.store.range({ ...revisionOnly, revision }, forwardingOf(call));
       return false;
     } catch (failure) {
       const error = grpcErrorOf(failure);

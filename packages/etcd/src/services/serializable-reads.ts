@@ -5,7 +5,7 @@
 import { forwarded } from "@synod/client/internal";
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { EtcdStore } from "../store.ts";
+import type { EtcdStore, StoreInternals } from "../store.ts";
 import { asked, forwardingOf, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 
 /** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
@@ -14,13 +14,15 @@ const majorityMs = 1000;
 export class SerializableReads {
   readonly #store: EtcdStore;
   readonly #answered: () => number;
+  readonly #internals: StoreInternals | undefined;
   /** The replica has this revision, or has failed to get it from a majority. */
   #settled = 0;
 
   /** @param answered the highest revision that the server has answered */
-  constructor(store: EtcdStore, answered: () => number) {
+  constructor(store: EtcdStore, answered: () => number, internals?: StoreInternals) {
     this.#store = store;
     this.#answered = answered;
+    this.#internals = internals;
   }
 
   /**
@@ -48,10 +50,23 @@ export class SerializableReads {
 
   async #reach(revision: number, call: Call): Promise<number | undefined> {
     if (await this.#has(revision, call)) return serializable.staleMs;
-    if (await this.#reachesMajority()) return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
+    const isReached = this.#reachesMajority();
+    if ((await this.#appliesBefore(isReached)) && (await this.#has(revision, call))) return serializable.staleMs;
+    if (await isReached) return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
     // A named revision may not exist yet.
     this.settle(Math.min(revision, this.#answered()));
     return serializable.staleMs;
+  }
+
+  /**
+   * Whether the replica applies a slot before the majority answers. After such a wait, the leader tells this node of each write at once,
+   * as it does for watches. So the next reads need no round trip.
+   */
+  async #appliesBefore(answer: Promise<unknown>): Promise<boolean> {
+    const applied = Promise.withResolvers<boolean>();
+    const unfollow = this.#internals?.followSlots(() => applied.resolve(true));
+    answer.then(() => applied.resolve(false), applied.reject);
+    return applied.promise.finally(unfollow);
   }
 
   async #has(revision: number, call: Call): Promise<boolean> {
