@@ -1,6 +1,6 @@
 /** Tests sessions of protocols without a leader that takes all requests, or whose learners may lie. */
 import { addressOf, leaderAccess, roleOf, showAddress, type Access, type ServiceMessage } from "@synod/protocol";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { nodesOf, requests, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
 
 const toAcceptors: Access = {
@@ -131,4 +131,31 @@ test.each([
   const waiting = cluster.answer(...cluster.choose(...reads.flatMap(({ sent }) => sent)));
   cluster.answer(...cluster.choose(...waiting));
   await Promise.all(reads.map(({ answer }) => answer));
+});
+
+describe("a session whose answers take 5 ms", () => {
+  /** How many of ten calls in separate turns are sent without an answer in between. */
+  async function sentAtOnce(isPipelined: boolean, call: (cluster: ScriptedCluster) => Promise<unknown>) {
+    const access = { ...leaderAccess([1]), requestsUnderWay: 2, readsUnderWay: 2, isPipelined };
+    const cluster = new ScriptedCluster({ access });
+    const answerAll = (sent: readonly Sent[]): void => {
+      for (; sent.length > 0; sent = cluster.answer(...cluster.choose(...sent))) cluster.now += 5;
+    };
+    const calls = [call(cluster)];
+    answerAll(cluster.turn());
+    const sent = Array.from({ length: 10 }, () => (calls.push(call(cluster)), cluster.turn())).flat();
+    answerAll(sent);
+    await Promise.all(calls);
+    return sent.length;
+  }
+
+  test.for([
+    [5, "puts", true, (cluster: ScriptedCluster) => cluster.put("a", "1")],
+    [5, "reads", true, (cluster: ScriptedCluster) => cluster.get("a")],
+    [3, "puts of 100 KB", true, (cluster: ScriptedCluster) => cluster.put("a", "1".repeat(100_000))],
+    [2, "puts", false, (cluster: ScriptedCluster) => cluster.put("a", "1")],
+    [2, "reads", false, (cluster: ScriptedCluster) => cluster.get("a")],
+  ] as const)("has %i %s under way with isPipelined: %s", async ([count, , isPipelined, call]) => {
+    expect(await sentAtOnce(isPipelined, call)).toBe(count);
+  });
 });

@@ -84,7 +84,7 @@ test("a client has few requests under way over a network, so that each contains 
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
   onTestFinished(() => network.close());
   expect(leaderAccess([1]).requestsUnderWay).toBe(4);
-  expect(network.access).toMatchObject({ requestsUnderWay: 2, readsUnderWay: 2 });
+  expect(network.access).toMatchObject({ requestsUnderWay: 2, readsUnderWay: 2, isPipelined: true });
 });
 
 test("a client finds two nodes again that have swapped their addresses", async () => {

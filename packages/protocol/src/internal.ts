@@ -3,3 +3,4 @@ export { stalledSyncMs } from "./limits.ts";
 export type * from "./peers/messages.ts";
 export { PeerRole, worksWithout, type PeerRules } from "./peers/peer-role.ts";
 export { SurvivingLog, survivingValue } from "./multi/survivors.ts";
+export { Pipeline } from "./pipeline.ts";

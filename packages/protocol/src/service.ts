@@ -129,6 +129,8 @@ export interface Access {
   readonly requestsUnderWay: number;
   /** The same for reads; 4 by default. */
   readonly readsUnderWay?: number;
+  /** Whether more of both may be outstanding if the round trip is long. */
+  readonly isPipelined?: boolean;
   /** Bytes of one request or read; `limits.valueBytes` by default. */
   readonly requestBytes?: number;
 }

@@ -2,7 +2,7 @@
  * The protocol that most users run gets more seeds than the others. In a file of its own they keep one core busy while the
  * other core runs the other protocols.
  */
-import { Acceptor, type Message, type Output } from "@synod/protocol/multi";
+import { Acceptor, Proposer, type Message, type Output } from "@synod/protocol/multi";
 import { expect, test } from "vitest";
 import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
 import { simulationOf } from "../src/simulate.ts";
@@ -54,4 +54,22 @@ test("the checkers find an acceptor that passes on the read index of a replaced 
   for (let seed = 1; seed <= 60 && violation === undefined; seed++)
     ({ violation } = careless.run({ seed, nodes: 3, seconds: 5, schedule }));
   expect(violation?.message).toMatch(/confirms ballot \d+ after it has promised/);
+});
+
+test("the checkers find a read index that lacks the last committed slot", { timeout }, () => {
+  class Hasty extends Proposer {
+    override flush(out: Output): void {
+      super.flush(out);
+      for (const { message } of out.send)
+        if (message.kind === "ReadIndex") Object.assign(message, { commitPoint: Math.max(0, message.commitPoint - 1) });
+    }
+  }
+  const hasty = newMultiProtocol({
+    ...separateNodes,
+    configuration: (usual) => ({ ...usual, isThrifty: true, learning: "distinguished" }),
+    proposer: (configuration, node, random, clock) => new Hasty(configuration, node, random, { clock }),
+  });
+  let violation;
+  for (let seed = 1; seed <= 10 && violation === undefined; seed++) ({ violation } = simulationOf(hasty).run({ seed }));
+  expect(violation?.message).toMatch(/was chosen when the read arrived/);
 });

@@ -6,7 +6,9 @@ import type { MultiParts } from "../src/protocols/multi/multi.ts";
 class SessionBesideReplica extends Session {
   constructor(options: SessionOptions) {
     const { nodes } = options.access;
-    super({ ...options, replica: nodes[options.client % nodes.length] });
+    // The nodes of an access change.
+    const access = Object.create(options.access, { isPipelined: { value: true } });
+    super({ ...options, access, replica: nodes[options.client % nodes.length] });
   }
 
   override submitQuery: Session["submitQuery"] = (encode, decode, resolve, reject, options) =>

@@ -57,7 +57,8 @@ const othersMs = 500;
 const longestMs = 2 ** 31 - 1;
 /**
  * Requests, and reads, of one client that may be outstanding at once. The clients of etcd that a node serves share one such client.
- * With more requests, each would contain fewer calls, and each request costs every node a message and a sync.
+ * With more requests, each would contain fewer calls, and each request costs every node a message and a sync. The session
+ * allows more only if the round trip is long.
  */
 const mostUnderWay = 2;
 
@@ -187,6 +188,7 @@ export class ClientNetwork {
       ...access,
       requestsUnderWay: Math.min(access.requestsUnderWay, mostUnderWay),
       readsUnderWay: mostUnderWay,
+      isPipelined: access.reads === "confirmed",
       isReceiving: this.#congestion.isReceiving,
       get nodes() {
         return nodes.replicas;

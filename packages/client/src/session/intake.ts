@@ -61,7 +61,8 @@ export class Batch implements ReplyVisitor {
   ticket = 0;
   /** For commands, their position in the session. For queries, the number that their answer repeats. */
   sequence = 0;
-  /** The time of the next attempt, in milliseconds of the client's clock. */
+  /** The times of the first attempt and of the next one, in milliseconds of the client's clock. */
+  sentAt = 0;
   retryAt = 0;
   /** Whether a proposer has refused the last attempt. */
   isRefused = false;

@@ -30,7 +30,7 @@ import {
   type Registering,
   type Retried,
 } from "./outstanding.ts";
-import { Queries, readsUnderWay, type Asking } from "./queries.ts";
+import { Queries, type Asking } from "./queries.ts";
 import type { SessionCounters, SessionOptions } from "./session-options.ts";
 import { Target } from "./target.ts";
 
@@ -211,18 +211,19 @@ export class Session implements HostedActor<ServiceMessage> {
       if (opening === undefined) this.#open(now);
       return;
     }
-    while (requests.size < this.#options.access.requestsUnderWay) {
+    while (requests.size < this.#sent.maxRequests) {
       const batch = this.#commands.take(now);
       if (batch === undefined) break;
       session.asked += 1;
       batch.sequence = session.asked;
+      batch.sentAt = now;
       requests.set(batch.sequence, batch);
       this.#sendCommands(batch, session.number, now);
     }
   }
 
   #flushQueries(now: number): void {
-    const { readsUnderWay: maxReads = readsUnderWay } = this.#options.access;
+    const maxReads = this.#sent.maxQuestions;
     const next = (): Batch | undefined => {
       const { questions, staleQuestions } = this.#sent;
       if (this.#options.askReplica === undefined) return this.#queries.take(now, questions < maxReads);
@@ -292,7 +293,10 @@ export class Session implements HostedActor<ServiceMessage> {
     stamp(batch, ++this.#tickets, now);
     if (batch.staleMs === 0 && !this.#target.prefersReplica(now)) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
-    if (batch.sequence === 0) batch.sequence = batch.ticket;
+    if (batch.sequence === 0) {
+      batch.sequence = batch.ticket;
+      batch.sentAt = now;
+    }
     this.#sent.reads.set(batch.sequence, batch);
     const { bytes: query } = batch;
     numberRead(query, batch.sequence, batch.isPatient && batch.timesSent > 1);
@@ -373,7 +377,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (reply.kind === "read") {
       const read = this.#sent.reads.get(reply.sequence);
       if (read === undefined) return this.#emptyReadAnswered(reply.sequence, this.#options.now());
-      this.#sent.reads.delete(reply.sequence);
+      this.#sent.readAnswered(read, this.#options.now());
       replies.visit(read);
       if (read.open > 0) this.#queries.askAgain(read, this.#options.now());
       return;
@@ -382,9 +386,10 @@ export class Session implements HostedActor<ServiceMessage> {
     switch (reply.kind) {
       case "done": {
         const request = this.#sent.requests.get(reply.sequence);
-        this.#sent.requests.delete(reply.sequence);
-        this.#session.answered(reply.sequence, this.#options.now());
+        const now = this.#options.now();
+        this.#session.answered(reply.sequence, now);
         if (request === undefined) return;
+        this.#sent.requestAnswered(request, now);
         if (request.timesUnanswered > 0) this.#target.answeredLate(request.proposer, nodeOf(from));
         replies.visit(request);
         if (request.open > 0) request.failNotRun();

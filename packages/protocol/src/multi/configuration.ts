@@ -47,8 +47,9 @@ export interface Configuration {
    */
   readonly wakesFew?: boolean;
   /**
-   * Whether a leader saves messages and syncs by delaying some of them up to a tick. Small requests wait for the slot in flight, and
-   * then share the next one. Accepts may wait if the last slot was chosen without their receiver (the thrifty operation of Moraru,
+   * Whether a leader saves messages and syncs by delaying some of them up to a tick. Small requests wait for the slots in flight, and
+   * then share the next one; `pipeline.ts` says how many slots these are.
+   * Accepts may wait if the last slot was chosen without their receiver (the thrifty operation of Moraru,
    * Andersen and Kaminsky, *There Is More Consensus in Egalitarian Parliaments*, §6.2, except that every acceptor gets every value).
    * Learners get their read index in one round trip: see `read-indexes.ts`. Acceptors sync values that are chosen already
    * some ticks later, and keep older ones only on their disks.

@@ -5,12 +5,12 @@
  * leader never has more than alpha slots in flight. When members change, the new ones promise the same ballot before
  * the first slot that they govern.
  */
-import { addressOf, nodeOf, type Address } from "../address.ts";
+import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Ballot } from "../ballot.ts";
 import { Attendance } from "../leader/attendance.ts";
 import type { Preparation } from "../leader/preparation.ts";
 import type { Origin, RequestQueue } from "../leader/queue.ts";
-import { empty } from "../output.ts";
+import { empty, type Clock } from "../output.ts";
 import { shortageOf, type Shortage } from "../quorum.ts";
 import { isMade } from "../reconfiguration/change.ts";
 import { isFormer, isMembershipValue } from "../reconfiguration/memberships.ts";
@@ -79,6 +79,7 @@ export class Leadership {
     memberships: Memberships,
     roster: Roster,
     grants: Grants | undefined,
+    clock: Clock | undefined,
   ) {
     this.#configuration = configuration;
     this.#node = node;
@@ -92,7 +93,8 @@ export class Leadership {
     const members = memberships.membersFrom(chosenThrough + 1);
     this.window = new Window(configuration.limits, chosenThrough);
     this.#governing = memberships.periodsFrom(chosenThrough + 1).map(({ membership }) => membership);
-    this.reads = new PendingReads(this.#governing, grants, configuration.wakesFew);
+    const { wakesFew, isThrifty = false } = configuration;
+    this.reads = new PendingReads(this.#governing, grants, wakesFew, isThrifty ? clock : undefined);
     this.#agenda = new Agenda(preparation, configuration.limits.windowSlots);
     this.#announced = chosenThrough;
     this.attendance = new Attendance(configuration.timing, members, answered, chosenThrough, ageTicks);
@@ -170,8 +172,8 @@ export class Leadership {
     }
     this.#indexes?.flush(this.window.commitPoint, out);
     // Accepts contain the commit point. If none follows, clients that wait at other nodes need not wait for the next tick.
-    if (this.reads.readersTicks <= 0 || this.window.size > 0 || this.#announced === this.window.commitPoint) return;
-    if (this.reads.toldReaders === this.window.commitPoint) return;
+    if (this.reads.readersTicks <= 0 || this.#announced === this.window.commitPoint) return;
+    if (this.reads.toldReaders === this.window.commitPoint || this.window.size >= this.reads.depth) return;
     this.#audience.learns(this.#heartbeat(0), out, this.reads.readers);
     this.reads.toldReaders = this.window.commitPoint;
     if (this.reads.readers === undefined) this.#announced = this.window.commitPoint;
@@ -211,11 +213,15 @@ export class Leadership {
 
   /**
    * Takes a read. It must see every slot that may be chosen by now, because a learner may have counted votes and
-   * answered its client before this leader has. Returns false when too many reads wait.
+   * answered its client before this leader has, and a session asks whether its request was lost. Returns false when too many reads wait.
    */
   read(client: Address, read: Read): boolean {
     if (this.reads.waiting.length >= this.#configuration.limits.pendingReads) return false;
-    this.reads.add(client, read, this.#lastFilled);
+    // If only the leader counts votes, no slot of its own is acknowledged above its commit point (Ongaro, *Consensus*, §6.4).
+    const { isThrifty = false, learning } = this.#configuration;
+    const isCommitEnough = isThrifty && learning === "distinguished" && roleOf(client) === "learner";
+    const slot = isCommitEnough ? Math.max(this.window.commitPoint, this.#agenda.recoverThrough) : this.#lastFilled;
+    this.reads.add(client, read, slot);
     return true;
   }
 
@@ -433,7 +439,8 @@ export class Leadership {
 
   /** Whether the waiting requests should wait for the slot that was just proposed: see `isThrifty`. */
   #collects({ sizeBytes }: RequestQueue): boolean {
-    return sizeBytes > 0 && sizeBytes < collectedBytes && this.#mayDelay && this.window.isYoung;
+    if (sizeBytes === 0 || sizeBytes >= collectedBytes || !this.#mayDelay) return false;
+    return this.window.isYoung && this.window.size >= this.reads.depth;
   }
 
   /**

@@ -38,7 +38,7 @@ import { Transfers } from "./transfers.ts";
 export interface ProposerParts {
   /** Selects the acceptors that get a leader's messages; by default all members. */
   readonly newRoster?: NewRoster;
-  /** Needed if the configuration has leases. */
+  /** Needed if the configuration has leases. A thrifty leader also measures its round trips with it. */
   readonly clock?: Clock;
 }
 
@@ -50,6 +50,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   /** An empty queue, which is used while another node is about to lead. */
   readonly #noRequests: RequestQueue;
   readonly #newRoster: NewRoster;
+  readonly #clock: Clock | undefined;
   readonly #leases: Leasing | undefined;
   readonly #clocks: ClockWatch | undefined;
   /** The grants for the ballot with which it leads or last led. */
@@ -79,6 +80,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     this.#configuration = configuration;
     this.#node = node;
     this.#newRoster = newRoster ?? (() => everyMember(configuration.identities));
+    this.#clock = clock;
     this.#leases = leasing(configuration.lease, clock);
     this.#clocks = this.#leases && new ClockWatch(this.#leases);
     const first = firstMemberships(configuration);
@@ -323,6 +325,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       this.#prepared,
       this.#newRoster(membership, answered),
       this.#grants,
+      this.#clock,
     );
     this.#transfers = new Transfers(this.#configuration, this.#node, this.#ballot, this.#leadership);
     this.#preparation = undefined;

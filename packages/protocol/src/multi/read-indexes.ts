@@ -31,7 +31,7 @@ export function wantsIndex({ client, read }: IndexedRead): boolean {
 export class ReadIndexes {
   readonly #ballot: Ballot;
   readonly #node: number;
-  /** By node, because a learner waits only for the answer to its last question. */
+  /** By node, because the answer to the last question of a learner also answers its earlier ones. */
   readonly #waiting = new Map<number, IndexedRead>();
 
   constructor(ballot: Ballot, node: number) {

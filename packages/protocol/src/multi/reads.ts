@@ -1,5 +1,5 @@
 /**
- * Linearizable reads without a log write. A read is answered from a state that includes every slot proposed before the
+ * Linearizable reads without a log write. A read is answered from a state that includes every slot acknowledged before the
  * read arrived, once a phase 2 quorum has confirmed, after the read arrived, that it has promised no higher ballot.
  *
  * A leader with a lease need not ask: while the lease runs, such a quorum promises no higher ballot.
@@ -9,12 +9,14 @@
  * these memberships, reads wait.
  */
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
+import type { Clock } from "../output.ts";
 import { isPhase2Quorum, noAcceptors } from "../quorum.ts";
 import { membersAmong, withMember, type Membership } from "../reconfiguration/memberships.ts";
 import type { Output } from "./delivery.ts";
 import type { Grants } from "./lease.ts";
 import type { Read, Slot } from "./messages.ts";
 import { wantsIndex, type IndexedRead } from "./read-indexes.ts";
+import { RoundTimes } from "./round-times.ts";
 import { clientsWait, waitingTicks } from "./stale-reads.ts";
 
 export interface PendingRead extends IndexedRead {
@@ -39,6 +41,7 @@ export class PendingReads {
   readonly #quickest: number[] = [];
   readonly #wakesFew: boolean;
   readonly #grants: Grants | undefined;
+  readonly #times: RoundTimes | undefined;
   #leasedReads = 0;
   /** Above 0 while clients of learners wait for writes: see `StaleReads`. */
   readersTicks = 0;
@@ -50,11 +53,13 @@ export class PendingReads {
    * @param memberships a phase 2 quorum of each of these must confirm
    * @param grants needed if leaders have leases
    * @param wakesFew see `Configuration`
+   * @param clock without it, only one round is under way at a time
    */
-  constructor(memberships: readonly Membership[], grants?: Grants, wakesFew = false) {
+  constructor(memberships: readonly Membership[], grants?: Grants, wakesFew = false, clock?: Clock) {
     this.#memberships = memberships;
     this.#wakesFew = wakesFew;
     this.#grants = grants;
+    this.#times = clock && new RoundTimes(clock);
   }
 
   /** The members that confirm reads are known once every slot up to this one is chosen. */
@@ -91,11 +96,16 @@ export class PendingReads {
     return this.readersTicks > 0 && this.#readers.has(node);
   }
 
-  /** Whether a heartbeat should be sent for waiting reads. It is not sent while other reads wait for an earlier one. */
+  /** How many rounds, and slots with small requests, may be under way at once. */
+  get depth(): number {
+    return this.#times?.pipeline.depth ?? 1;
+  }
+
+  /** Whether a heartbeat should be sent for waiting reads. */
   get wantsRound(): boolean {
     if (this.isHeld) return false;
     const last = this.waiting.at(-1);
-    return last !== undefined && last.round > this.#sent && this.#confirmed === this.#sent;
+    return last !== undefined && last.round > this.#sent && this.#sent - this.#confirmed < this.depth;
   }
 
   /** The nodes to ask for waiting reads: the smallest quorum of those that answer first, or undefined for all. */
@@ -117,6 +127,7 @@ export class PendingReads {
   nextRound(): number {
     this.#sent += 1;
     this.#grants?.sends(this.#sent);
+    this.#times?.sends(this.#sent);
     return this.#sent;
   }
 
@@ -161,8 +172,9 @@ export class PendingReads {
     // Find the highest round that a quorum has answered.
     for (const candidate of this.#answered.values()) {
       if (candidate <= this.#confirmed) continue;
-      if (this.#memberships.every((membership) => this.#isConfirmed(membership, candidate)))
-        this.#confirmed = candidate;
+      if (!this.#memberships.every((membership) => this.#isConfirmed(membership, candidate))) continue;
+      this.#confirmed = candidate;
+      this.#times?.confirmed(candidate);
     }
     if (this.isHeld) return [];
     const next = this.waiting.findIndex((read) => read.round > this.#confirmed);

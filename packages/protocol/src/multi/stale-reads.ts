@@ -15,6 +15,7 @@
 import { addressOf, type Address } from "../address.ts";
 import { tickMilliseconds } from "../limits.ts";
 import type { Clock, Random } from "../output.ts";
+import { Pipeline } from "../pipeline.ts";
 import { anyAgeMs, type Read, type StaleRead } from "../service.ts";
 import { sameValue } from "../value.ts";
 import type { Configuration } from "./configuration.ts";
@@ -75,10 +76,14 @@ export class StaleReads {
   readonly #aging: Aging;
   /** The state includes everything that was acknowledged before this time. */
   #freshAt = -Infinity;
-  #question: Question | undefined;
+  /** The unanswered ones, oldest first. */
+  readonly #questions: Question[] = [];
+  readonly #pipeline = new Pipeline();
   /** Whether the state is too old for some client, or soon will be. */
   isWanted = false;
   #waiting: Waiting[] = [];
+  /** The latest `since` of a read that had to wait. */
+  #wantedSince = -Infinity;
   #answered = 0;
   /** When a write last answered a client that waited for it, and whether the leader knows that clients wait. */
   #wokeAt = -Infinity;
@@ -90,16 +95,16 @@ export class StaleReads {
     this.#aging = aging;
   }
 
-  /** The number of ticks before the question is repeated or given up. Its answer usually comes long before that. */
+  /** The number of ticks before a question is repeated or given up. Its answer usually comes long before that. */
   get quietTicks(): number {
-    if (this.#question === undefined) return this.#waiting.length > 0 ? 0 : Infinity;
-    const { ticks } = this.#question;
+    const ticks = this.#questions[0]?.ticks;
+    if (ticks === undefined) return this.#waiting.length > 0 ? 0 : Infinity;
     const { retryTicks } = this.#configuration.timing;
     return Math.min(retryTicks - (ticks % retryTicks), patienceTicks - ticks) - 1;
   }
 
   pass(ticks: number): void {
-    if (this.#question !== undefined) this.#question.ticks += ticks;
+    for (const question of this.#questions) question.ticks += ticks;
   }
 
   /** The number of reads that were answered without asking the leader first. */
@@ -119,6 +124,7 @@ export class StaleReads {
       this.isWanted ||= now - this.#freshAt > staleTicks / 2;
     } else if (this.#waiting.length < this.#configuration.limits.pendingReads) {
       this.#waiting.push({ client, query, cameAt: now, since });
+      this.#wantedSince = Math.max(this.#wantedSince, since);
       this.isWanted = true;
     } else out.send.push({ to: client, message: { kind: "Overloaded", sequence } });
   }
@@ -131,9 +137,13 @@ export class StaleReads {
 
   /** The state has reached the slot that the leader named in its answer. */
   confirmed(mark: Uint8Array, out: Output): void {
-    if (this.#question === undefined || !sameValue(mark.subarray(0, markBytes), this.#question.mark)) return;
-    this.#freshAt = this.#question.askedAt;
-    this.#question = undefined;
+    const index = this.#questions.findIndex((each) => sameValue(mark.subarray(0, markBytes), each.mark));
+    // The earlier questions need no answers of their own.
+    const question = this.#questions.splice(0, index + 1).at(-1);
+    if (question === undefined) return;
+    this.#freshAt = question.askedAt;
+    if (this.#configuration.isThrifty === true)
+      this.#pipeline.answered(question.askedAt * tickMilliseconds, this.#aging.clock() * tickMilliseconds);
     const waiting = this.#waiting;
     this.#waiting = waiting.filter(({ since }) => since > this.#freshAt);
     this.isWanted = this.#waiting.length > 0;
@@ -148,27 +158,30 @@ export class StaleReads {
    * @param leader the current leader as far as is known, or 0
    */
   flush(leader: number, out: Output): void {
-    if (this.#question !== undefined || leader === 0) return;
+    if (this.#questions.length >= this.#pipeline.depth || leader === 0) return;
+    const last = this.#questions.at(-1);
+    if (last !== undefined && last.askedAt >= this.#wantedSince) return;
     const { clock, random } = this.#aging;
     this.isWanted = false;
     const mark = new Uint8Array(markBytes);
     for (let at = 0; at < markBytes; at++) mark[at] = 256 * random();
-    this.#question = { mark, askedAt: clock(), ticks: 0 };
-    this.#ask(this.#question, leader, out);
+    const question = { mark, askedAt: clock(), ticks: 0 };
+    this.#questions.push(question);
+    this.#ask(question, leader, out);
   }
 
   tick(leader: number, out: Output): void {
-    const question = this.#question;
+    const question = this.#questions[0];
     if (question === undefined && this.#waiting.length === 0) return;
     const now = this.#aging.clock();
     this.#waiting = this.#waiting.filter(({ cameAt }) => now - cameAt < patienceTicks);
     if (question === undefined) return;
-    question.ticks += 1;
+    this.pass(1);
     if (question.ticks >= patienceTicks) {
-      this.#question = undefined;
+      this.#questions.length = 0;
       this.isWanted = this.#waiting.length > 0;
     } else if (question.ticks % this.#configuration.timing.retryTicks === 0 && leader !== 0) {
-      this.#ask(question, leader, out);
+      this.#ask(this.#questions.at(-1) ?? question, leader, out);
     }
   }
 

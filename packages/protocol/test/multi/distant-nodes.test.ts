@@ -1,73 +1,116 @@
-/** Three nodes whose messages to each other take longer than the timeouts of the roles. */
+/** Between distant nodes, a call does not wait for the round trip of an earlier one. */
 import { describe, expect, test } from "vitest";
-import { nodeOf, roleOf } from "../../src/index.ts";
-import { configurationOf, Proposer } from "../../src/multi/index.ts";
-import { Script } from "./script.ts";
-import { value } from "./stage.ts";
+import { tickMilliseconds } from "../../src/index.ts";
+import { configurationOf, Learner, Proposer, type Read } from "../../src/multi/index.ts";
+import { questions, takesIndex } from "../../src/multi/stale-reads.ts";
+import { Pipeline } from "../../src/pipeline.ts";
+import { elect } from "./leading.ts";
+import { acceptor, client, flush, heartbeat, learner, promised, proposer, sentKind } from "./stage.ts";
+import { step, text, tick, value } from "./stage.ts";
 
-const configuration = configurationOf(3);
+const three = configurationOf(3, { isThrifty: true, wakesFew: true });
+const depths = [
+  [0.3, 1],
+  [3.5, 3],
+  [50, 8],
+] as const;
+const ten = Array.from({ length: 10 }, (_, index) => index + 1);
 
-/** Each message between two nodes takes `delayTicks`. Those within a node arrive at once. */
-class DistantNodes extends Script {
-  readonly #delayTicks: number;
-  readonly #dueTicks = new WeakMap<object, number>();
-  #now = 0;
+test("longer round trips, as under load, deepen a pipeline only after ten minutes", () => {
+  const pipeline = new Pipeline();
+  const depthAfter = (atMs: number, tookMs: number) => (pipeline.answered(atMs - tookMs, atMs), pipeline.depth);
+  expect([depthAfter(1000, 4), depthAfter(2000, 2), depthAfter(601_000, 6)]).toEqual([4, 2, 2]);
+  expect([depthAfter(602_000, 6), depthAfter(603_000, 7), depthAfter(604_000, 5)]).toEqual([6, 6, 5]);
+});
 
-  constructor(delayTicks: number) {
-    super(configuration, (node) => new Proposer(configuration, node, () => 0.3 * node));
-    this.#delayTicks = delayTicks;
+describe("a leader", () => {
+  function acknowledge(role: Proposer, round: number) {
+    const ack = { kind: "HeartbeatAck", ballot: 1, round, chosenThrough: 0, missingThrough: 0 } as const;
+    return [1, 2].flatMap((node) => sentKind(step(role, acceptor(node), ack), "ReadAt"));
+  }
+  function leaderAt(roundTripMs: number): Proposer {
+    let nowMs = 0;
+    const role = new Proposer(three, 1, () => 0, { clock: () => nowMs / tickMilliseconds });
+    elect(role, three);
+    for (const node of [1, 2]) step(role, acceptor(node), promised(1, 1));
+    nowMs += roundTripMs;
+    acknowledge(role, 1);
+    return role;
+  }
+  function write(role: Proposer, sequence: number): boolean {
+    step(role, client(1), { kind: "Request", sequence, command: value("a") });
+    return sentKind(flush(role), "Accept").length > 0;
+  }
+  function read(role: Proposer, sequence: number): boolean {
+    step(role, client(1), { kind: "Read", sequence, learner: 1, query: value(`${sequence}`) });
+    return sentKind(flush(role), "Heartbeat").length > 0;
   }
 
-  get leaders(): readonly number[] {
-    const running = this.addresses.filter((address) => roleOf(address) === "proposer").map(nodeOf);
-    return running.filter((node) => this.status("proposer", node).state === "leading");
-  }
-
-  override run(): void {
-    super.run((sent) => {
-      if (!this.#dueTicks.has(sent)) this.#dueTicks.set(sent, this.#now + this.#delayTicks);
-      return nodeOf(sent.from) === nodeOf(sent.to) || this.#now >= Number(this.#dueTicks.get(sent));
-    });
-  }
-
-  override ticks(count: number): void {
-    for (const end = this.#now + count; this.#now < end; this.#now++) super.ticks(1);
-  }
-
-  /** Waits for a leader, which must then stay. */
-  elected(): number {
-    this.ticks(30 * this.#delayTicks);
-    const [leader = 0] = this.leaders;
-    const { ballot } = this.status("proposer", leader);
-    this.ticks(10 * this.#delayTicks);
-    expect(this.status("proposer", leader)).toMatchObject({ state: "leading", ballot });
-    return leader;
-  }
-}
-
-describe.each([10, 15, 30])("with %i ticks between the nodes", (delayTicks) => {
-  test("a leader is elected, and another one after its failure", () => {
-    const nodes = new DistantNodes(delayTicks);
-    const first = nodes.elected();
-    nodes.kill(first);
-    expect(nodes.elected()).not.toBe(first);
+  test.for(depths)("with a round trip of %s ms has %i slots, and as many heartbeats, under way", ([ms, depth]) => {
+    const role = leaderAt(ms);
+    expect(ten.filter((sequence) => write(role, sequence))).toHaveLength(depth);
+    expect(ten.filter((sequence) => read(role, sequence))).toHaveLength(depth);
   });
 
-  test("a leader with a value in flight hands over", () => {
-    const nodes = new DistantNodes(delayTicks);
-    const first = nodes.elected();
-    const node = 1 + (first % 3);
-    nodes.tell("proposer", first, { kind: "Request", sequence: 1, command: value("a") });
-    nodes.tell("proposer", first, { kind: "Transfer", sequence: 2, node });
-    expect(nodes.elected()).toBe(node);
-    expect(nodes.answers.filter(({ kind }) => kind === "ChangeRefused")).toEqual([]);
+  test("confirms with each heartbeat only the reads before it, which see the requests before them", () => {
+    const role = leaderAt(50);
+    write(role, 1);
+    for (const sequence of [1, 2, 3]) read(role, sequence);
+    expect(acknowledge(role, 3).map(({ query, slot }) => `${text(query)} at ${slot}`)).toEqual(["1 at 1", "2 at 1"]);
   });
 
-  test("a member is removed", () => {
-    const nodes = new DistantNodes(delayTicks);
-    const leader = nodes.elected();
-    nodes.tell("proposer", leader, { kind: "Reconfigure", sequence: 1, add: 0, remove: 1 + (leader % 3) });
-    nodes.ticks(30 * delayTicks);
-    expect(nodes.answers).toMatchObject([{ kind: "Reconfigured" }]);
+  test("tells waiting clients of a commit although later slots are in flight", () => {
+    const role = leaderAt(50);
+    const query = Uint8Array.of(...value("the mark"), questions.clientsWait);
+    step(role, learner(3), { kind: "Read", sequence: questions.clientsWait, learner: 3, query });
+    for (const sequence of [1, 2]) write(role, sequence);
+    for (const node of [1, 2]) step(role, acceptor(node), { kind: "Accepted", ballot: 1, slot: 1 });
+    expect(flush(role).send).toMatchObject([{ to: acceptor(3), message: { kind: "Heartbeat", commitPoint: 1 } }]);
+  });
+});
+
+describe("a follower", () => {
+  function followerAt(roundTripMs: number) {
+    let nowMs = 0;
+    const role = new Learner(three, 2, { clock: () => nowMs / tickMilliseconds, random: Math.random });
+    step(role, proposer(1), heartbeat(1, 0));
+    /** Returns the questions to the leader. */
+    const read = (sequence: number, staleMs = 0): readonly Read[] => {
+      nowMs += 0.1;
+      step(role, client(1), { kind: "StaleRead", sequence, staleMs, query: value(`${sequence}`) });
+      return sentKind(flush(role), "Read");
+    };
+    /** Returns the reads that are answered. */
+    const answer = ({ query }: Read): string => {
+      nowMs += roundTripMs;
+      const { deliver } = step(role, acceptor(2), { kind: "ReadAt", slot: 0, client: learner(2), query });
+      return deliver.map((each) => text(Object(each).query)).join();
+    };
+    read(0).forEach(answer);
+    return { role, read, answer };
+  }
+
+  test.for(depths)("with a round trip of %s ms has %i questions under way", ([ms, depth]) => {
+    const { read } = followerAt(ms);
+    expect(ten.flatMap((sequence) => read(sequence))).toHaveLength(depth);
+  });
+
+  test("answers only the reads that came before a question, also if the answers overtake each other", () => {
+    const { role, read, answer } = followerAt(50);
+    const [first, second, third] = [1, 2, 3].flatMap((sequence) => read(sequence)) as [Read, Read, Read];
+    expect([answer(second), answer(first), flush(role).send]).toEqual(["1,2", "", []]);
+    expect(answer(third)).toBe("3");
+  });
+
+  test("does not ask again if a question under way is recent enough", () => {
+    const { read } = followerAt(50);
+    expect(ten.flatMap((sequence) => read(sequence, 20))).toHaveLength(1);
+  });
+
+  test("needs one repeated question for all that were lost", () => {
+    const { role, read, answer } = followerAt(50);
+    for (const sequence of [1, 2, 3]) read(sequence);
+    const repeated = Array.from({ length: three.timing.retryTicks }, () => sentKind(tick(role), "Read")).flat();
+    expect([repeated.map(takesIndex), repeated.map(answer)]).toEqual([[false], ["1,2,3"]]);
   });
 });

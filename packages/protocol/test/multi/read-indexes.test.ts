@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { Acceptor, configurationOf, firstMemberships, Learner, type Message } from "../../src/multi/index.ts";
 import { PendingReads } from "../../src/multi/reads.ts";
 import { clientsWait, questions, takesIndex } from "../../src/multi/stale-reads.ts";
-import { leadingProposer } from "./leading.ts";
+import { electedProposer, leadingProposer } from "./leading.ts";
 import { accept, acceptor, client, flush, heartbeat, learner, prepare, proposer } from "./stage.ts";
-import { sentKind, step, tick, value } from "./stage.ts";
+import { promised, sentKind, step, tick, value } from "./stage.ts";
 
 const three = configurationOf(3, { isThrifty: true });
 /** The mark of a question, and the byte that asks for an index. */
@@ -19,8 +19,25 @@ test("with three nodes, the leader needs no heartbeat", () => {
   expect(flush(role).send).toEqual([{ to: acceptor(1), message: index(0) }]);
 });
 
-test("the index waits until every slot that was proposed before the read is chosen", () => {
+test("the index does not wait for a slot in flight, because nobody can have learned that", () => {
   const { role } = leadingProposer(three, 1);
+  step(role, client(1), { kind: "Request", sequence: 1, command: value("a") });
+  flush(role);
+  step(role, learner(2), asksIndex);
+  expect(sentKind(flush(role), "ReadIndex")).toEqual([index(0)]);
+});
+
+test("the index waits for the slots of an earlier leader", () => {
+  const { role } = electedProposer(three, 3);
+  for (const node of [1, 3]) step(role, acceptor(node), promised(3, 1, [[1, 1, "a"]]));
+  step(role, learner(2), asksIndex);
+  expect(sentKind(flush(role), "ReadIndex")).toEqual([]);
+  for (const node of [1, 3]) step(role, acceptor(node), { kind: "Accepted", ballot: 3, slot: 1 });
+  expect(sentKind(flush(role), "ReadIndex")).toEqual([{ ...index(1), ballot: 3 }]);
+});
+
+test("if every learner counts votes, the index waits until all slots that were proposed before the read are chosen", () => {
+  const { role } = leadingProposer({ ...three, learning: "every" }, 1);
   step(role, client(1), { kind: "Request", sequence: 1, command: value("a") });
   flush(role);
   step(role, learner(2), asksIndex);

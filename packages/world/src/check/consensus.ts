@@ -45,6 +45,8 @@ export class ConsensusChecker {
   #chosenThrough = 0;
   /** The last slot with a chosen value. Earlier ones may have none yet. */
   highestChosen = 0;
+  /** The last slot that any role has learned, or has reported as chosen. */
+  highestKnown = 0;
 
   /**
    * @param changes for protocols with changing members and classic ballots; `quorums` then belongs to the first members
@@ -241,6 +243,7 @@ export class ConsensusChecker {
 
   /** Somebody learns or reports that a value is chosen in a slot. */
   learns(who: string, slot: number, value: Value): void {
+    this.highestKnown = Math.max(this.highestKnown, slot);
     const chosen = this.chosen(slot);
     if (chosen !== undefined && sameValue(chosen, value)) return;
     const was = chosen === undefined ? "nothing" : this.#values.show(chosen);
@@ -249,6 +252,7 @@ export class ConsensusChecker {
 
   /** Somebody reports that all slots up to this one are chosen. */
   claims(who: string, through: number): void {
+    this.highestKnown = Math.max(this.highestKnown, through);
     if (through <= this.chosenThrough) return;
     const is = this.chosenThrough === 0 ? "none is" : `only those up to ${this.chosenThrough} are`;
     this.#report("learning", `${who} says that all slots up to ${through} are chosen, but ${is}`);

@@ -64,12 +64,13 @@ export class ReadsChecker {
     if (this.#lease.ticks > 0) this.#heartbeats.set(`${ballot} ${round}`, this.#timeAt("proposer", leader));
   }
 
-  arrives(read: LedRead): void {
+  /** @param highestChosen the slot that the answer must cover */
+  arrives(read: LedRead, highestChosen = this.#consensus.highestChosen): void {
     const key = keyOf(read);
     if (this.#arrivals.has(key)) return;
     const ballots = roleOf(read.client) === "learner" ? [...this.#confirmations.keys()] : [];
     const granters = new Map(ballots.map((ballot) => [ballot, this.#granters(read.leader, ballot)]));
-    this.#arrivals.set(key, { moment: (this.#moment += 1), highestChosen: this.#consensus.highestChosen, granters });
+    this.#arrivals.set(key, { moment: (this.#moment += 1), highestChosen, granters });
   }
 
   /** An acceptor acknowledges a heartbeat. */

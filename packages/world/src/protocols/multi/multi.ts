@@ -100,7 +100,8 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const configuration = parts.configuration(sound);
   const { nodes, quorums } = sound;
   const { membersChange } = setting;
-  const checkers = new MultiCheckers({ ...sound, lease: configuration.lease }, setting);
+  const { lease, learning, isThrifty = false } = configuration;
+  const checkers = new MultiCheckers({ ...sound, lease, learning, isThrifty }, setting);
   parts.checkedBy(checkers);
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];

@@ -81,11 +81,11 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
       this.#indexBallots.set(key, Math.max(message.ballot, this.#indexBallots.get(key) ?? noBallot));
     }
     if (message.kind !== "Read" && message.kind !== "StaleRead") return;
-    const { reads, staleReads } = this.#checkers;
+    const { reads, staleReads, visibleThrough } = this.#checkers;
     const read = { client: from, query: message.query };
     if (message.kind === "StaleRead")
       return staleReads.arrives({ node: nodeOf(to), ...read }, earlierBy(message.staleMs));
-    reads.arrives({ leader: nodeOf(to), ...read });
+    reads.arrives({ leader: nodeOf(to), ...read }, roleOf(from) === "learner" ? visibleThrough : undefined);
     staleReads.arrives({ node: message.learner, ...read }, 0);
   }
 
@@ -119,7 +119,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         consensus.durableVote(node, entry.ballot, entry.slot, entry.value);
         snapshots.holds(node, entry.slot, entry.value.length);
         copies.logs(node, entry.slot, entry.value);
-        this.#checkers.staleReads.chosen(consensus.chosenThrough);
+        this.#checkers.dateSlots();
         return this.#checkers.advance();
       case "Trim":
         this.#catchUp.keeps(address, entry);
@@ -151,6 +151,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     }
     if (delivery.kind !== "chosen") return;
     this.#checkers.consensus.learns(showAddress(address), delivery.slot, delivery.value);
+    this.#checkers.dateSlots();
     this.#checkers.delivery.delivers(nodeOf(address), delivery.slot);
   }
 
