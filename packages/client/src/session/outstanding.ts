@@ -2,10 +2,8 @@
  * The unanswered requests of a session.
  */
 import { nodeOf, roleOf, type Access, type Address } from "@synod/protocol";
-import { Pipeline } from "@synod/protocol/internal";
 import { encodeClose, encodeOpen, type Reply, type Sender } from "@synod/machines";
 import type { Batch } from "./intake.ts";
-import { readsUnderWay } from "./queries.ts";
 import { Witnesses } from "./witnesses.ts";
 
 /** The answer of a replica that has not halted. */
@@ -48,8 +46,6 @@ const largeMs = 8;
 const largeBytes = 4 * 1024;
 /** From this size on, a copy of a request costs the cluster more than the empty reads that replace it. */
 const minReplacedBytes = 256;
-/** Above this size of the outstanding requests, more of them would only fill a slow link or the queue of the leader. */
-const maxPipelinedBytes = 256 * 1024;
 /** The time until a query that may wait on purpose is repeated. A replica answers a repeated query at once. */
 const patienceMs = 1000;
 /** The time until a refused request is sent to another node, in milliseconds. */
@@ -129,8 +125,6 @@ export class Outstanding {
   /** Whether something may be due before the next rare tick. */
   isHurried = false;
   readonly #access: Access;
-  readonly #requestPipeline = new Pipeline();
-  readonly #readPipeline = new Pipeline();
 
   constructor(access: Access) {
     this.#access = access;
@@ -150,31 +144,6 @@ export class Outstanding {
     let count = 0;
     for (const { isPatient } of this.reads.values()) if (!isPatient) count += 1;
     return count;
-  }
-
-  /** How many requests may be outstanding now. */
-  get maxRequests(): number {
-    const { requestsUnderWay } = this.#access;
-    const { depth } = this.#requestPipeline;
-    if (depth <= requestsUnderWay) return requestsUnderWay;
-    let sizeBytes = 0;
-    for (const { bytes } of this.requests.values()) sizeBytes += bytes.length;
-    return sizeBytes < maxPipelinedBytes ? depth : requestsUnderWay;
-  }
-
-  get maxQuestions(): number {
-    return Math.max(this.#access.readsUnderWay ?? readsUnderWay, this.#readPipeline.depth);
-  }
-
-  requestAnswered({ sequence, sentAt }: Batch, now: number): void {
-    this.requests.delete(sequence);
-    if (this.#access.isPipelined === true) this.#requestPipeline.answered(sentAt, now);
-  }
-
-  readAnswered({ sequence, sentAt, staleMs = 0 }: Batch, now: number): void {
-    this.reads.delete(sequence);
-    // Other reads need no quorum, or wait on purpose.
-    if (this.#access.isPipelined === true && staleMs === 0) this.#readPipeline.answered(sentAt, now);
   }
 
   /** The number of queries that wait on purpose, and without a deadline. */

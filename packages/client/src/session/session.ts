@@ -30,7 +30,8 @@ import {
   type Registering,
   type Retried,
 } from "./outstanding.ts";
-import { Queries, type Asking } from "./queries.ts";
+import { Pipelines } from "./pipelines.ts";
+import { Queries, readsUnderWay, type Asking } from "./queries.ts";
 import type { SessionCounters, SessionOptions } from "./session-options.ts";
 import { Target } from "./target.ts";
 
@@ -48,6 +49,7 @@ export class Session implements HostedActor<ServiceMessage> {
   readonly #queries: Queries;
   readonly #intakes: readonly Intake[];
   readonly #sent: Outstanding;
+  readonly #pipelines: Pipelines | undefined;
   readonly #replies = new ReplyReader();
   #started = false;
   #closed = false;
@@ -67,6 +69,7 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#address = addressOf("client", options.client);
     this.#target = new Target(options.access, this.#random, options.learner, options.replica);
     this.#sent = new Outstanding(options.access);
+    this.#pipelines = options.access.isPipelined === true ? new Pipelines() : undefined;
     const hurry = (): void => void (this.#sent.isHurried = true);
     const rules = { wake: options.wake, hurry, requestBytes: options.access.requestBytes };
     this.#commands = new Intake(RequestWriter, { ...rules, refusal: options.commandRefusal });
@@ -211,7 +214,7 @@ export class Session implements HostedActor<ServiceMessage> {
       if (opening === undefined) this.#open(now);
       return;
     }
-    while (requests.size < this.#sent.maxRequests) {
+    while (requests.size < this.#options.access.requestsUnderWay || this.#pipelines?.hasRoomBeside(requests) === true) {
       const batch = this.#commands.take(now);
       if (batch === undefined) break;
       session.asked += 1;
@@ -223,7 +226,7 @@ export class Session implements HostedActor<ServiceMessage> {
   }
 
   #flushQueries(now: number): void {
-    const maxReads = this.#sent.maxQuestions;
+    const maxReads = Math.max(this.#options.access.readsUnderWay ?? readsUnderWay, this.#pipelines?.reads.depth ?? 0);
     const next = (): Batch | undefined => {
       const { questions, staleQuestions } = this.#sent;
       if (this.#options.askReplica === undefined) return this.#queries.take(now, questions < maxReads);
@@ -377,7 +380,9 @@ export class Session implements HostedActor<ServiceMessage> {
     if (reply.kind === "read") {
       const read = this.#sent.reads.get(reply.sequence);
       if (read === undefined) return this.#emptyReadAnswered(reply.sequence, this.#options.now());
-      this.#sent.readAnswered(read, this.#options.now());
+      this.#sent.reads.delete(reply.sequence);
+      // Other reads need no quorum, or wait on purpose.
+      if ((read.staleMs ?? 0) === 0) this.#pipelines?.reads.answered(read.sentAt, this.#options.now());
       replies.visit(read);
       if (read.open > 0) this.#queries.askAgain(read, this.#options.now());
       return;
@@ -386,10 +391,11 @@ export class Session implements HostedActor<ServiceMessage> {
     switch (reply.kind) {
       case "done": {
         const request = this.#sent.requests.get(reply.sequence);
+        this.#sent.requests.delete(reply.sequence);
         const now = this.#options.now();
         this.#session.answered(reply.sequence, now);
         if (request === undefined) return;
-        this.#sent.requestAnswered(request, now);
+        this.#pipelines?.requests.answered(request.sentAt, now);
         if (request.timesUnanswered > 0) this.#target.answeredLate(request.proposer, nodeOf(from));
         replies.visit(request);
         if (request.open > 0) request.failNotRun();
