@@ -141,9 +141,10 @@ describe("a session whose answers take 5 ms", () => {
     const answerAll = (sent: readonly Sent[]): void => {
       for (; sent.length > 0; sent = cluster.answer(...cluster.choose(...sent))) cluster.now += 5;
     };
-    const calls = [call(cluster)];
-    answerAll(cluster.turn());
-    const sent = Array.from({ length: 10 }, () => (calls.push(call(cluster)), cluster.turn())).flat();
+    const calls: Promise<unknown>[] = [];
+    const send = () => (calls.push(call(cluster)), cluster.turn());
+    while (calls.length < 10) answerAll(send());
+    const sent = Array.from({ length: 10 }, send).flat();
     answerAll(sent);
     await Promise.all(calls);
     return sent.length;
@@ -152,7 +153,7 @@ describe("a session whose answers take 5 ms", () => {
   test.for([
     [5, "puts", true, (cluster: ScriptedCluster) => cluster.put("a", "1")],
     [5, "reads", true, (cluster: ScriptedCluster) => cluster.get("a")],
-    [3, "puts of 100 KB", true, (cluster: ScriptedCluster) => cluster.put("a", "1".repeat(100_000))],
+    [3, "puts of 12 KB", true, (cluster: ScriptedCluster) => cluster.put("a", "1".repeat(12_000))],
     [2, "puts", false, (cluster: ScriptedCluster) => cluster.put("a", "1")],
     [2, "reads", false, (cluster: ScriptedCluster) => cluster.get("a")],
   ] as const)("has %i %s under way with isPipelined: %s", async ([count, , isPipelined, call]) => {

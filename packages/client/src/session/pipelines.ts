@@ -2,8 +2,8 @@
 import { Pipeline } from "@synod/protocol/internal";
 import type { Batch } from "./intake.ts";
 
-/** Above this size of the outstanding requests, more of them would only fill a slow link or the queue of the leader. */
-const maxBytes = 256 * 1024;
+/** Hundreds of sessions share the leader's queue. If it refuses a request, all later ones of that session must be sent again. */
+const maxBytes = 32 * 1024;
 
 export class Pipelines {
   readonly requests = new Pipeline();

@@ -211,18 +211,21 @@ export class Leadership {
     this.reads.holdThrough(highest);
   }
 
-  /**
-   * Takes a read. It must see every slot that may be chosen by now, because a learner may have counted votes and
-   * answered its client before this leader has, and a session asks whether its request was lost. Returns false when too many reads wait.
-   */
+  /** Takes a read. Returns false when too many reads wait. */
   read(client: Address, read: Read): boolean {
     if (this.reads.waiting.length >= this.#configuration.limits.pendingReads) return false;
-    // If only the leader counts votes, no slot of its own is acknowledged above its commit point (Ongaro, *Consensus*, §6.4).
-    const { isThrifty = false, learning } = this.#configuration;
-    const isCommitEnough = isThrifty && learning === "distinguished" && roleOf(client) === "learner";
-    const slot = isCommitEnough ? Math.max(this.window.commitPoint, this.#agenda.recoverThrough) : this.#lastFilled;
-    this.reads.add(client, read, slot);
+    this.reads.add(client, read, this.#readIndexFor(client));
     return true;
+  }
+
+  /**
+   * The commit point is enough once it includes the slots of earlier leaders (Ongaro, *Consensus*, §6.4), unless learners count votes and
+   * may be ahead of it. A client also waits for the slots in flight, because it takes a request that its reads overtake for lost.
+   */
+  #readIndexFor(client: Address): Slot {
+    const { isThrifty = false, learning } = this.#configuration;
+    if (!isThrifty || learning === "every" || roleOf(client) !== "learner") return this.#lastFilled;
+    return Math.max(this.window.commitPoint, this.#agenda.recoverThrough);
   }
 
   /** Takes a request to change the members, or answers it at once. */

@@ -16,11 +16,20 @@ const depths = [
 ] as const;
 const ten = Array.from({ length: 10 }, (_, index) => index + 1);
 
-test("longer round trips, as under load, deepen a pipeline only after ten minutes", () => {
-  const pipeline = new Pipeline();
-  const depthAfter = (atMs: number, tookMs: number) => (pipeline.answered(atMs - tookMs, atMs), pipeline.depth);
-  expect([depthAfter(1000, 4), depthAfter(2000, 2), depthAfter(601_000, 6)]).toEqual([4, 2, 2]);
-  expect([depthAfter(602_000, 6), depthAfter(603_000, 7), depthAfter(604_000, 5)]).toEqual([6, 6, 5]);
+describe("the depth of a pipeline", () => {
+  const depthsAfter = (pipeline: Pipeline, atMs: number, tookMs: readonly number[]) =>
+    tookMs.map((each) => (pipeline.answered(atMs - each, atMs), pipeline.depth));
+
+  test("grows with each answer, and is halved by one that takes more than three times as long", () => {
+    expect(depthsAfter(new Pipeline(), 1000, [5, 5, 15, 5, 5, 16, 16, 16, 5])).toEqual([2, 3, 4, 5, 5, 2, 1, 1, 2]);
+  });
+
+  test("follows longer round trips only if a whole period had no shorter one", () => {
+    const pipeline = new Pipeline();
+    expect(depthsAfter(pipeline, 1000, [2, 4, 4])).toEqual([2, 2, 2]);
+    expect(depthsAfter(pipeline, 601_000, [6, 4])).toEqual([2, 2]);
+    expect(depthsAfter(pipeline, 1_201_000, [6, 6, 6])).toEqual([3, 4, 4]);
+  });
 });
 
 describe("a leader", () => {
@@ -33,8 +42,12 @@ describe("a leader", () => {
     const role = new Proposer(three, 1, () => 0, { clock: () => nowMs / tickMilliseconds });
     elect(role, three);
     for (const node of [1, 2]) step(role, acceptor(node), promised(1, 1));
-    nowMs += roundTripMs;
-    acknowledge(role, 1);
+    for (const round of ten) {
+      // The first round belongs to the election.
+      if (round > 1) read(role, 0);
+      nowMs += roundTripMs;
+      acknowledge(role, round);
+    }
     return role;
   }
   function write(role: Proposer, sequence: number): boolean {
@@ -56,7 +69,10 @@ describe("a leader", () => {
     const role = leaderAt(50);
     write(role, 1);
     for (const sequence of [1, 2, 3]) read(role, sequence);
-    expect(acknowledge(role, 3).map(({ query, slot }) => `${text(query)} at ${slot}`)).toEqual(["1 at 1", "2 at 1"]);
+    expect(acknowledge(role, ten.length + 2).map(({ query, slot }) => `${text(query)} at ${slot}`)).toEqual([
+      "1 at 1",
+      "2 at 1",
+    ]);
   });
 
   test("tells waiting clients of a commit although later slots are in flight", () => {
@@ -86,7 +102,7 @@ describe("a follower", () => {
       const { deliver } = step(role, acceptor(2), { kind: "ReadAt", slot: 0, client: learner(2), query });
       return deliver.map((each) => text(Object(each).query)).join();
     };
-    read(0).forEach(answer);
+    for (const _ of ten) read(0).forEach(answer);
     return { role, read, answer };
   }
 

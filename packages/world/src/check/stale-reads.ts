@@ -1,6 +1,7 @@
 /**
  * Checks each read at the moment when a replica answers it. Its state must cover everything that was chosen before the
  * read arrived, whether or not those writes concern the read. A read may accept an answer that is a certain time older.
+ * With a thrifty leader that alone counts votes, a slot counts as chosen here once a role knows it, at the latest when a learner delivers it.
  */
 import type { Address } from "@synod/protocol";
 import { byteString } from "@synod/wire";
