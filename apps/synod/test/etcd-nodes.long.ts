@@ -372,3 +372,29 @@ test.for(["up", "node"])("synod %s has a flag for the history", async (command) 
   const message = "etcdserver: mvcc: required revision has been compacted";
   await expect.poll(() => member.post("kv/range", { key, revision: 2 })).toMatchObject({ message });
 });
+
+test("between distant nodes, reads beside many writes see all earlier answers, also after the leader has ended", async () => {
+  const start = await newCluster(5);
+  const members = await Promise.all([1, 2, 3].map(start));
+  for (const member of members) await expect.poll(() => member.get("/readyz")).toBe(200);
+  const key = btoa("key");
+  let answered = 0;
+  const call = async (member: Member, path: string): Promise<void> => {
+    for (let times = 0; times < 20; times++) {
+      const before = answered;
+      const answer = await member.post(path, { key });
+      const revision = Number(Object(answer["header"]).revision);
+      expect(revision, JSON.stringify(answer)).toBeGreaterThanOrEqual(before);
+      answered = Math.max(answered, revision);
+    }
+  };
+  const paths = Array.from({ length: 20 }, (_, index) => (index % 2 === 0 ? "kv/put" : "kv/range"));
+  const load = () => Promise.all(members.flatMap((member) => paths.map((path) => call(member, path))));
+  await load();
+  const statuses = await Promise.all(members.map((member) => member.post("maintenance/status")));
+  const leading = statuses.findIndex(({ header, leader }) => Object(header).member_id === leader);
+  const [leader] = members.splice(leading, 1);
+  await Promise.all([load(), leader?.node.signal("SIGKILL")]);
+  // A new store has revision 1, and each put has run once.
+  expect(answered).toBe(1 + (3 + 2) * 200);
+});

@@ -154,6 +154,7 @@ describe("a session whose answers take 5 ms", () => {
     [5, "puts", true, (cluster: ScriptedCluster) => cluster.put("a", "1")],
     [5, "reads", true, (cluster: ScriptedCluster) => cluster.get("a")],
     [3, "puts of 12 KB", true, (cluster: ScriptedCluster) => cluster.put("a", "1".repeat(12_000))],
+    [2, "stale reads", true, (cluster: ScriptedCluster) => cluster.get("a", Object({ staleMs: 100 }))],
     [2, "puts", false, (cluster: ScriptedCluster) => cluster.put("a", "1")],
     [2, "reads", false, (cluster: ScriptedCluster) => cluster.get("a")],
   ] as const)("has %i %s under way with isPipelined: %s", async ([count, , isPipelined, call]) => {

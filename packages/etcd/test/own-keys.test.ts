@@ -1,4 +1,5 @@
 /** Hashes and snapshots come from the node's own replica. */
+import { forwarded, internalsOf } from "@synod/client/internal";
 import { ByteReader } from "@synod/wire";
 import { crc32 } from "node:zlib";
 import { expect, test, vi } from "vitest";
@@ -47,6 +48,14 @@ test("a hash shows that the node has other data than the leader", async () => {
   });
   await put(["a"]);
   expect(await hashOf(client)).toEqual([crc32(message("a", 2, "x")), 2]);
+});
+
+test("the own replica is asked for the read index, so that it is not behind when the first page is read", async () => {
+  const { client, store } = await startBesideReplica();
+  const pages = vi.spyOn(Object(internalsOf(store)), "convertedPages");
+  await hashOf(client);
+  const [mark] = Object.getOwnPropertySymbols(forwarded({}));
+  expect(Object.getOwnPropertySymbols(pages.mock.calls[0]?.[2])).toContain(mark);
 });
 
 test("a node that is behind answers with the hash of the leader", async () => {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { tickMilliseconds } from "../../src/index.ts";
 import { configurationOf, Learner, Proposer, type Read } from "../../src/multi/index.ts";
+import { RoundTimes } from "../../src/multi/round-times.ts";
 import { questions, takesIndex } from "../../src/multi/stale-reads.ts";
 import { Pipeline } from "../../src/pipeline.ts";
 import { elect } from "./leading.ts";
@@ -30,6 +31,14 @@ describe("the depth of a pipeline", () => {
     expect(depthsAfter(pipeline, 601_000, [6, 4])).toEqual([2, 2]);
     expect(depthsAfter(pipeline, 1_201_000, [6, 6, 6])).toEqual([3, 4, 4]);
   });
+});
+
+test("a round is measured although later ones are always under way", () => {
+  let ticks = 0;
+  const times = new RoundTimes(() => ticks++);
+  for (const round of [1, 2]) times.sends(round);
+  times.confirmed(1);
+  expect(times.pipeline.depth).toBe(2);
 });
 
 describe("a leader", () => {
