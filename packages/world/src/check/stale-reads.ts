@@ -1,7 +1,6 @@
 /**
  * Checks each read at the moment when a replica answers it. Its state must cover everything that was chosen before the
  * read arrived, whether or not those writes concern the read. A read may accept an answer that is a certain time older.
- * With a thrifty leader that alone counts votes, a slot counts as chosen here once a role knows it, at the latest when a learner delivers it.
  */
 import type { Address } from "@synod/protocol";
 import { byteString } from "@synod/wire";
@@ -19,6 +18,9 @@ export class StaleReadsChecker {
   readonly #report: Report;
   /** When each slot was chosen, together with all earlier ones. */
   readonly #chosenAt: number[] = [];
+  /** When each slot was known to be chosen, and the reads that need cover only such slots. */
+  readonly #knownAt: number[] = [];
+  readonly #atCommitPoint = new Set<string>();
   /** For each read, the time before which all chosen values must be in its answer. */
   readonly #since = new Map<string, number>();
 
@@ -37,6 +39,16 @@ export class StaleReadsChecker {
   /** All slots up to this one are chosen. */
   chosen(through: number): void {
     while (this.#chosenAt.length < through) this.#chosenAt.push(this.#now());
+  }
+
+  /** Some role knows that all slots up to this one are chosen. */
+  known(through: number): void {
+    while (this.#knownAt.length < through) this.#knownAt.push(this.#now());
+  }
+
+  /** The read index of this read is the leader's commit point, so it may lack slots that no client can have seen. */
+  usesCommitPoint(read: ReplicaRead): void {
+    this.#atCommitPoint.add(keyOf(read));
   }
 
   /** Any answer to a copy of a read is valid for all copies, so the copy that accepts the oldest state counts. */
@@ -69,7 +81,7 @@ export class StaleReadsChecker {
         `node ${read.node} answers a read, but its last confirmed question is older than the read accepts`,
       );
     }
-    const nextAt = this.#chosenAt[slot];
+    const nextAt = (this.#atCommitPoint.has(keyOf(read)) ? this.#knownAt : this.#chosenAt)[slot];
     if (nextAt === undefined || nextAt >= since) return;
     const age = `${Math.floor((this.#now() - nextAt) / 1000)} ms ago, which is longer than the read accepts`;
     this.#report("reads", `node ${read.node} answers a read at slot ${slot}, but the next slot was chosen ${age}`);

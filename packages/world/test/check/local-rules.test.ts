@@ -224,3 +224,21 @@ test("no call may fail in a mild run", () => {
   checkAvailable(history.events, report);
   expect(messages()).toMatch(/^a call of put fails/);
 });
+
+test.each([
+  [false, 0, /the next slot was chosen/],
+  [true, 0, /^$/],
+  [true, 1, /the next slot was chosen/],
+])("a read lacks a chosen slot; at the commit point: %s, known slots: %d", (isAtCommitPoint, known, message) => {
+  const { report, messages } = cluster();
+  let now = 1000;
+  const reads = new StaleReadsChecker(() => now, report);
+  const read = { node: 1, client: addressOf("client", 101), query: value("q") };
+  reads.chosen(1);
+  reads.known(known);
+  now += 1000;
+  if (isAtCommitPoint) reads.usesCommitPoint(read);
+  reads.arrives(read, 0);
+  reads.answers(read, 0);
+  expect(messages()).toMatch(message);
+});

@@ -16,7 +16,8 @@ export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
   readonly reads: ReadsChecker;
   readonly staleReads: StaleReadsChecker;
   readonly copies: CopiesChecker;
-  readonly #isKnownEnough: boolean;
+  /** Whether the read index of a replica may leave out slots that no role knows to be chosen. */
+  readonly isKnownEnough: boolean;
 
   constructor(configuration: multi.Configuration, setting: Setting) {
     const { quorums, limits, lease } = configuration;
@@ -34,19 +35,6 @@ export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
     this.reads = new ReadsChecker(this.consensus, lease, report);
     this.staleReads = new StaleReadsChecker(setting.now, report);
     this.copies = new CopiesChecker(this.consensus, (node) => this.snapshots.reportedOf(node), report);
-    this.#isKnownEnough = configuration.isThrifty === true && configuration.learning === "distinguished";
-  }
-
-  /**
-   * What a read at a replica must cover, if that is less than all chosen slots. A thrifty leader leaves out those that no role knows
-   * to be chosen, because no client can have seen them.
-   */
-  get visibleThrough(): number | undefined {
-    return this.#isKnownEnough ? this.consensus.highestKnown : undefined;
-  }
-
-  /** Called when a slot may have been chosen or learned. */
-  dateSlots(): void {
-    this.staleReads.chosen(this.visibleThrough ?? this.consensus.chosenThrough);
+    this.isKnownEnough = configuration.isThrifty === true && configuration.learning === "distinguished";
   }
 }

@@ -81,11 +81,14 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
       this.#indexBallots.set(key, Math.max(message.ballot, this.#indexBallots.get(key) ?? noBallot));
     }
     if (message.kind !== "Read" && message.kind !== "StaleRead") return;
-    const { reads, staleReads, visibleThrough } = this.#checkers;
+    const { reads, staleReads, consensus, isKnownEnough } = this.#checkers;
     const read = { client: from, query: message.query };
-    if (message.kind === "StaleRead")
+    if (message.kind === "StaleRead") {
+      if (isKnownEnough) staleReads.usesCommitPoint({ node: nodeOf(to), ...read });
       return staleReads.arrives({ node: nodeOf(to), ...read }, earlierBy(message.staleMs));
-    reads.arrives({ leader: nodeOf(to), ...read }, roleOf(from) === "learner" ? visibleThrough : undefined);
+    }
+    const covered = isKnownEnough && roleOf(from) === "learner" ? consensus.highestKnown : consensus.highestChosen;
+    reads.arrives({ leader: nodeOf(to), ...read }, covered);
     staleReads.arrives({ node: message.learner, ...read }, 0);
   }
 
@@ -119,7 +122,8 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
         consensus.durableVote(node, entry.ballot, entry.slot, entry.value);
         snapshots.holds(node, entry.slot, entry.value.length);
         copies.logs(node, entry.slot, entry.value);
-        this.#checkers.dateSlots();
+        this.#checkers.staleReads.chosen(consensus.chosenThrough);
+        this.#checkers.staleReads.known(consensus.highestKnown);
         return this.#checkers.advance();
       case "Trim":
         this.#catchUp.keeps(address, entry);
@@ -151,7 +155,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
     }
     if (delivery.kind !== "chosen") return;
     this.#checkers.consensus.learns(showAddress(address), delivery.slot, delivery.value);
-    this.#checkers.dateSlots();
+    this.#checkers.staleReads.known(this.#checkers.consensus.highestKnown);
     this.#checkers.delivery.delivers(nodeOf(address), delivery.slot);
   }
 
