@@ -1,10 +1,11 @@
-/** Hashes and snapshots come from the node's own replica. */
+/** Hashes, snapshots and lists come from the node's own replica. */
 import { forwarded, internalsOf } from "@synod/client/internal";
 import { ByteReader } from "@synod/wire";
 import { crc32 } from "node:zlib";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { noAccounts } from "../src/auth/accounts.ts";
 import { HashKVRequest, HashKVResponse, Nothing, SnapshotResponse } from "../src/messages/cluster.ts";
+import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { encodedPagesOf } from "../src/snapshot/encoded-keys.ts";
 import { readable } from "../src/snapshot/read-store.ts";
@@ -91,4 +92,13 @@ test("reading stops after the page during which its caller has gone", async () =
   await pages.next();
   leaving.abort();
   await expect(pages.next()).rejects.toThrow("context canceled");
+});
+
+test("the memory of a long list is freed after it was sent", async () => {
+  const { client } = await startFilled();
+  const freed = vi.spyOn(ArrayBuffer.prototype, "transfer");
+  onTestFinished(() => freed.mockRestore());
+  const range = { key: Buffer.from("a"), range_end: Buffer.from("b") };
+  expect(await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], range)).toMatchObject({ count: 2 });
+  await expect.poll(() => freed.mock.calls.length).toBeGreaterThan(0);
 });

@@ -32,3 +32,21 @@ test.each([
 ])("the id %s keeps all its bits", (watch_id, varint) => {
   expect(encode(WatchResponse, { watch_id }).toString("hex")).toBe(`10${varint}`);
 });
+
+test.for([
+  [100, 1],
+  [5000, 2],
+] as const)(
+  "an event of %i bytes in two answers is encoded %i times, so no long copy is kept",
+  ([sizeBytes, times]) => {
+    let reads = 0;
+    const event = shared({
+      get kv() {
+        reads += 1;
+        return { value: Buffer.alloc(sizeBytes) };
+      },
+    });
+    for (const watch_id of [1, 2]) encode(WatchResponse, { watch_id, events: [event] });
+    expect(reads).toBe(times);
+  },
+);

@@ -26,7 +26,7 @@ interface Shared {
   [encodedKey]?: Uint8Array | null;
 }
 
-/** Marks a message that is a part of many others, so that it is encoded only once. It must not change afterwards. */
+/** Marks a message that is a part of many others, so that its bytes can be used again. It must not change afterwards. */
 export function shared<Written extends object>(message: Written): Written {
   // The property is not enumerable, because a changed copy must not have it.
   return encodedKey in message ? message : Object.defineProperty(message, encodedKey, { value: null, writable: true });

@@ -1,5 +1,5 @@
 /**
- * Encodes the records of a list as the field `kvs` of a `RangeResponse`. The general encoder would need an object for each record, a
+ * Encodes records as messages `KeyValue`, straight from a reply of the store. The general encoder would need an object for each record, a
  * look-up for each of its fields, and a second copy of each value.
  */
 import type { EncodedRecords, RecordInReply } from "@synod/client/internal";
@@ -8,6 +8,7 @@ import { putVarint, varintBytes } from "../protobuf/varint.ts";
 /** The first byte of each field: its number times 8, plus 2 if a length follows. */
 const tags = { kvs: 18, key: 10, createRevision: 16, modRevision: 24, version: 32, value: 42, lease: 48 } as const;
 
+/** The field `kvs` of a `RangeResponse`. */
 export function encodeRecords(records: EncodedRecords): Buffer {
   let sizeBytes = 0;
   records.forEach((record) => (sizeBytes += bytesSize(recordSize(record))));
