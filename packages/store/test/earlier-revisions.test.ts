@@ -182,3 +182,47 @@ test("keys with many later versions are counted without following each of them b
   expect(store.read({ ...all, revision, limit: 1 })).toEqual({ count: 100, records: ["k00000=first"] });
   expect(modified.mock.calls.length).toBeLessThan(1000);
 });
+
+/** The values that were written from a revision on; "" for a deletion. */
+function valuesSince({ machine }: Store, slot: number): string[] {
+  const query = encoded(calls.encodeHistory, { ...all, from: { slot, index: 0 } });
+  const reply = encoded((reply) => machine.query(query, reply), undefined);
+  return calls.readHistory(reply).changes.map(({ record }) => String(Buffer.from(record.value)));
+}
+
+test.each([1, 2, 3, 4])(
+  "watches get the written values, in whichever order they read new and old changes: seed %i",
+  (seed) => {
+    let state = seed;
+    const below = (max: number) => (state = (state * 48_271) % 2_147_483_647) % max;
+    const store = new Store();
+    /** By revision. */
+    const values = ["", ""];
+    let first = 2;
+    for (let step = 1; step <= 60; step++) {
+      values[store.write([0], `${step}`)] = `${step}`;
+      for (let left = below(2 ** below(8)); left > 0; left--) {
+        const value = below(4) === 0 ? undefined : `${step} ${left}`;
+        values[store.write([below(5)], value)] ??= value ?? "";
+      }
+      if (step % 50 === 0) store.restart();
+      if (step % 20 === 0) store.apply(encoded(calls.encodeCompact, (first += 1 + below(values.length - first - 1))));
+      const from = Math.max(first, values.length - 1 - below(2 ** below(8)));
+      expect(valuesSince(store, from)).toEqual(values.slice(from));
+    }
+  },
+);
+
+test("the first event of a watch after many writes does not examine them", () => {
+  const store = new Store();
+  const numbers = Array.from({ length: 2000 }, (_, number) => number);
+  const examined = vi.spyOn(Versions.prototype, "change");
+  onTestFinished(() => examined.mockRestore());
+  for (const last of ["first watch", "second watch"]) {
+    for (const value of ["a", "b"]) store.write(numbers, value);
+    const revision = store.write([7], last);
+    examined.mockClear();
+    expect(valuesSince(store, revision)).toEqual([last]);
+    expect(examined).toHaveBeenCalledOnce();
+  }
+});

@@ -63,8 +63,9 @@ export class ChangesLog {
   #oldestOffset = 0;
   #keptOffset = 0;
   #nextOffset = 0;
-  /** The steps of all changes before this one are known. */
-  #linked = 0;
+  /** The changes from the first of these to before the second are entered in the steps of earlier ones. */
+  #linkedStart = 0;
+  #linkedEnd = 0;
   readonly #captured: Chunks | undefined;
 
   /** @param captured the memory with the versions, for a log that is read later */
@@ -125,7 +126,7 @@ export class ChangesLog {
 
   /** The place of the version that a change wrote; `none` for a deletion. */
   written(change: number): number {
-    this.#link();
+    this.#linkFrom(change);
     const steps = this.#blockOf(change).steps[change & blockMask] ?? 0;
     if (steps > 0) return this.before(change + steps);
     const mark = this.#mark(change);
@@ -164,7 +165,7 @@ export class ChangesLog {
 
   /** Whether the versions that the changes wrote are all known. */
   get isWhole(): boolean {
-    this.#link();
+    this.#linkFrom(this.#oldest);
     for (let change = this.#kept; change < this.#next; change++) {
       const isOpen = (this.#blockOf(change).steps[change & blockMask] ?? 0) === 0;
       if (isOpen && this.#mark(change) === superseded) return false;
@@ -266,12 +267,19 @@ export class ChangesLog {
     this.#spare = undefined;
   }
 
-  /** Finds out for each version that was replaced since the last time which change had written it. */
-  #link(): void {
+  /** Determines the steps of all changes from this one on. A watch of new changes does not wait for those of a long history. */
+  #linkFrom(change: number): void {
+    if (change - this.#linkedEnd > this.#linkedEnd - this.#linkedStart) this.#linkedStart = this.#linkedEnd = change;
+    if (change < this.#linkedStart) this.#link(change, this.#linkedStart);
+    if (this.#linkedEnd < this.#next) this.#link(this.#linkedEnd, this.#next);
+    this.#linkedStart = Math.min(this.#linkedStart, change);
+    this.#linkedEnd = this.#next;
+  }
+
+  /** Finds out for each version that these changes have replaced which change had written it. */
+  #link(start: number, end: number): void {
     const { versions } = this.#entries;
-    const first = Math.max(this.#linked, this.#oldest);
-    this.#linked = this.#next;
-    for (let change = first; change < this.#next; change++) {
+    for (let change = Math.max(start, this.#oldest); change < end; change++) {
       const before = this.before(change);
       if (before === none) continue;
       const writer = this.numberOf(versions.change(before));
