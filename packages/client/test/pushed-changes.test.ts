@@ -1,5 +1,5 @@
 /** A busy watch beside a replica gets its changes without a long poll, and returns to it when that replica cannot serve it. */
-import { encodePut, newStore, Replica } from "@synod/machines";
+import { encodePut, newStore, Replica, type RevisionChanges } from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -32,16 +32,16 @@ function watched() {
     follow: (applied: () => boolean) => (followers.add(applied), () => void followers.delete(applied)),
   };
   const ending = new AbortController();
-  const changes = new Changes(pushed({ key: Buffer.from("a"), end: Buffer.from("b"), signal: ending.signal }), {
+  const see = (each: RevisionChanges) =>
+    state.seen.push(`${each.revision} ${each.changes.map(({ record }) => Buffer.from(record.key)).join()}`);
+  const changes = new Changes(pushed({ key: Buffer.from("a"), end: Buffer.from("b"), signal: ending.signal }, see), {
     session: { submitQuery },
     localReplica,
     now: () => 0,
     revision: () => answerTo((resolve) => resolve(1)),
   });
   const reading = (async () => {
-    for await (const each of changes) {
-      state.seen.push(`${each.revision} ${each.changes.map(({ record }) => Buffer.from(record.key)).join()}`);
-    }
+    for await (const each of changes) see(each);
   })();
   /** Each key gets a slot of its own, and all are applied in one turn. */
   async function put(...keys: readonly string[]): Promise<void> {

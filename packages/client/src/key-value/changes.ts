@@ -20,10 +20,10 @@ import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
-import { answerTo, eachAs, eachOf, type Routine, type Telling } from "../base/routine.ts";
+import { answerTo, eachAs, eachOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
 import type { LocalReplica } from "../session/connection.ts";
 import type { Session } from "../session/session.ts";
-import { isComplete, PushedChanges } from "./pushed-changes.ts";
+import { isComplete, PushedChanges, type TakeChanges } from "./pushed-changes.ts";
 import { keysOptions, type WithKeys } from "./requests.ts";
 
 export interface ChangesOptions extends KeyRange {
@@ -63,9 +63,11 @@ const pushedKey = Symbol.for("synod.changes.pushed");
 /**
  * Marks a watch that gets its changes from the replica in the client's thread, if there is one. That costs a query for each slot, so
  * it suits only few watches. Their records have no `toJSON`.
+ *
+ * @param take gets these changes, while the reader waits for the next report
  */
-export function pushed(options: ChangesOptions): ChangesOptions {
-  return Object.assign({ [pushedKey]: true }, options);
+export function pushed(options: ChangesOptions, take: TakeChanges): ChangesOptions {
+  return Object.assign({ [pushedKey]: take }, options);
 }
 
 export interface ChangesParts {
@@ -89,7 +91,7 @@ type Asked = readonly [page: HistoryPage, isUrgent: boolean];
 
 export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   readonly #parts: ChangesParts;
-  readonly #options: ChangesOptions;
+  readonly #options: ChangesOptions & { readonly [pushedKey]?: TakeChanges };
   #wantsProgress = false;
   /** Sends a query that is answered at once, even without a change. */
   #nudge: (() => void) | undefined;
@@ -120,9 +122,9 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   }
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {
-    const { from = 0, progressMs = Infinity } = this.#options;
+    const { from = 0, progressMs = Infinity, [pushedKey]: take } = this.#options;
     const { revision: currentRevision, now, localReplica } = this.#parts;
-    const pushes = localReplica && pushedKey in this.#options ? new PushedChanges(localReplica) : undefined;
+    const pushes = localReplica && take && new PushedChanges(localReplica, take);
     const endWait = (): void => pushes?.end();
     if (pushes !== undefined) signal.addEventListener("abort", endWait);
     try {
@@ -174,7 +176,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
     const { key, end, previous, only } = this.#options;
     this.#nudge = () => pushes.end();
     try {
-      return yield* answerTo((resolve) => pushes.wait({ key, end, previous, only, from, isContinued: true }, resolve));
+      return yield* resultOf(pushes.follow({ key, end, previous, only, from, isContinued: true }));
     } finally {
       this.#nudge = undefined;
     }

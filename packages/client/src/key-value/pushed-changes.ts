@@ -2,7 +2,13 @@
  * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
  * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
  */
-import { readHistory, type HistoryPage, type HistoryRequest } from "@synod/machines";
+import {
+  readHistory,
+  type ChangePlace,
+  type HistoryPage,
+  type HistoryRequest,
+  type RevisionChanges,
+} from "@synod/machines";
 import { setTimeout } from "node:timers";
 import type { LocalReplica } from "../session/connection.ts";
 import { readHistoryNow } from "./replica-history.ts";
@@ -10,40 +16,50 @@ import { readHistoryNow } from "./replica-history.ts";
 /** After this many milliseconds without a change, a wait ends, because the replica may be cut off. */
 const quietMs = 1000;
 
+export type TakeChanges = (changes: RevisionChanges) => void;
+
 interface Waiting {
-  request: HistoryRequest;
-  /** The last answer, which had no changes. */
-  page: HistoryPage | undefined;
+  readonly request: HistoryRequest & { from: ChangePlace };
   readonly done: (page: HistoryPage | undefined) => void;
 }
 
 export class PushedChanges {
   readonly #replica: LocalReplica;
+  readonly #take: TakeChanges;
   readonly #timer = setTimeout(() => this.end(), quietMs).unref();
   readonly #unfollow: () => void;
   #waiting: Waiting | undefined;
-  /** The last page, unless the replica has applied a slot since. */
+  #isFollowing = false;
+  /** The last complete page, and whether the replica has applied no slot since. */
   #latest: HistoryPage | undefined;
+  #isCurrent = false;
 
-  constructor(replica: LocalReplica) {
+  constructor(replica: LocalReplica, take: TakeChanges) {
     this.#replica = replica;
+    this.#take = take;
     this.#unfollow = replica.follow(this.#applied);
   }
 
-  /** Calls back with the next changes. If none come, the page is empty, or undefined if the replica has not answered. */
-  wait(request: HistoryRequest, done: Waiting["done"]): void {
-    this.#waiting = { request, page: undefined, done };
-    this.#timer.refresh();
-    const latest = this.#latest;
-    const isThere = latest?.next === request.from && isComplete(latest);
-    if (!isThere) this.#ask(this.#waiting);
+  /**
+   * Passes on changes until `end` is called, none come, or more come than fit into a page. Resolves with the page at which the watch
+   * continues; with undefined if the replica has not answered.
+   */
+  async follow({ ...request }: HistoryRequest): Promise<HistoryPage | undefined> {
+    this.#isFollowing = true;
+    this.#isCurrent = false;
+    while (this.#isFollowing) {
+      // The changes are passed on after the replica's turn, so that they do not delay its messages.
+      const page = await new Promise<HistoryPage | undefined>((done) => this.#wait({ request, done }));
+      if (page === undefined) break;
+      if (!isComplete(page)) return page;
+      this.#pass(page);
+    }
+    return this.#latest?.next === request.from ? { ...this.#latest, changes: [] } : undefined;
   }
 
-  /** Ends the present wait. */
   end(): void {
-    const waiting = this.#waiting;
-    this.#waiting = undefined;
-    waiting?.done(waiting.page);
+    this.#isFollowing = false;
+    this.#endWait(undefined);
   }
 
   close(): void {
@@ -51,20 +67,42 @@ export class PushedChanges {
     this.#timer.close();
   }
 
+  #wait(waiting: Waiting): void {
+    this.#waiting = waiting;
+    this.#timer.refresh();
+    if (!this.#isCurrent) this.#ask(waiting);
+  }
+
+  #endWait(page: HistoryPage | undefined): void {
+    this.#waiting?.done(page);
+    this.#waiting = undefined;
+  }
+
   readonly #applied = (): boolean => {
-    this.#latest = undefined;
+    this.#isCurrent = false;
     return this.#waiting !== undefined && this.#ask(this.#waiting);
   };
 
   /** @returns whether there were changes */
-  #ask(waiting: Waiting): boolean {
-    const page = readHistoryNow(this.#replica, waiting.request, readHistory);
+  #ask({ request }: Waiting): boolean {
+    const page = readHistoryNow(this.#replica, request, readHistory);
     const hasChanges = page !== undefined && page.changes.length > 0;
-    this.#latest = page;
-    waiting.page = page ?? waiting.page;
-    if (page === undefined || hasChanges || !isComplete(page)) this.end();
-    else waiting.request = { ...waiting.request, from: page.next };
+    if (page !== undefined && isComplete(page)) {
+      this.#latest = page;
+      this.#isCurrent = true;
+      request.from = page.next;
+    }
+    if (hasChanges || !this.#isCurrent) this.#endWait(page);
     return hasChanges;
+  }
+
+  #pass({ changes }: HistoryPage): void {
+    for (let start = 0, end = 1; start < changes.length; end++) {
+      const revision = changes[start]?.revision ?? 0;
+      if (end < changes.length && changes[end]?.revision === revision) continue;
+      this.#take({ revision, changes: changes.slice(start, end) });
+      start = end;
+    }
   }
 }
 

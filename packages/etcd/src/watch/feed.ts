@@ -129,7 +129,8 @@ export class Feed {
   #subscribe({ range, hasPrevious }: Needs): Subscription {
     const ending = new AbortController();
     const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
-    const changes = this.#backing.store.changes(pushed(continued(wanted)));
+    const take = (changes: RevisionChanges): void => void (ending.signal.aborted || this.#tell(changes));
+    const changes = this.#backing.store.changes(pushed(continued(wanted), take));
     if (this.#waiting.size > 0) changes.requestProgress();
     this.#subscription = { range, hasPrevious, changes, ending };
     return this.#subscription;
