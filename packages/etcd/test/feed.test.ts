@@ -10,6 +10,8 @@ import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
 
+const numbers = { createRevision: 2, modRevision: 2, version: 1, lease: 0n };
+
 /** A store whose changes are those that the test tells. */
 function newStore() {
   const asked: string[] = [];
@@ -38,9 +40,9 @@ function newStore() {
       },
     };
   };
-  const backing = { store: { changes } } as unknown as Backing;
+  const backing = { store: { changes }, header: () => ({}) } as unknown as Backing;
   const tellAll = async (revision: number, keys: readonly string[], value = Buffer.alloc(0)): Promise<void> => {
-    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key), value } }));
+    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key), value, ...numbers } }));
     tell({ revision, changes: changed } as unknown as RevisionChanges);
     await settled();
   };
@@ -60,7 +62,7 @@ const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(
 const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString());
 
 const newTurns = () => ({ pastReads: new Semaphore(1), backlogSends: new Semaphore(1) });
-const fastClient = { send: () => undefined, sendEncoded: () => undefined, room: async () => {}, hasRoom: () => true };
+const fastClient = { send: () => undefined, sendPast: () => undefined, room: async () => {}, hasRoom: () => true };
 
 function follower(key: string, end?: string) {
   const taken: number[] = [];
@@ -127,7 +129,7 @@ function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string,
   const send = (_: unknown, revision: number) => (sent.push(revision), (room ??= Promise.withResolvers()).promise);
   const ends: WatcherEnds = {
     send,
-    sendEncoded: send,
+    sendPast: send,
     room: async () => room?.promise,
     hasRoom: () => room === undefined,
     ...newTurns(),
@@ -251,7 +253,7 @@ test.each([
   await feed.reach(5);
   const watches = Array.from({ length: 120 }, (_, index) => slowWatch({ backing, feed }, "a", 1, endOf(index)));
   await settled();
-  await tellAll(6, new Array<string>(10_000).fill("a"));
+  await tellAll(6, [...new Array<string>(10_000).fill("a"), ...watches.map((_, index) => `b${index}`)]);
   await watches[0]?.read();
   expect(watches[0]?.sent).toEqual(sent);
   feed.close();
@@ -287,8 +289,8 @@ test("a watch that catches up sends a revision of any size in a message of its o
   await feed.reach(9);
   const request = { key: Buffer.from("a"), range_end: Buffer.from("b"), filters: [], prev_kv: false };
   const sent: unknown[] = [];
-  const sendEncoded = (events: Buffer): undefined => void sent.push(decode(WatchResponse, events).events.length);
-  const ends = { ...fastClient, sendEncoded, failed: (why: unknown) => sent.push(why) };
+  const sendPast = (events: Buffer): undefined => void sent.push(decode(WatchResponse, events).events.length);
+  const ends = { ...fastClient, sendPast, failed: (why: unknown) => sent.push(why) };
   const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, { ...ends, ...newTurns() });
   watcher.start();
   await settled();

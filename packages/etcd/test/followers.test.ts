@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { isWithin } from "../src/ranges.ts";
 import type { KeyChange } from "../src/store.ts";
+import type { Events } from "../src/watch/events.ts";
 import { Followers, type Follower } from "../src/watch/followers.ts";
 
 const told: Follower[] = [];
@@ -80,4 +81,23 @@ test("two ranges differ even if their ends give the same text together", () => {
   const late = { ...listening, key: Buffer.from("am"), end: Buffer.from("z") };
   for (const each of [wide, late]) followers.add(each);
   expect(["a", "x"].map((key) => toldOf(followers, Buffer.from(key)))).toEqual([[wide], [late]]);
+});
+
+test("ranges share the events of a revision if they contain the same changes, and only then", () => {
+  const followers = new Followers();
+  const got = new Map<string, Events>();
+  for (const [key = "", end = ""] of ["ac", "0c", "bd"]) {
+    const take = (events: Events) => void got.set(key + end, events);
+    followers.add({ ...listening, key: Buffer.from(key), end: Buffer.from(end), take });
+  }
+  followers.tell({ revision: 2, changes: ["b", "a", "c"].map((key) => deletionOf(Buffer.from(key))) });
+  expect(got.get("0c")).toBe(got.get("ac"));
+  expect(
+    ["ac", "bd"].map((range) =>
+      got
+        .get(range)
+        ?.changes.map(({ record }) => record.key)
+        .join(),
+    ),
+  ).toEqual(["b,a", "b,c"]);
 });

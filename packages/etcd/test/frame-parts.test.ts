@@ -38,7 +38,14 @@ test("a message in parts is counted whole, and its sender must wait if its last 
 test.each([false, true])("watches send one copy of a long event; with fragments: %s", async (fragment) => {
   const [closing, created] = [new AbortController(), Promise.withResolvers<void>()];
   const { signal } = closing;
-  const record = { key: Buffer.from("a"), value: Buffer.alloc(5000) };
+  const record = {
+    key: Buffer.from("a"),
+    value: Buffer.alloc(5000),
+    createRevision: 6,
+    modRevision: 6,
+    version: 1,
+    lease: 0n,
+  };
   const backing = {
     revision: async () => 5,
     access: { of: async () => ({ requireRead: () => undefined }) },

@@ -1,4 +1,4 @@
-/** Watches that catch up from the node's own replica, compared with a model of the store. */
+/** The events that watches get from the node's own replica, compared with a model of the store. */
 import { createHash } from "node:crypto";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -8,11 +8,11 @@ import { messagesOf, type RawClient } from "./raw-client.ts";
 
 const mebibyte = 1024 * 1024;
 const [key, range_end] = [Buffer.from("a"), Buffer.from("x")];
-const lease = 2n ** 62n + 5n;
+const lease = 2n ** 62n + 2n ** 31n + 5n;
 
 /** Writes revisions from 2 on, and returns their events. Each key has the size of its value, or null for a deletion. */
-async function startWith(revisions: readonly Record<string, number | null>[]) {
-  const node = await startBesideReplica();
+async function startWith(revisions: readonly Record<string, number | null>[], starting = startBesideReplica()) {
+  const node = await starting;
   await node.store.grantLease({ id: lease, ttlSeconds: 1000 });
   const absent = { value: Buffer.alloc(0), create_revision: 0, version: 0, lease: 0n };
   const records = new Map<string, typeof absent & { key: Buffer; mod_revision: number }>();
@@ -90,6 +90,34 @@ test.for([
     expect([message.watch_id, message.header?.revision, message.fragment]).toEqual([7, mixed.length + 1, false]);
     if (revisions[index]?.size !== 1) expect(encode(WatchResponse, message).length).toBeLessThan(mebibyte);
   }
+});
+
+test("watches with different filters and ranges get their own events of the same new changes", async () => {
+  const starting = startBesideReplica();
+  const stream = (await starting).client.open("/etcdserverpb.Watch/Watch");
+  const requests = ["c", "d", "x"].flatMap((end) =>
+    ([[], ["NOPUT"], ["NODELETE"]] as const).flatMap((filters) =>
+      [false, true].map((prev_kv) => ({ key, range_end: Buffer.from(end), filters, prev_kv, fragment: prev_kv })),
+    ),
+  );
+  const messages = messagesOf(stream, WatchResponse);
+  for (const create_request of requests) {
+    stream.write(encodeFrame(WatchRequest, { create_request }));
+    await messages.next();
+  }
+  const { events } = await startWith([...mixed.slice(0, 9), ...mixed.slice(-5)], starting);
+  const expected = requests.map((request) =>
+    events
+      .filter(({ type, kv }) => request.filters[0] !== `NO${type}` && kv.key.compare(request.range_end) < 0)
+      .map((event) => textOf(request.prev_kv ? event : { ...event, prev_kv: undefined })),
+  );
+  const got = requests.map((): string[] => []);
+  for await (const { watch_id, header, events } of messages) {
+    expect(header?.revision).toBe(events.at(-1)?.kv?.mod_revision);
+    got[Number(watch_id)]?.push(...events.map(textOf));
+    if (got.flat().length >= expected.flat().length) break;
+  }
+  expect(got).toEqual(expected);
 });
 
 test("a large revision at the end of a page gets a message of its own", async () => {

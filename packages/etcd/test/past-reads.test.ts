@@ -60,7 +60,14 @@ test("a stream stores the earlier changes of at most 8 watches for a client that
       changes: ({ from, signal }: { from: number; signal: AbortSignal }) => ({
         requestProgress: () => undefined,
         async *[Symbol.asyncIterator]() {
-          const record = { key: Buffer.from("key"), value: Buffer.alloc(0) };
+          const record = {
+            key: Buffer.from("key"),
+            value: Buffer.alloc(0),
+            createRevision: 5,
+            modRevision: 5,
+            version: 1,
+            lease: 0n,
+          };
           if (from === 1) yield { revision: 5, changes: [{ kind: "put", record }] };
           await once(signal, "abort");
         },

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
-import { encode, joinFrame, shared } from "../src/protobuf/encode.ts";
+import { encode, joinEncoded, shared } from "../src/protobuf/encode.ts";
 
 test("a shared part has the same bytes in each message, and a changed copy has its own", () => {
   const header = shared({ revision: 5 });
@@ -11,8 +11,8 @@ test("a shared part has the same bytes in each message, and a changed copy has i
 });
 
 test("the frames of a long shared message refer to one copy of its bytes", () => {
-  const answer = shared({ cancel_reason: "r".repeat(5000) });
-  const [one, other] = [1, 2].map((id) => joinFrame(WatchResponse, answer, shared({ watch_id: id })) as Uint8Array[]);
+  const answer = encode(WatchResponse, { cancel_reason: "r".repeat(5000) });
+  const [one, other] = [1, 2].map((id) => joinEncoded(answer, encode(WatchResponse, { watch_id: id })) as Uint8Array[]);
   expect(one?.[1]).toBe(other?.[1]);
   // A frame of 5005 bytes: field 6 with 5000 bytes, then field 2 with the id.
   const head = [0, 0, 0, 19, 141, 50, 136, 39];
@@ -20,7 +20,10 @@ test("the frames of a long shared message refer to one copy of its bytes", () =>
 });
 
 test("the id 0, which takes no bytes, gives no empty part, because Node's client takes these for an attack", () => {
-  const parts = joinFrame(WatchResponse, shared({ cancel_reason: "r".repeat(5000) }), shared({ watch_id: 0 }));
+  const parts = joinEncoded(
+    encode(WatchResponse, { cancel_reason: "r".repeat(5000) }),
+    encode(WatchResponse, { watch_id: 0 }),
+  );
   expect((parts as Uint8Array[]).map(({ length }) => length)).toEqual([5, 5003]);
 });
 
@@ -32,21 +35,3 @@ test.each([
 ])("the id %s keeps all its bits", (watch_id, varint) => {
   expect(encode(WatchResponse, { watch_id }).toString("hex")).toBe(`10${varint}`);
 });
-
-test.for([
-  [100, 1],
-  [5000, 2],
-] as const)(
-  "an event of %i bytes in two answers is encoded %i times, so no long copy is kept",
-  ([sizeBytes, times]) => {
-    let reads = 0;
-    const event = shared({
-      get kv() {
-        reads += 1;
-        return { value: Buffer.alloc(sizeBytes) };
-      },
-    });
-    for (const watch_id of [1, 2]) encode(WatchResponse, { watch_id, events: [event] });
-    expect(reads).toBe(times);
-  },
-);

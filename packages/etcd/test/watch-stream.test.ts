@@ -250,7 +250,22 @@ test("a request for progress is answered, not too low, if a watch overtakes the 
   const { signal } = closing;
   // The read for the request sees revision 5, and is answered after the watch has read up to 7.
   const reads = [5, sent.promise.then(() => 5), 7];
-  const written = { revision: 4, changes: [{ kind: "put", record: { key: Buffer.from("a") } }] };
+  const written = {
+    revision: 4,
+    changes: [
+      {
+        kind: "put",
+        record: {
+          key: Buffer.from("a"),
+          value: Buffer.alloc(0),
+          createRevision: 4,
+          modRevision: 4,
+          version: 1,
+          lease: 0n,
+        },
+      },
+    ],
+  };
   const backing = {
     revision: async () => reads.shift(),
     access: { of: async () => ({ requireRead: () => undefined }) },

@@ -16,9 +16,6 @@ const frameHeadBytes = 5;
 /** Up to this size, a copy of a shared message costs less than sending it as a part of its own. */
 const maxCopiedBytes = 4096;
 
-/** The largest inner message whose bytes are kept. */
-const maxSharedBytes = 2048;
-
 const encodedKey = Symbol("encoded");
 
 /** A message that is a part of many others, with its bytes once it was written. */
@@ -26,7 +23,7 @@ interface Shared {
   [encodedKey]?: Uint8Array | null;
 }
 
-/** Marks a message that is a part of many others, so that its bytes can be used again. It must not change afterwards. */
+/** Marks a short message that is a part of many others, so that its bytes can be used again. It must not change afterwards. */
 export function shared<Written extends object>(message: Written): Written {
   // The property is not enumerable, because a changed copy must not have it.
   return encodedKey in message ? message : Object.defineProperty(message, encodedKey, { value: null, writable: true });
@@ -84,8 +81,7 @@ class Writer {
     if (encoded instanceof Uint8Array) return this.raw(encoded);
     const end = this.length;
     this.message(type, message);
-    // A long message consists mostly of its values, so encoding it again costs no more than a copy.
-    if (encoded === null && this.length - end <= maxSharedBytes) message[encodedKey] = this.#copy(this.length - end);
+    if (encoded === null) message[encodedKey] = this.#copy(this.length - end);
   }
 
   /** A field with its default value is left out. */
@@ -201,19 +197,9 @@ export function encodeFrame<Written>(type: MessageType<unknown, Written>, messag
 }
 
 /**
- * The same for a message that consists of the fields of two shared ones. Protocol Buffers reads messages that follow each other as one.
+ * The same for a message that consists of the fields of two encoded ones. Protocol Buffers reads messages that follow each other as one.
+ * If the first is long, the frame comes in parts and refers to its bytes, because thousands of frames may contain them.
  */
-export function joinFrame<Written>(
-  type: MessageType<unknown, Written>,
-  one: Written,
-  other: Written,
-): Buffer | readonly Uint8Array[] {
-  const first = ((one as Shared)[encodedKey] ??= encode(type, one));
-  const second = ((other as Shared)[encodedKey] ??= encode(type, other));
-  return joinEncoded(first, second);
-}
-
-/** If the first is long, the frame comes in parts and refers to its bytes, because thousands of frames may contain them. */
 export function joinEncoded(first: Uint8Array, second: Uint8Array): Buffer | readonly Uint8Array[] {
   const length = first.length + second.length;
   const isLong = first.length > maxCopiedBytes;

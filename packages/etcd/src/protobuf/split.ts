@@ -17,6 +17,11 @@ export function* split(elements: Buffer, maxBytes: number): Generator<Buffer, vo
   if (start < elements.length) yield elements.subarray(start);
 }
 
+/** A view of the fields after the first, which must have the same form as an element. */
+export function afterFirst(fields: Buffer): Buffer {
+  return fields.subarray(endOf(fields, 0));
+}
+
 function endOf(elements: Buffer, start: number): number {
   let length = 0;
   for (let [at, weight] = [start + 1, 1]; ; at++, weight *= 128) {

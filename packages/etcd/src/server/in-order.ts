@@ -1,5 +1,4 @@
 /** Handles the requests of a stream concurrently, and sends the answers in the order of the requests. */
-import type { Send } from "./method.ts";
 import type { Requests } from "./requests.ts";
 
 /** `finish` sends the answer or throws the failure; it is undefined until the request is handled. */
@@ -15,7 +14,7 @@ interface Unsent {
 export function answerInOrder<Request, Answer>(
   requests: Requests<Request>,
   handle: (request: Request) => Promise<Answer>,
-  send: Send<Answer>,
+  send: (answer: Answer) => Promise<void> | undefined,
   max: number,
 ): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
-import { encode, encodeFrame, joinEncoded, joinFrame } from "../protobuf/encode.ts";
+import { encode, encodeFrame, joinEncoded } from "../protobuf/encode.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -25,9 +25,10 @@ export interface Call {
 /**
  * Sends an answer. If the next answer must wait, returns a promise that resolves when it can be sent.
  *
- * @param rest more fields of the answer. If they are encoded, the stream takes over their bytes. Otherwise both parts must be `shared`.
+ * @param rest more fields of the answer, already encoded. The stream takes over their memory, unless they are only a part of it, or
+ * `answer` is encoded, too. Then other streams may send the same bytes.
  */
-export type Send<Answer> = (answer: Answer, rest?: Answer | Buffer) => Promise<void> | undefined;
+export type Send<Answer> = (answer: Answer | Buffer, rest?: Buffer) => Promise<void> | undefined;
 
 /** Receives the outcome of a call with one answer. A promise for each step on its way would cost as much as the call itself. */
 export interface Outcome {
@@ -62,6 +63,8 @@ export interface StreamMethod {
 }
 
 export type Method = UnaryMethod | StreamMethod;
+
+const noFields = Buffer.alloc(0);
 
 /** Reading a request with more values would block the thread. */
 export const maxRequestValues = 100_000;
@@ -119,9 +122,9 @@ export function stream<Request, Answer>(
       handle(
         mapped(requests, (request) => readBinary(requestType, request)),
         (answer, rest) => {
+          if (answer instanceof Uint8Array) return send(joinEncoded(rest ?? noFields, answer));
           if (rest === undefined) return send(encodeFrame(answerType, answer));
-          if (Buffer.isBuffer(rest)) return send(joinEncoded(rest, encode(answerType, answer)), rest);
-          return send(joinFrame(answerType, answer, rest));
+          return send(joinEncoded(rest, encode(answerType, answer)), rest);
         },
         call,
       ),
@@ -134,15 +137,10 @@ export function stream<Request, Answer>(
   };
 }
 
-function jsonOf<Answer>(
-  type: MessageType<unknown, Answer>,
-  answer: Answer,
-  rest: Answer | Buffer | undefined,
-): unknown {
-  return toJson(
-    type,
-    Buffer.isBuffer(rest) ? { ...(decode(type, rest) as Answer), ...answer } : { ...answer, ...rest },
-  );
+function jsonOf<Answer>(type: MessageType<unknown, Answer>, answer: Answer | Buffer, rest?: Buffer): unknown {
+  if (answer instanceof Uint8Array)
+    return toJson(type, decode(type, Buffer.concat([rest ?? noFields, answer])) as Answer);
+  return toJson(type, rest === undefined ? answer : { ...(decode(type, rest) as Answer), ...answer });
 }
 
 /** Makes each call of a method wait first, if `wait` returns a promise. If that rejects, the call fails. */

@@ -3,17 +3,16 @@
  */
 import { clearInterval, setInterval } from "node:timers";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
-import { WatchRequest, WatchResponse, type Event, type WatchCreateRequest } from "../messages/watch.ts";
-import { shared } from "../protobuf/encode.ts";
+import { WatchRequest, WatchResponse, type WatchCreateRequest } from "../messages/watch.ts";
+import { encode } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
-import { split } from "../protobuf/split.ts";
+import { afterFirst, split } from "../protobuf/split.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
 import { stream, type Call, type Method, type Send } from "../server/method.ts";
 import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
-import { answerWith, bytesOf } from "../watch/events.ts";
 import { Semaphore } from "../watch/semaphore.ts";
 import { StartRevisions } from "../watch/start-revisions.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
@@ -40,8 +39,8 @@ const maxPastReads = 8;
 const maxWatchBytes = 128 * 1024 * 1024;
 const watchBytes = 1024;
 
-/** The room in a fragment for the fields other than events. */
-const otherFieldsBytes = 128;
+/** The events of a fragment leave room for its other fields. */
+const maxFragmentBytes = mostMessageBytes - 128;
 
 /** The memory that the watches of a connection take, on all its streams. */
 interface Usage {
@@ -158,7 +157,7 @@ class WatchStream {
       return this.#write(position, refused);
     }
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
-    let idPart: Draft<typeof WatchResponse> | undefined;
+    let idField: Buffer | undefined;
     const watcher: Watcher = new Watcher(
       id,
       // Otherwise, the keys would keep everything in memory that was received with them.
@@ -166,11 +165,11 @@ class WatchStream {
       start === 0 ? position + 1 : start,
       { backing: this.#backing, feed: this.#feed },
       {
-        send: request.fragment
-          ? (events, revision) => this.#writeFragments(id, events, revision)
-          : (events, revision) =>
-              this.#answer(answerWith(events, revision, this.#backing), (idPart ??= shared({ watch_id: id }))),
-        sendEncoded: (events, revision) => this.#writeEncoded(watcher, events, revision),
+        send: (answer, revision) =>
+          watcher.request.fragment && answer.length > maxFragmentBytes
+            ? this.#writeEvents(watcher, afterFirst(answer), revision)
+            : this.#answer((idField ??= encode(WatchResponse, { watch_id: id })), answer),
+        sendPast: (events, revision) => this.#writeEvents(watcher, events, revision),
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
         pastReads: this.#pastReads,
@@ -271,20 +270,9 @@ class WatchStream {
     }
   }
 
-  #writeFragments(id: WatchId, events: readonly Draft<typeof Event>[], revision: number): Promise<void> | undefined {
-    const parts = fragments(events);
-    const answers = parts.map((part, index) =>
-      this.#answer(
-        answerWith(part, revision, this.#backing),
-        shared({ watch_id: id, fragment: index < parts.length - 1 }),
-      ),
-    );
-    return answers.at(-1);
-  }
-
-  #writeEncoded({ id, request }: Watcher, events: Buffer, revision: number): Promise<void> | undefined {
+  #writeEvents({ id, request }: Watcher, events: Buffer, revision: number): Promise<void> | undefined {
     const header = this.#backing.header(revision);
-    const parts = request.fragment ? [...split(events, mostMessageBytes - otherFieldsBytes)] : [events];
+    const parts = request.fragment ? [...split(events, maxFragmentBytes)] : [events];
     for (const part of parts) void this.#answer({ header, watch_id: id, fragment: part !== parts.at(-1) }, part);
     return this.#room;
   }
@@ -293,10 +281,7 @@ class WatchStream {
     return this.#answer({ ...response, header: this.#backing.header(revision) });
   }
 
-  #answer(
-    response: Draft<typeof WatchResponse>,
-    rest?: Draft<typeof WatchResponse> | Buffer,
-  ): Promise<void> | undefined {
+  #answer(response: Draft<typeof WatchResponse> | Buffer, rest?: Buffer): Promise<void> | undefined {
     const room = this.#send(response, rest);
     if (room !== undefined && this.#room === undefined) {
       this.#room = room.then(() => {
@@ -317,20 +302,4 @@ function goneOf(signal: AbortSignal): Promise<void> {
     if (signal.aborted) resolve();
     else signal.addEventListener("abort", () => resolve(), { once: true });
   });
-}
-
-/** Divides events into parts that fit into a message, unless a single event is larger. */
-function fragments(events: readonly Draft<typeof Event>[]): readonly (readonly Draft<typeof Event>[])[] {
-  const parts: Draft<typeof Event>[][] = [[]];
-  let bytes = 0;
-  for (const event of events) {
-    const size = bytesOf(event);
-    if (bytes > 0 && bytes + size >= mostMessageBytes) {
-      parts.push([]);
-      bytes = 0;
-    }
-    parts.at(-1)?.push(event);
-    bytes += size;
-  }
-  return parts;
 }

@@ -3,7 +3,7 @@
  * watch that has waited longest gives up its changes first, and later reads them from the store.
  */
 import type { RevisionChanges } from "../store.ts";
-import { bytesOf, eventOf } from "./events.ts";
+import { bytesOf } from "./encode-events.ts";
 import type { Follower } from "./followers.ts";
 
 const maxBytes = 16 * 1024 * 1024;
@@ -38,7 +38,7 @@ export class Backlogs {
     let [references, sizeBytes] = [0, 0];
     for (const { length } of this.#lists) references += length;
     this.#lists.clear();
-    for (const change of changes) sizeBytes += bytesOf(eventOf(change, true));
+    for (const change of changes) sizeBytes += bytesOf(change);
     this.#addedBytes += Math.min(sizeBytes, maxRevisionBytes);
     // Lists of ranges that overlap refer to a change more than once.
     this.#addedBytes += elementBytes * Math.max(0, references - changes.length);

@@ -1,10 +1,22 @@
-/** Encodes earlier changes as the field `events` of a `WatchResponse`. */
+/** Encodes changes as the field `events` of a `WatchResponse`. */
 import type { ChangeInReply, ReplicaChanges } from "@synod/client/internal";
-import { WatchResponse } from "../messages/watch.ts";
-import { encode } from "../protobuf/encode.ts";
 import { bytesSize, putNumber, putRecord, recordSize } from "../services/encode-records.ts";
-import type { RevisionChanges } from "../store.ts";
-import { bytesOf, eventHeadBytes, eventOf, wantedEvents, type EventFilter } from "./events.ts";
+import type { KeyChange, RevisionChanges } from "../store.ts";
+import { DecodedChange } from "./decoded-change.ts";
+
+type Change = ChangeInReply | DecodedChange;
+
+/** What a watch wants of the changes in its range. */
+export interface EventFilter {
+  readonly hasPuts: boolean;
+  readonly hasDeletes: boolean;
+  /** The first revision whose events have the previous record; Infinity for none. */
+  readonly previousFrom: number;
+}
+
+/** The largest size of the numbers in an event, with the headers of its fields. */
+const eventHeadBytes = 128;
+const noBytes = Buffer.alloc(0);
 
 /** The first byte of each field: its number times 8, plus 2 if a length follows. */
 const tags = { events: 90, type: 8, kv: 18, previous: 26 } as const;
@@ -22,26 +34,61 @@ export interface EncodedEvents {
   readonly through: number;
 }
 
-export function encodeRevision(changes: RevisionChanges, filter: EventFilter): EncodedEvents {
-  const events = wantedEvents(changes, filter, eventOf);
-  const sizeBytes = events.reduce((sum, event) => sum + bytesOf(event), 0);
-  return { bytes: encode(WatchResponse, { events }), sizeBytes, through: changes.revision };
+/** An upper bound for the size of a change in a message. */
+export function bytesOf({ record, previous }: KeyChange): number {
+  const previousBytes = previous === undefined ? 0 : previous.key.length + previous.value.length;
+  return eventHeadBytes + record.key.length + record.value.length + previousBytes;
+}
+
+/** Empty if the filter leaves no event. @param before other fields of the message, already encoded */
+export function encodeChanges(
+  { revision, changes }: RevisionChanges,
+  filter: EventFilter,
+  before: Buffer = noBytes,
+): Buffer {
+  const change = new DecodedChange(revision);
+  let length = 0;
+  for (const each of changes) {
+    change.set(each);
+    if (isWanted(change, filter)) length += bytesSize(eventSize(change, wantsPrevious(change, filter)));
+  }
+  if (length === 0) return noBytes;
+  const bytes = Buffer.allocUnsafe(before.length + length);
+  bytes.set(before);
+  let at = before.length;
+  for (const each of changes) {
+    change.set(each);
+    if (isWanted(change, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
+  }
+  return bytes;
+}
+
+export function encodeRevision(all: RevisionChanges, filter: EventFilter): EncodedEvents {
+  const wanted = all.changes.filter(({ kind }) => (kind === "put" ? filter.hasPuts : filter.hasDeletes));
+  const sizeBytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0);
+  return { bytes: encodeChanges(all, filter), sizeBytes, through: all.revision };
 }
 
 /** Encodes a page of the replica without an object for each change. Each of the returned parts fits into a message. */
 export function encodePage({ changes, through }: ReplicaChanges, filter: EventFilter): readonly EncodedEvents[] {
-  const isWanted = ({ isDeletion }: ChangeInReply) => (isDeletion ? filter.hasDeletes : filter.hasPuts);
-  const hasPrevious = (change: ChangeInReply) => change.hasPrevious && change.revision >= filter.previousFrom;
   const parts = new Parts();
   changes.forEach(through, (change) => {
-    if (isWanted(change)) parts.add(change, hasPrevious(change));
+    if (isWanted(change, filter)) parts.add(change, wantsPrevious(change, filter));
   });
   const bytes = Buffer.allocUnsafe(parts.length);
   let at = 0;
   changes.forEach(through, (change) => {
-    if (isWanted(change)) at = putEvent(bytes, at, change, hasPrevious(change));
+    if (isWanted(change, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
   });
   return parts.of(bytes, through);
+}
+
+function isWanted({ isDeletion }: Change, filter: EventFilter): boolean {
+  return isDeletion ? filter.hasDeletes : filter.hasPuts;
+}
+
+function wantsPrevious(change: Change, filter: EventFilter): boolean {
+  return change.hasPrevious && change.revision >= filter.previousFrom;
 }
 
 /** A place between two revisions of a page, with the sizes of all events before it. */
@@ -86,12 +133,12 @@ class Parts {
   }
 }
 
-function eventSize({ isDeletion, record, previous }: ChangeInReply, hasPrevious: boolean): number {
+function eventSize({ isDeletion, record, previous }: Change, hasPrevious: boolean): number {
   return (isDeletion ? 2 : 0) + bytesSize(recordSize(record)) + (hasPrevious ? bytesSize(recordSize(previous)) : 0);
 }
 
 /** Returns the offset behind the event. */
-function putEvent(bytes: Buffer, at: number, change: ChangeInReply, hasPrevious: boolean): number {
+function putEvent(bytes: Buffer, at: number, change: Change, hasPrevious: boolean): number {
   at = putNumber(bytes, at, tags.events, eventSize(change, hasPrevious));
   if (change.isDeletion) at = putNumber(bytes, at, tags.type, deleteType);
   at = putRecord(bytes, at, tags.kv, change.record);

@@ -5,6 +5,7 @@
 import { sharedStart } from "@synod/client/internal";
 import { isWithin } from "../ranges.ts";
 import type { KeyChange, RevisionChanges } from "../store.ts";
+import { Events } from "./events.ts";
 
 export interface Follower {
   readonly key: Uint8Array;
@@ -13,7 +14,7 @@ export interface Follower {
   /** Whether it needs the previous record of each changed key. */
   readonly wantsPrevious?: boolean;
   /** Receives those changes of a revision that are in its range. */
-  take(changes: RevisionChanges): void;
+  take(events: Events): void;
   /** The changes from this revision on were missed. The watch must read them from the store. */
   missed(from: number): void;
 }
@@ -52,9 +53,10 @@ export class Followers {
 
   /** Gives each follower its changes of a revision. */
   tell(all: RevisionChanges): void {
-    const [first, second] = all.changes;
-    if (first !== undefined && second === undefined) {
-      for (const group of this.#of(first.record.key)) tellGroup(group, all);
+    const first = all.changes[0];
+    if (first !== undefined && all.changes.length === 1) {
+      const events = new Events(all.revision, all.changes);
+      for (const group of this.#of(first.record.key)) tellGroup(group, events);
       return;
     }
     const byGroup = new Map<Group, KeyChange[]>();
@@ -65,7 +67,14 @@ export class Followers {
         else changes.push(change);
       }
     }
-    for (const [group, changes] of byGroup) tellGroup(group, { ...all, changes });
+    // Different ranges often contain the same changes.
+    const byFirst = new Map<KeyChange | undefined, Events>();
+    for (const [group, changes] of byGroup) {
+      let events = byFirst.get(changes[0]);
+      if (events === undefined || !areSame(events.changes, changes)) events = new Events(all.revision, changes);
+      byFirst.set(changes[0], events);
+      tellGroup(group, events);
+    }
   }
 
   #of(key: Uint8Array): readonly Group[] {
@@ -96,8 +105,12 @@ export class Followers {
   }
 }
 
-function tellGroup({ followers }: Group, changes: RevisionChanges): void {
-  for (const follower of followers) follower.take(changes);
+function tellGroup({ followers }: Group, events: Events): void {
+  for (const follower of followers) follower.take(events);
+}
+
+function areSame(some: readonly KeyChange[], others: readonly KeyChange[]): boolean {
+  return some.length === others.length && some.every((change, index) => change === others[index]);
 }
 
 function addTo(groups: Map<string, Group>, name: string, follower: Follower): void {

@@ -6,8 +6,7 @@ import { continued } from "@synod/client/internal";
 import type { Range } from "../ranges.ts";
 import type { Backing } from "../services/backing.ts";
 import { steps } from "../step-queue.ts";
-import { encodePage, encodeRevision, type EncodedEvents } from "./encode-events.ts";
-import type { EventFilter } from "./events.ts";
+import { encodePage, encodeRevision, type EncodedEvents, type EventFilter } from "./encode-events.ts";
 
 /** The store's client reports single revisions. Other work runs after this many. */
 const stepRevisions = 500;

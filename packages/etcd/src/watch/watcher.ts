@@ -3,14 +3,13 @@
  * changes, and those of a longer pause, from the store. So little must be stored for slow clients.
  */
 import { etcdError } from "../errors.ts";
-import type { Event, WatchCreateRequest } from "../messages/watch.ts";
-import type { Draft, Message } from "../protobuf/message.ts";
+import type { WatchCreateRequest } from "../messages/watch.ts";
+import type { Message } from "../protobuf/message.ts";
 import { grpcErrorOf } from "../services/asking.ts";
 import type { Backing } from "../services/backing.ts";
 import { steps } from "../step-queue.ts";
-import type { RevisionChanges } from "../store.ts";
-import { maxPastBytes } from "./encode-events.ts";
-import { sharedEventOf, wantedEvents, type EventFilter } from "./events.ts";
+import { maxPastBytes, type EventFilter } from "./encode-events.ts";
+import type { Events } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 import { pastChanges } from "./past.ts";
@@ -19,9 +18,9 @@ import type { Semaphore } from "./semaphore.ts";
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
 export interface WatcherEnds {
-  /** Sends events. Returns a promise when the next ones must wait. */
-  readonly send: (events: readonly Draft<typeof Event>[], revision: number) => Promise<void> | undefined;
-  readonly sendEncoded: (events: Buffer, revision: number) => Promise<void> | undefined;
+  /** Sends an answer that other watches share, or earlier events. Each returns a promise when the next ones must wait. */
+  readonly send: (answer: Buffer, revision: number) => Promise<void> | undefined;
+  readonly sendPast: (events: Buffer, revision: number) => Promise<void> | undefined;
   /** Resolves when more events can be sent. */
   readonly room: () => Promise<void>;
   readonly hasRoom: () => boolean;
@@ -51,7 +50,7 @@ export class Watcher implements Follower {
   #sentAt = 0;
   #isFollowing = false;
   /** The changes from the feed that wait for room; never empty. */
-  #backlog: RevisionChanges[] | undefined;
+  #backlog: Events[] | undefined;
   #isClosed = false;
   #filter: EventFilter;
 
@@ -105,13 +104,13 @@ export class Watcher implements Follower {
     if (this.#isFollowing) this.#feed.leave(this);
   }
 
-  take(changes: RevisionChanges): void {
+  take(events: Events): void {
     // It may have got this revision from the store. Sending to another watch of its stream may have closed it.
-    if (changes.revision < this.#next || this.#isClosed) return;
-    if (this.#backlog === undefined && this.#ends.hasRoom()) return this.#send(changes);
-    this.#feed.backlogs.add(this, changes);
-    if (this.#backlog === undefined) void this.#sendBacklog((this.#backlog = [changes]));
-    else this.#backlog.push(changes);
+    if (events.revision < this.#next || this.#isClosed) return;
+    if (this.#backlog === undefined && this.#ends.hasRoom()) return this.#send(events);
+    this.#feed.backlogs.add(this, events);
+    if (this.#backlog === undefined) void this.#sendBacklog((this.#backlog = [events]));
+    else this.#backlog.push(events);
   }
 
   missed(from: number): void {
@@ -130,16 +129,16 @@ export class Watcher implements Follower {
   }
 
   /** The watches of a stream send in turns. Otherwise all would send as soon as there is room for one. */
-  async #sendBacklog(backlog: RevisionChanges[]): Promise<void> {
+  async #sendBacklog(backlog: Events[]): Promise<void> {
     while (backlog.length > 0) {
       const endTurn = await this.#ends.backlogSends.begin();
       try {
         // With a fast client there is room again at once, and no other work would run in between.
         if (!this.#ends.hasRoom()) await this.#ends.room().then(() => steps.wait());
-        const changes = backlog.shift();
-        if (changes === undefined) return;
+        const events = backlog.shift();
+        if (events === undefined) return;
         if (backlog.length === 0) this.#endBacklog();
-        this.#send(changes);
+        this.#send(events);
       } catch (failure) {
         if (!this.#isClosed) this.#ends.failed(failure);
       } finally {
@@ -193,14 +192,14 @@ export class Watcher implements Follower {
     }
   }
 
-  #send(changes: RevisionChanges): void {
-    const { revision } = changes;
+  #send(events: Events): void {
+    const { revision } = events;
     this.#next = Math.max(this.#next, revision + 1);
-    const events = wantedEvents(changes, this.#filter, sharedEventOf);
-    if (events.length === 0 || this.#isClosed) return;
+    const answer = events.answer(this.#filter, this.#backing);
+    if (answer.length === 0 || this.#isClosed) return;
     this.isBusy = true;
     this.#sentAt = revision;
-    void this.#ends.send(events, revision);
+    void this.#ends.send(answer, revision);
   }
 
   #sendPast(parts: readonly Buffer[]): Promise<void> | undefined {
@@ -208,7 +207,7 @@ export class Watcher implements Follower {
     if (first === undefined || this.#isClosed) return undefined;
     this.isBusy = true;
     this.#sentAt = Math.max(this.#next - 1, this.#feed.position);
-    return this.#ends.sendEncoded(parts.length === 1 ? first : Buffer.concat(parts), this.#sentAt);
+    return this.#ends.sendPast(parts.length === 1 ? first : Buffer.concat(parts), this.#sentAt);
   }
 }
 
