@@ -8,7 +8,7 @@ export { continued, pushed } from "./key-value/changes.ts";
 export type { ReplicaChanges } from "./key-value/replica-history.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
 export { pagesOf } from "./key-value/local-pages.ts";
-export type { ChangeInReply, EncodedRecords, RecordInReply } from "@synod/store/internal";
+export { ChangeInReply, type EncodedRecords, type RecordInReply } from "@synod/store/internal";
 export { forwarded, pageTakerOf, withMinRevision, type PageTaker } from "./base/forwarded.ts";
 export { connectWith } from "./remote/connect.ts";
 export { nearest } from "./base/nearest.ts";

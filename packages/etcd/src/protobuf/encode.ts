@@ -188,6 +188,11 @@ export function encode<Written>(type: MessageType<unknown, Written>, message: Wr
   return writer.take();
 }
 
+/** The same for a message that is sent again and again, and never changes. */
+export function encodeOnce<Written>(type: MessageType<unknown, Written>, message: Written): Uint8Array {
+  return ((message as Shared)[encodedKey] ??= encode(type, message));
+}
+
 /** A message in the format of gRPC, with its length in front. */
 export function encodeFrame<Written>(type: MessageType<unknown, Written>, message: Written): Buffer {
   writer.begin();

@@ -1,4 +1,5 @@
 /** Handles the requests of a stream concurrently, and sends the answers in the order of the requests. */
+import type { Send } from "./method.ts";
 import type { Requests } from "./requests.ts";
 
 /** `finish` sends the answer or throws the failure; it is undefined until the request is handled. */
@@ -14,7 +15,7 @@ interface Unsent {
 export function answerInOrder<Request, Answer>(
   requests: Requests<Request>,
   handle: (request: Request) => Promise<Answer>,
-  send: (answer: Answer) => Promise<void> | undefined,
+  send: Send<Answer>,
   max: number,
 ): Promise<void> {
   return new Promise((resolve, reject) => {

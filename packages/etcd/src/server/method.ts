@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
-import { encode, encodeFrame, joinEncoded } from "../protobuf/encode.ts";
+import { encode, encodeFrame, encodeOnce, joinEncoded } from "../protobuf/encode.ts";
 import { fromJson, toJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import type { Peer } from "./peer.ts";
@@ -25,10 +25,10 @@ export interface Call {
 /**
  * Sends an answer. If the next answer must wait, returns a promise that resolves when it can be sent.
  *
- * @param rest more fields of the answer, already encoded. The stream takes over their memory, unless they are only a part of it, or
- * `answer` is encoded, too. Then other streams may send the same bytes.
+ * @param rest more fields of the answer, already encoded
+ * @param isShared whether `answer` and `rest` may be sent again, and never change. Otherwise the stream takes over the bytes of `rest`.
  */
-export type Send<Answer> = (answer: Answer | Buffer, rest?: Buffer) => Promise<void> | undefined;
+export type Send<Answer> = (answer: Answer, rest?: Buffer, isShared?: boolean) => Promise<void> | undefined;
 
 /** Receives the outcome of a call with one answer. A promise for each step on its way would cost as much as the call itself. */
 export interface Outcome {
@@ -63,8 +63,6 @@ export interface StreamMethod {
 }
 
 export type Method = UnaryMethod | StreamMethod;
-
-const noFields = Buffer.alloc(0);
 
 /** Reading a request with more values would block the thread. */
 export const maxRequestValues = 100_000;
@@ -121,9 +119,9 @@ export function stream<Request, Answer>(
     callBinary: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readBinary(requestType, request)),
-        (answer, rest) => {
-          if (answer instanceof Uint8Array) return send(joinEncoded(rest ?? noFields, answer));
+        (answer, rest, isShared) => {
           if (rest === undefined) return send(encodeFrame(answerType, answer));
+          if (isShared === true) return send(joinEncoded(rest, encodeOnce(answerType, answer)));
           return send(joinEncoded(rest, encode(answerType, answer)), rest);
         },
         call,
@@ -131,16 +129,19 @@ export function stream<Request, Answer>(
     callJson: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readJson(requestType, request)),
-        (answer, rest) => send(jsonOf(answerType, answer, rest)),
+        (answer, rest, isShared) => send(jsonOf(answerType, answer, rest, isShared)),
         call,
       ),
   };
 }
 
-function jsonOf<Answer>(type: MessageType<unknown, Answer>, answer: Answer | Buffer, rest?: Buffer): unknown {
-  if (answer instanceof Uint8Array)
-    return toJson(type, decode(type, Buffer.concat([rest ?? noFields, answer])) as Answer);
-  return toJson(type, rest === undefined ? answer : { ...(decode(type, rest) as Answer), ...answer });
+const decodedRests = new WeakMap<Buffer, unknown>();
+
+function jsonOf<Answer>(type: MessageType<unknown, Answer>, answer: Answer, rest?: Buffer, isShared = false): unknown {
+  if (rest === undefined) return toJson(type, answer);
+  const decoded = decodedRests.get(rest) ?? decode(type, rest);
+  if (isShared) decodedRests.set(rest, decoded);
+  return toJson(type, { ...(decoded as Answer), ...answer });
 }
 
 /** Makes each call of a method wait first, if `wait` returns a promise. If that rejects, the call fails. */

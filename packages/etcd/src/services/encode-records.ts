@@ -8,8 +8,6 @@ import { putVarint, varintBytes } from "../protobuf/varint.ts";
 /** The first byte of each field: its number times 8, plus 2 if a length follows. */
 const tags = { kvs: 18, key: 10, createRevision: 16, modRevision: 24, version: 32, value: 42, lease: 48 } as const;
 
-export type RecordFields = Omit<RecordInReply, "read" | "key" | "lease">;
-
 /** The field `kvs` of a `RangeResponse`. */
 export function encodeRecords(records: EncodedRecords): Buffer {
   let sizeBytes = 0;
@@ -20,7 +18,7 @@ export function encodeRecords(records: EncodedRecords): Buffer {
   return bytes;
 }
 
-export function recordSize(record: RecordFields): number {
+export function recordSize(record: RecordInReply): number {
   const { keyBytes, valueBytes, createRevision, modRevision, version } = record;
   const numbers = numberSize(createRevision) + numberSize(modRevision) + numberSize(version);
   return bytesSize(keyBytes) + numbers + bytesSize(valueBytes) + leaseSize(record);
@@ -38,16 +36,16 @@ export function bytesSize(length: number): number {
   return numberSize(length) + length;
 }
 
-function leaseSize({ leaseLow, leaseHigh }: RecordFields): number {
+function leaseSize({ leaseLow, leaseHigh }: RecordInReply): number {
   return leaseLow === 0 && leaseHigh === 0 ? 0 : 1 + varintBytes(leaseLow, leaseHigh);
 }
 
 /** This function and the next three return the offset behind what they have written. */
-export function putRecord(bytes: Buffer, at: number, tag: number, record: RecordFields): number {
+export function putRecord(bytes: Buffer, at: number, tag: number, record: RecordInReply): number {
   return putFields(bytes, putNumber(bytes, at, tag, recordSize(record)), record);
 }
 
-export function putFields(bytes: Buffer, at: number, record: RecordFields): number {
+export function putFields(bytes: Buffer, at: number, record: RecordInReply): number {
   at = putNumber(bytes, at, tags.key, record.keyBytes);
   record.copyKey(bytes, at);
   at = putNumber(bytes, at + record.keyBytes, tags.createRevision, record.createRevision);
@@ -66,7 +64,7 @@ export function putNumber(bytes: Buffer, at: number, tag: number, number: number
   return at + 1;
 }
 
-function putLease(bytes: Buffer, at: number, { leaseLow, leaseHigh }: RecordFields): number {
+function putLease(bytes: Buffer, at: number, { leaseLow, leaseHigh }: RecordInReply): number {
   if (leaseLow === 0 && leaseHigh === 0) return at;
   bytes[at] = tags.lease;
   return putVarint(bytes, at + 1, leaseLow, leaseHigh);

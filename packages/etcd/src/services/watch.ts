@@ -4,7 +4,6 @@
 import { clearInterval, setInterval } from "node:timers";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
 import { WatchRequest, WatchResponse, type WatchCreateRequest } from "../messages/watch.ts";
-import { encode } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { afterFirst, split } from "../protobuf/split.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
@@ -157,7 +156,7 @@ class WatchStream {
       return this.#write(position, refused);
     }
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
-    let idField: Buffer | undefined;
+    const named = { watch_id: id };
     const watcher: Watcher = new Watcher(
       id,
       // Otherwise, the keys would keep everything in memory that was received with them.
@@ -167,8 +166,8 @@ class WatchStream {
       {
         send: (answer, revision) =>
           watcher.request.fragment && answer.length > maxFragmentBytes
-            ? this.#writeEvents(watcher, afterFirst(answer), revision)
-            : this.#answer((idField ??= encode(WatchResponse, { watch_id: id })), answer),
+            ? this.#writeEvents(watcher, afterFirst(answer), revision, true)
+            : this.#answer(named, answer, true),
         sendPast: (events, revision) => this.#writeEvents(watcher, events, revision),
         room: async () => this.#room,
         hasRoom: () => this.#room === undefined,
@@ -270,10 +269,16 @@ class WatchStream {
     }
   }
 
-  #writeEvents({ id, request }: Watcher, events: Buffer, revision: number): Promise<void> | undefined {
+  #writeEvents(
+    { id, request }: Watcher,
+    events: Buffer,
+    revision: number,
+    isShared = false,
+  ): Promise<void> | undefined {
     const header = this.#backing.header(revision);
     const parts = request.fragment ? [...split(events, maxFragmentBytes)] : [events];
-    for (const part of parts) void this.#answer({ header, watch_id: id, fragment: part !== parts.at(-1) }, part);
+    for (const part of parts)
+      void this.#answer({ header, watch_id: id, fragment: part !== parts.at(-1) }, part, isShared);
     return this.#room;
   }
 
@@ -281,8 +286,8 @@ class WatchStream {
     return this.#answer({ ...response, header: this.#backing.header(revision) });
   }
 
-  #answer(response: Draft<typeof WatchResponse> | Buffer, rest?: Buffer): Promise<void> | undefined {
-    const room = this.#send(response, rest);
+  #answer(response: Draft<typeof WatchResponse>, rest?: Buffer, isShared = false): Promise<void> | undefined {
+    const room = this.#send(response, rest, isShared);
     if (room !== undefined && this.#room === undefined) {
       this.#room = room.then(() => {
         this.#room = undefined;

@@ -1,10 +1,7 @@
 /** Encodes changes as the field `events` of a `WatchResponse`. */
-import type { ChangeInReply, ReplicaChanges } from "@synod/client/internal";
+import { ChangeInReply, type ReplicaChanges } from "@synod/client/internal";
 import { bytesSize, putNumber, putRecord, recordSize } from "../services/encode-records.ts";
 import type { KeyChange, RevisionChanges } from "../store.ts";
-import { DecodedChange } from "./decoded-change.ts";
-
-type Change = ChangeInReply | DecodedChange;
 
 /** What a watch wants of the changes in its range. */
 export interface EventFilter {
@@ -46,10 +43,10 @@ export function encodeChanges(
   filter: EventFilter,
   before: Buffer = noBytes,
 ): Buffer {
-  const change = new DecodedChange(revision);
+  const change = new ChangeInReply();
   let length = 0;
   for (const each of changes) {
-    change.set(each);
+    change.set(revision, each);
     if (isWanted(change, filter)) length += bytesSize(eventSize(change, wantsPrevious(change, filter)));
   }
   if (length === 0) return noBytes;
@@ -57,7 +54,7 @@ export function encodeChanges(
   bytes.set(before);
   let at = before.length;
   for (const each of changes) {
-    change.set(each);
+    change.set(revision, each);
     if (isWanted(change, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
   }
   return bytes;
@@ -83,11 +80,11 @@ export function encodePage({ changes, through }: ReplicaChanges, filter: EventFi
   return parts.of(bytes, through);
 }
 
-function isWanted({ isDeletion }: Change, filter: EventFilter): boolean {
+function isWanted({ isDeletion }: ChangeInReply, filter: EventFilter): boolean {
   return isDeletion ? filter.hasDeletes : filter.hasPuts;
 }
 
-function wantsPrevious(change: Change, filter: EventFilter): boolean {
+function wantsPrevious(change: ChangeInReply, filter: EventFilter): boolean {
   return change.hasPrevious && change.revision >= filter.previousFrom;
 }
 
@@ -133,12 +130,12 @@ class Parts {
   }
 }
 
-function eventSize({ isDeletion, record, previous }: Change, hasPrevious: boolean): number {
+function eventSize({ isDeletion, record, previous }: ChangeInReply, hasPrevious: boolean): number {
   return (isDeletion ? 2 : 0) + bytesSize(recordSize(record)) + (hasPrevious ? bytesSize(recordSize(previous)) : 0);
 }
 
 /** Returns the offset behind the event. */
-function putEvent(bytes: Buffer, at: number, change: Change, hasPrevious: boolean): number {
+function putEvent(bytes: Buffer, at: number, change: ChangeInReply, hasPrevious: boolean): number {
   at = putNumber(bytes, at, tags.events, eventSize(change, hasPrevious));
   if (change.isDeletion) at = putNumber(bytes, at, tags.type, deleteType);
   at = putRecord(bytes, at, tags.kv, change.record);

@@ -4,6 +4,7 @@
  */
 import { ByteReader, copyBytes } from "@synod/wire";
 import { numberOf } from "./transactions.ts";
+import type { KeyRecord } from "./types.ts";
 
 /** One record within a reply. `read` moves it to the next. */
 export class RecordInReply {
@@ -16,11 +17,14 @@ export class RecordInReply {
   leaseLow = 0;
   leaseHigh = 0;
   readonly #reply: ByteReader;
+  #keySource: Uint8Array;
+  #valueSource: Uint8Array;
   #keyAt = 0;
   #valueAt = 0;
 
   constructor(reply: ByteReader) {
     this.#reply = reply;
+    this.#keySource = this.#valueSource = reply.source;
   }
 
   /** @throws DecodeError */
@@ -39,21 +43,35 @@ export class RecordInReply {
     this.leaseHigh = reply.u32("lease");
   }
 
+  /** Stands for a decoded record; `read` must not follow. With a second class for that, V8 would encode lists a fifth more slowly. */
+  set({ key, value, createRevision, modRevision, version, lease }: KeyRecord): void {
+    this.#keySource = key;
+    this.#valueSource = value;
+    this.#keyAt = this.#valueAt = 0;
+    this.keyBytes = key.length;
+    this.valueBytes = value.length;
+    this.createRevision = createRevision;
+    this.modRevision = modRevision;
+    this.version = version;
+    this.leaseLow = lease === 0n ? 0 : Number(BigInt.asUintN(32, lease));
+    this.leaseHigh = lease === 0n ? 0 : Number(BigInt.asUintN(32, lease >> 32n));
+  }
+
   get lease(): bigint {
     return numberOf(this.leaseLow, this.leaseHigh);
   }
 
   /** A view of the reply. */
   get key(): Uint8Array {
-    return this.#reply.source.subarray(this.#keyAt, this.#keyAt + this.keyBytes);
+    return this.#keySource.subarray(this.#keyAt, this.#keyAt + this.keyBytes);
   }
 
   copyKey(to: Uint8Array, at: number): void {
-    copyBytes(this.#reply.source, this.#keyAt, this.#keyAt + this.keyBytes, to, at);
+    copyBytes(this.#keySource, this.#keyAt, this.#keyAt + this.keyBytes, to, at);
   }
 
   copyValue(to: Uint8Array, at: number): void {
-    copyBytes(this.#reply.source, this.#valueAt, this.#valueAt + this.valueBytes, to, at);
+    copyBytes(this.#valueSource, this.#valueAt, this.#valueAt + this.valueBytes, to, at);
   }
 }
 

@@ -1,6 +1,9 @@
 /** The changes of a page, left in the bytes of the reply, for a server that only encodes them again. `history.ts` has the format. */
 import { ByteReader } from "@synod/wire";
 import { RecordInReply } from "../format/encoded-records.ts";
+import type { KeyChange } from "../format/types.ts";
+
+const noReply = new ByteReader(new Uint8Array(0));
 
 /** One change within a reply. `read` moves it to the next. */
 export class ChangeInReply {
@@ -12,7 +15,7 @@ export class ChangeInReply {
   readonly previous: RecordInReply;
   readonly #reply: ByteReader;
 
-  constructor(reply: ByteReader) {
+  constructor(reply = noReply) {
     this.#reply = reply;
     this.record = new RecordInReply(reply);
     this.previous = new RecordInReply(reply);
@@ -26,6 +29,15 @@ export class ChangeInReply {
     this.record.read();
     this.hasPrevious = reply.flag("previous");
     if (this.hasPrevious) this.previous.read();
+  }
+
+  /** Stands for a decoded change, so that one encoder serves both. `read` must not follow. */
+  set(revision: number, { kind, record, previous }: KeyChange): void {
+    this.revision = revision;
+    this.isDeletion = kind === "delete";
+    this.record.set(record);
+    this.hasPrevious = previous !== undefined;
+    if (previous !== undefined) this.previous.set(previous);
   }
 }
 
