@@ -14,7 +14,7 @@ export type { EncodedRecords, RecordInReply } from "./format/encoded-records.ts"
 export { readEncodedPage, viewRangePage, type PageOf } from "./format/replies.ts";
 export { readerOrderOf, SortedRecords, type CompareRecords } from "./format/sorted-records.ts";
 export { ChangeInReply, type EncodedChanges } from "./watches/encoded-changes.ts";
-export { readEncodedHistory, sharedStart, type HistoryOf } from "./watches/history.ts";
+export { readEncodedHistory, readHistoryTogether, sharedStart, type HistoryOf } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export type { PageQuery } from "./format/transactions.ts";
 export { examinesAll } from "./revisions/ranges.ts";

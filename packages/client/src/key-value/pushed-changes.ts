@@ -2,13 +2,8 @@
  * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
  * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
  */
-import {
-  readHistory,
-  type ChangePlace,
-  type HistoryPage,
-  type HistoryRequest,
-  type RevisionChanges,
-} from "@synod/machines";
+import type { ChangePlace, HistoryPage, HistoryRequest, RevisionChanges } from "@synod/machines";
+import { readHistoryTogether } from "@synod/store/internal";
 import { setTimeout } from "node:timers";
 import type { LocalReplica } from "../session/connection.ts";
 import { readHistoryNow } from "./replica-history.ts";
@@ -85,7 +80,7 @@ export class PushedChanges {
 
   /** @returns whether there were changes */
   #ask({ request }: Waiting): boolean {
-    const page = readHistoryNow(this.#replica, request, readHistory);
+    const page = readHistoryNow(this.#replica, request, readHistoryTogether);
     const hasChanges = page !== undefined && page.changes.length > 0;
     if (page !== undefined && isComplete(page)) {
       this.#latest = page;

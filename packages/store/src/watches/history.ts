@@ -8,7 +8,7 @@
  * `store-replies.ts` describes records. The record of a deletion contains only the key.
  */
 import { limits } from "@synod/protocol";
-import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import { ByteReader, byteString, type ByteWriter } from "@synod/wire";
 import type { ChangesByKey } from "./changes-by-key.ts";
 import { EncodedChanges } from "./encoded-changes.ts";
 import { none } from "../revisions/changes-log.ts";
@@ -17,9 +17,10 @@ import type { Recent } from "@synod/replica/internal";
 import { boundsOf, isVersionWithin } from "../revisions/bounds.ts";
 import type { Ranges } from "../revisions/ranges.ts";
 import type { Revisions } from "../revisions/revisions.ts";
+import { asCopy } from "../format/data.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readKeyRange, writeKeyRange } from "../format/transactions.ts";
-import { expectReply, readRecord } from "../format/replies.ts";
+import { asView, expectReply, readRecord } from "../format/replies.ts";
 import type { KeyChange, KeyRange } from "../format/types.ts";
 
 const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8, isContinued: 16 } as const;
@@ -27,6 +28,7 @@ const flag = { previous: 1, noPuts: 2, noDeletes: 4, mayWait: 8, isContinued: 16
 const answerBytes = limits.answerBytes / 8;
 /** What follows the changes of an answer. */
 const endBytes = 8 + 4 + 8;
+const emptyPageBytes = 1 + 4 + endBytes;
 
 export interface HistoryRequest extends KeyRange {
   /** The revision to continue at, and how many of its changes were already returned. */
@@ -77,13 +79,24 @@ export function encodeHistory(
 
 /** @throws StoreError when the requested revision is compacted; DecodeError */
 export function readHistory(reply: ByteReader): HistoryPage {
+  return readPage(reply, asCopy);
+}
+
+/** The same with records that share one copy of the reply. A buffer for each key and value costs more than reading them. */
+export function readHistoryTogether(reply: ByteReader): HistoryPage {
+  // Most pages of a watch have no changes, and need no copy.
+  if (reply.remaining <= emptyPageBytes) return readHistory(reply);
+  return readPage(new ByteReader(asCopy(reply.raw(reply.remaining, "history"))), asView);
+}
+
+function readPage(reply: ByteReader, keep: typeof asCopy): HistoryPage {
   expectReply(reply, "history");
   const changes: HistoryPage["changes"][number][] = [];
   for (let left = reply.u32("count of changes"); left > 0; left--) {
     const revision = reply.integer("revision");
     const kind = reply.flag("deleted") ? "delete" : "put";
-    const record = readRecord(reply);
-    const previous = reply.flag("previous") ? readRecord(reply) : undefined;
+    const record = readRecord(reply, keep);
+    const previous = reply.flag("previous") ? readRecord(reply, keep) : undefined;
     changes.push(previous === undefined ? { revision, kind, record } : { revision, kind, record, previous });
   }
   return readEnd(reply, changes);
