@@ -15,6 +15,7 @@ import {
   type KeyRange,
   type RevisionChanges,
 } from "@synod/machines";
+import { readHistoryTogether } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
@@ -62,7 +63,7 @@ const pushedKey = Symbol.for("synod.changes.pushed");
 
 /**
  * Marks a watch that gets its changes from the replica in the client's thread, if there is one. That costs a query for each slot, so
- * it suits only few watches. Their records have no `toJSON`.
+ * it suits only few watches. Their records have no `toJSON`, and those of a page share their memory.
  *
  * @param take gets these changes, while the reader waits for the next report
  */
@@ -201,7 +202,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
         const ask = (mayWait: boolean, fail = reject): void =>
           this.#parts.session.submitQuery(
             (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait, isContinued }),
-            readHistory,
+            pushedKey in this.#options ? readHistoryTogether : readHistory,
             (page) => resolve([page, !mayWait]),
             fail,
             { ...lasting(over.signal), isPatient: mayWait },
