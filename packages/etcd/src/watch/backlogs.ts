@@ -4,7 +4,9 @@
  */
 import type { RevisionChanges } from "../store.ts";
 import { bytesOf } from "./encode-events.ts";
+import type { Events } from "./events.ts";
 import type { Follower } from "./followers.ts";
+import { KeptAnswers } from "./kept-answers.ts";
 
 const maxBytes = 16 * 1024 * 1024;
 /** A larger revision counts as this much. Otherwise all its watches would give it up at once, and each would read a copy of its own. */
@@ -17,26 +19,35 @@ export class Backlogs {
   /** Grows while any watch has a backlog. */
   #addedBytes = 0;
   /** The lists of changes that watches keep of the revision that is being distributed. */
-  readonly #lists = new Set<RevisionChanges["changes"]>();
+  readonly #lists = new Set<Events>();
+  readonly #answers = new KeptAnswers();
   /** The watches with a backlog, the oldest first, each with `addedBytes` at its beginning. */
   readonly #since = new Map<Follower, number>();
 
   /** A watch keeps its changes of a revision. */
-  add(follower: Follower, { changes }: RevisionChanges): void {
+  add(follower: Follower, events: Events): void {
     if (!this.#since.has(follower)) this.#since.set(follower, this.#addedBytes);
     this.#addedBytes += referenceBytes;
-    this.#lists.add(changes);
+    this.#lists.add(events);
   }
 
   delete(follower: Follower): void {
-    this.#since.delete(follower);
+    if (this.#since.delete(follower) && this.#since.size === 0) this.#answers.clear();
+  }
+
+  /** A watch may have encoded these events, which other backlogs may contain. */
+  encoded(events: Events): void {
+    if (this.#since.size > 0) this.#answers.use(events);
   }
 
   /** All watches have got their changes of this revision. */
   fit({ revision, changes }: RevisionChanges): void {
     if (this.#since.size + this.#lists.size === 0) return;
     let [references, sizeBytes] = [0, 0];
-    for (const { length } of this.#lists) references += length;
+    for (const events of this.#lists) {
+      references += events.changes.length;
+      this.encoded(events);
+    }
     this.#lists.clear();
     for (const change of changes) sizeBytes += bytesOf(change);
     this.#addedBytes += Math.min(sizeBytes, maxRevisionBytes);
