@@ -108,3 +108,13 @@ test("the further pages of many changes come by long poll, so that other work ru
   expect(state.seen).toHaveLength(25_001);
   expect(state.polls).toBeGreaterThan(1);
 });
+
+test("a request for progress is answered even if it arrives between two changes of a busy watch", async () => {
+  const { state, put, changes } = watched();
+  await settled();
+  await put("a1");
+  const putting = put("a2");
+  changes.requestProgress();
+  await putting;
+  expect(state.seen).toEqual(["2 a1", "3 a2", "3 "]);
+});

@@ -135,5 +135,6 @@ function operationOf(request: OperationRequest): Operation {
 }
 
 function bytesOf(field: string, given: Data): Uint8Array {
-  return keyData(sound(field, copyOf(given)), field);
+  // The bytes of a text are copied, too. They are a part of Node's pool, all of which a watch would keep in memory.
+  return copyOf(keyData(sound(field, given), field));
 }

@@ -1,6 +1,7 @@
 /** The keys that the roles of a user allow. A single call may check thousands of keys, so the ranges are sorted only once. */
 import { isOpen } from "../ranges.ts";
 import { root, type Accounts, type User } from "./accounts.ts";
+import { unpooled } from "../unpooled.ts";
 
 type Use = "READ" | "WRITE";
 
@@ -46,7 +47,7 @@ function merged(accounts: Accounts, { roles }: User, use: Use): readonly Bounds[
     if (last === undefined || !reaches(last, range.start)) ranges.push(range);
     else if (!reaches(last, range.behind)) ranges[ranges.length - 1] = { start: last.start, behind: range.behind };
   }
-  return ranges;
+  return ranges.map(({ start, behind }) => ({ start: unpooled(start), behind: behind && unpooled(behind) }));
 }
 
 /** The last range that begins at the key or before it, by binary search. */

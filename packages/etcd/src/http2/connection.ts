@@ -25,6 +25,7 @@ import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
 import { uint32At } from "../uint32.ts";
+import { unpooled } from "../unpooled.ts";
 
 /** The first bytes of a client. */
 const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
@@ -388,7 +389,7 @@ export class Http2Connection implements StreamConnection {
       throw new ConnectionError(errorCodes.flowControl, "the client sent more than its window allows");
     // Most requests have only one part.
     const isCopied = part.length > 0 && part.length < copiedBytes && stream.receiveWindow < streamWindowBytes;
-    stream.data(isCopied ? Buffer.from(new Uint8Array(part).buffer) : part, length);
+    stream.data(isCopied ? unpooled(part) : part, length);
     if (stream.isClosed) return;
     if (this.heldBytes > mostHeldBytes && stream.heldBytes > mostHeldBytes / this.#streams.size) {
       return this.reset(id, errorCodes.enhanceYourCalm);

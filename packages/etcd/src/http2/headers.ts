@@ -3,6 +3,7 @@
  */
 import { ConnectionError, errorCodes } from "./errors.ts";
 import { readHuffman } from "./huffman.ts";
+import { unpooled } from "../unpooled.ts";
 
 export interface Header {
   readonly name: string;
@@ -48,6 +49,8 @@ export const mostHeaderBytes = 64 * 1024;
 /** The largest block that is compared with the next one. */
 const mostRepeatedBytes = 256;
 
+const noBlock: Buffer = Buffer.alloc(0);
+
 /** Decodes the headers of a client. */
 export class HeaderReader {
   /** The remembered headers, the newest last. */
@@ -56,10 +59,10 @@ export class HeaderReader {
   #tableBytes = usualTableBytes;
   /** Whether the present block has changed the remembered headers. */
   #hasChanged = false;
-  #block: Buffer = Buffer.alloc(0);
+  #block = noBlock;
   #at = 0;
   /** The last block, with its headers, if it still means the same. A client repeats it for each call of the same method. */
-  #last: { readonly block: Buffer; readonly headers: readonly Header[] } | undefined;
+  #last: { readonly block: Uint8Array; readonly headers: readonly Header[] } | undefined;
 
   /** @throws ConnectionError */
   read(block: Buffer): readonly Header[] {
@@ -67,7 +70,9 @@ export class HeaderReader {
     this.#last = undefined;
     this.#hasChanged = false;
     const headers = this.#decode(block);
-    if (!this.#hasChanged && block.length <= mostRepeatedBytes) this.#last = { block: Buffer.from(block), headers };
+    // A view would keep everything in memory that was received with it.
+    this.#block = noBlock;
+    if (!this.#hasChanged && block.length <= mostRepeatedBytes) this.#last = { block: new Uint8Array(block), headers };
     return headers;
   }
 
@@ -216,7 +221,7 @@ export class HeaderWriter {
         writeText(bytes, value);
       }
     }
-    const block = Buffer.from(bytes);
+    const block = unpooled(bytes);
     if (this.#told.length > told) this.#written = new WeakMap();
     else if (before.length === 0) this.#written.set(headers, block);
     return block;

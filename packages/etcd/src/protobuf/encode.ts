@@ -6,6 +6,7 @@ import { stepCount } from "../in-steps.ts";
 import { putUint32 } from "../uint32.ts";
 import { wire, type List, type MessageType, type NamedField } from "./message.ts";
 import { putVarint, varintBytes } from "./varint.ts";
+import { unpooled } from "../unpooled.ts";
 
 /** The first size of the buffer, and the largest that is kept between messages. A larger message keeps its buffer. */
 const usualBytes = 64 * 1024;
@@ -190,7 +191,7 @@ export function encode<Written>(type: MessageType<unknown, Written>, message: Wr
 
 /** The same for a message that is sent again and again, and never changes. */
 export function encodeOnce<Written>(type: MessageType<unknown, Written>, message: Written): Uint8Array {
-  return ((message as Shared)[encodedKey] ??= encode(type, message));
+  return ((message as Shared)[encodedKey] ??= unpooled(encode(type, message)));
 }
 
 /** A message in the format of gRPC, with its length in front. */

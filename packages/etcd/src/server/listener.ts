@@ -9,6 +9,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { createServer as createTlsServer, Server as TlsServer, type TlsOptions, type TLSSocket } from "node:tls";
 import { Http2Connection } from "../http2/connection.ts";
 import type { Http2Stream } from "../http2/stream.ts";
+import { unpooled } from "../unpooled.ts";
 
 /** Whether a connection stays open, closes after the calls that have begun, or closes at once. */
 export type Verdict = "keep" | "drain" | "close";
@@ -228,7 +229,7 @@ export function sniff(socket: Duplex, decide: (isHttp2: boolean) => void): void 
     const said = begun.toString("latin1", 0, preface.length);
     if (said.length < preface.length && preface.startsWith(said)) return void socket.once("readable", look);
     // If bytes were put back earlier, the socket would report them again and again, and nothing else could run.
-    socket.unshift(begun);
+    socket.unshift(unpooled(begun));
     decide(said === preface);
   };
   look();

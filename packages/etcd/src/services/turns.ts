@@ -9,6 +9,7 @@ import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
 import { asked, cancelled, maxTimerMs, optionsOf, requireWanted } from "./asking.ts";
 import type { Backing } from "./backing.ts";
+import { unpooled } from "../unpooled.ts";
 
 /** The length of the lease that the server grants to a client without one, in seconds. */
 const defaultSeconds = 60;
@@ -21,7 +22,7 @@ export interface Turn extends QueueEntry {
 
 /** For example, "jobs/1" is in the queue of "jobs". */
 export function queueOf(store: EtcdStore, name: Uint8Array): LeaseQueue {
-  return new LeaseQueue(store, Buffer.concat([name, Buffer.from("/")]));
+  return new LeaseQueue(store, unpooled(Buffer.concat([name, Buffer.from("/")])));
 }
 
 /**
