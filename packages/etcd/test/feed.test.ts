@@ -402,3 +402,18 @@ test("watches that send an answer above that limit from their backlogs share it"
   expect([sent, encodings.mock.calls.length]).toEqual([[6, 6, 6, 6], 1]);
   feed.close();
 });
+
+test("changes that are pushed for a smaller range are ignored after a watch of other keys has joined", async () => {
+  const { backing, feed } = newStore();
+  const subscribe = vi.spyOn(backing.store, "changes");
+  const first = follower("a");
+  feed.join(first);
+  const push = Reflect.get(subscribe.mock.calls[0]?.[0] ?? {}, Symbol.for("synod.changes.pushed"));
+  const changes = [{ kind: "put", record: { key: first.key } }];
+  push({ revision: 6, changes });
+  feed.join(follower("x"));
+  push({ revision: 8, changes });
+  // Otherwise the new watch would miss a change in revision 7.
+  expect([first.taken, feed.position]).toEqual([[6], 6]);
+  feed.close();
+});

@@ -62,15 +62,20 @@ test.each([false, true])("watches send one copy of a long event; with fragments:
   const [method] = watchMethods(backing, feed) as [StreamMethod];
   const request = encode(WatchRequest, { create_request: { key: record.key, fragment } });
   const frames: Frame[] = [];
+  const freed: Buffer[] = [];
   const serving = method.callBinary(
     async (take) => void (await Promise.all([request, request].map(async (each) => take(each)))),
-    (frame) => void (frames.push(frame) === 2 && created.resolve()),
+    (frame, owned) => {
+      if (owned !== undefined) freed.push(owned);
+      return void (frames.push(frame) === 2 && created.resolve());
+    },
     { signal, peer: {} } as unknown as Call,
   );
   await expect.poll(() => frames).toHaveLength(4);
   const [one, other] = frames.slice(2).map((frame) => frame[1]);
   expect(one).toBeInstanceOf(Uint8Array);
   expect(one).toBe(other);
+  expect(freed).toHaveLength(0);
   feed.close();
   closing.abort();
   await serving;

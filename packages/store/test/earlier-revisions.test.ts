@@ -226,3 +226,16 @@ test("the first event of a watch after many writes does not examine them", () =>
     expect(examined).toHaveBeenCalledOnce();
   }
 });
+
+test("a watch gets its event after the changes since the last watch were freed", () => {
+  const store = new Store();
+  const numbers = Array.from({ length: 2000 }, (_, number) => number);
+  for (const value of ["a", "b"]) store.write(numbers, value);
+  expect(valuesSince(store, 2)).toHaveLength(4000);
+  store.write(numbers, "c");
+  const revision = store.write([7], "last");
+  store.apply(encoded(calls.encodeCompact, revision));
+  // The hold of the first watch ends.
+  for (const nowMs of [60_000, 120_000]) Array.from(store.machine.due({ nowMs, members: [] }));
+  expect(valuesSince(store, revision)).toEqual(["last"]);
+});
