@@ -13,7 +13,7 @@ import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { callsOf, countCalls } from "./counted-calls.ts";
 
 /** Lower the limits whenever a path gets shorter. `event` is what each of many watchers adds to a put. */
-const max = { put: 555, read: 365, event: 26 };
+const max = { put: 555, read: 365, event: 28 };
 
 const times = 100;
 const watchers = 100;

@@ -8,6 +8,7 @@ import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
 import { Semaphore } from "../src/watch/semaphore.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
+import { countAlive } from "./garbage.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
 
@@ -360,46 +361,23 @@ test("a long list of changes counts once for the limit, and not again with each 
   feed.close();
 });
 
-test.each([
-  { revisions: 12, valueBytes: 2 ** 20, isLate: false },
-  { revisions: 12, valueBytes: 2 ** 20, isLate: true },
-  { revisions: 3000, valueBytes: 1, isLate: false },
-])(
-  "a client that does not read keeps at most 16 MiB of the answers to others: %j",
-  async ({ revisions, valueBytes, isLate }) => {
-    const { backing, feed, tellAll } = newStore();
-    await feed.reach(5);
-    const told: Events[] = [];
-    const readers = ["b", "c", "d"].map((end) => {
-      feed.join({ ...follower("a", end), take: (events) => void told.push(events) });
-      slowWatch({ backing, feed }, "a", 1, end);
-      return slowWatch({ backing, feed }, "a", 1, end);
-    });
-    const read = () => Promise.all(readers.map((reader) => reader.read()));
-    await settled();
-    for (let index = 0; index < revisions; index++) {
-      if (!isLate) await read();
-      await tellAll(6 + index, ["a", "b", "c"], Buffer.alloc(Math.ceil(valueBytes / 3)));
-      // Other calls use up Node's pool.
-      for (let left = 4; left > 0; left--) Buffer.allocUnsafe(Buffer.poolSize / 4);
-    }
-    for (let left = isLate ? revisions : 0; left > 0; left--) await read();
-    expect(readers.map(({ sent }) => sent.length)).toEqual([revisions, revisions, revisions]);
-    const kept = new Set(told.flatMap(({ answers }) => answers.map((answer) => answer?.buffer)));
-    expect([...kept].reduce((sum, buffer) => sum + (buffer?.byteLength ?? 0), 0)).toBeLessThanOrEqual(16 * 2 ** 20);
-    expect(told.at(-1)?.answers).toHaveLength(1);
-    feed.close();
-  },
-);
-
-test("watches that send an answer above that limit from their backlogs share it", async () => {
+test("a client that does not read keeps no answers to others in memory, and streams still share what they send", async () => {
   const { backing, feed, tellAll } = newStore();
-  const encodings = vi.spyOn(backing, "header");
   await feed.reach(5);
-  const { read, sent } = slowWatch({ backing, feed }, "a", 4);
-  await tellAll(6, ["a"], Buffer.alloc(17 * 2 ** 20));
-  for (let left = 4; left > 0; left--) await read();
-  expect([sent, encodings.mock.calls.length]).toEqual([[6, 6, 6, 6], 1]);
+  const { read, sent } = slowWatch({ backing, feed }, "a");
+  const told: Events[] = [];
+  const answerOf = (events: Events) => events.answer({ hasPuts: true, hasDeletes: true, previousFrom: 0 }, backing);
+  const memoryOf = (events: Events) => new WeakRef(answerOf(events).buffer);
+  const sentAtOnce: WeakRef<object>[] = [];
+  feed.join({ ...follower("a"), take: (events) => (told.push(events), sentAtOnce.push(memoryOf(events))) });
+  await tellAll(6, ["a"], Buffer.alloc(2 ** 20));
+  expect([sentAtOnce.length, await countAlive(sentAtOnce)]).toEqual([1, 0]);
+  expect(await countAlive(told.map(memoryOf))).toBe(0);
+  const unsent = told.map((events) => answerOf(events).subarray(1000));
+  expect(await countAlive(told.map(memoryOf))).toBe(1);
+  expect(told.map(answerOf)[0]?.buffer === unsent[0]?.buffer).toBe(true);
+  await read();
+  expect(sent).toEqual([6]);
   feed.close();
 });
 

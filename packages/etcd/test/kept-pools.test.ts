@@ -1,6 +1,5 @@
 /** Node takes short buffers from a pool. Whatever lives long must keep none of them, because each keeps its whole pool in memory. */
 import { once } from "node:events";
-import { Session } from "node:inspector/promises";
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { noAccounts } from "../src/auth/accounts.ts";
@@ -12,6 +11,7 @@ import { encodeFrame } from "../src/protobuf/encode.ts";
 import { sniff } from "../src/server/listener.ts";
 import { queueOf } from "../src/services/turns.ts";
 import { startBesideReplica } from "./beside-replica.ts";
+import { countAlive } from "./garbage.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -25,14 +25,7 @@ async function expectFewPools(create: (name: string) => unknown): Promise<void> 
     pools.push(new WeakRef(Buffer.allocUnsafe(1).buffer));
     things.push(await create(`name ${things.length}`));
   }
-  const inspector = new Session();
-  inspector.connect();
-  onTestFinished(() => inspector.disconnect());
-  const keptPools = async () => {
-    await inspector.post("HeapProfiler.collectGarbage");
-    return pools.filter((pool) => pool.deref() !== undefined).length;
-  };
-  await expect.poll(keptPools, { timeout: 10_000 }).toBeLessThan(5);
+  await expect.poll(() => countAlive(pools), { timeout: 10_000 }).toBeLessThan(5);
   expect(things).toHaveLength(30);
 }
 

@@ -6,7 +6,6 @@ import type { RevisionChanges } from "../store.ts";
 import { bytesOf } from "./encode-events.ts";
 import type { Events } from "./events.ts";
 import type { Follower } from "./followers.ts";
-import { KeptAnswers } from "./kept-answers.ts";
 
 const maxBytes = 16 * 1024 * 1024;
 /** A larger revision counts as this much. Otherwise all its watches would give it up at once, and each would read a copy of its own. */
@@ -20,7 +19,6 @@ export class Backlogs {
   #addedBytes = 0;
   /** The lists of changes that watches keep of the revision that is being distributed. */
   readonly #lists = new Set<Events>();
-  readonly #answers = new KeptAnswers();
   /** The watches with a backlog, the oldest first, each with `addedBytes` at its beginning. */
   readonly #since = new Map<Follower, number>();
 
@@ -32,12 +30,7 @@ export class Backlogs {
   }
 
   delete(follower: Follower): void {
-    if (this.#since.delete(follower) && this.#since.size === 0) this.#answers.clear();
-  }
-
-  /** A watch may have encoded these events, which other backlogs may contain. */
-  encoded(events: Events): void {
-    if (this.#since.size > 0) this.#answers.use(events);
+    this.#since.delete(follower);
   }
 
   /** All watches have got their changes of this revision. */
@@ -46,7 +39,7 @@ export class Backlogs {
     let [references, sizeBytes] = [0, 0];
     for (const events of this.#lists) {
       references += events.changes.length;
-      this.encoded(events);
+      events.release();
     }
     this.#lists.clear();
     for (const change of changes) sizeBytes += bytesOf(change);

@@ -139,7 +139,6 @@ export class Watcher implements Follower {
         if (events === undefined) return;
         if (backlog.length === 0) this.#endBacklog();
         this.#send(events);
-        this.#feed.backlogs.encoded(events);
       } catch (failure) {
         if (!this.#isClosed) this.#ends.failed(failure);
       } finally {
