@@ -135,6 +135,6 @@ function operationOf(request: OperationRequest): Operation {
 }
 
 function bytesOf(field: string, given: Data): Uint8Array {
-  // The bytes of a text are copied, too. They are a part of Node's pool, all of which a watch would keep in memory.
+  // An encoded text is a view of Node's buffer pool. Without the copy, a watch would keep the whole pool in memory.
   return copyOf(keyData(sound(field, given), field));
 }

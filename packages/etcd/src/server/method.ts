@@ -135,6 +135,7 @@ export function stream<Request, Answer>(
   };
 }
 
+/** JSON streams that send the same bytes decode them only once. */
 const decodedRests = new WeakMap<Buffer, unknown>();
 
 function jsonOf<Answer>(type: MessageType<unknown, Answer>, answer: Answer, rest?: Buffer, isShared = false): unknown {

@@ -47,7 +47,7 @@ export function encodeChanges(
   let length = 0;
   for (const each of changes) {
     change.set(revision, each);
-    if (isWanted(change, filter)) length += bytesSize(eventSize(change, wantsPrevious(change, filter)));
+    if (isWanted(change.isDeletion, filter)) length += bytesSize(eventSize(change, wantsPrevious(change, filter)));
   }
   if (length === 0) return noBytes;
   const bytes = Buffer.allocUnsafe(before.length + length);
@@ -55,13 +55,13 @@ export function encodeChanges(
   let at = before.length;
   for (const each of changes) {
     change.set(revision, each);
-    if (isWanted(change, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
+    if (isWanted(change.isDeletion, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
   }
   return bytes;
 }
 
 export function encodeRevision(all: RevisionChanges, filter: EventFilter): EncodedEvents {
-  const wanted = all.changes.filter(({ kind }) => (kind === "put" ? filter.hasPuts : filter.hasDeletes));
+  const wanted = all.changes.filter(({ kind }) => isWanted(kind === "delete", filter));
   const sizeBytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0);
   return { bytes: encodeChanges(all, filter), sizeBytes, through: all.revision };
 }
@@ -70,17 +70,17 @@ export function encodeRevision(all: RevisionChanges, filter: EventFilter): Encod
 export function encodePage({ changes, through }: ReplicaChanges, filter: EventFilter): readonly EncodedEvents[] {
   const parts = new Parts();
   changes.forEach(through, (change) => {
-    if (isWanted(change, filter)) parts.add(change, wantsPrevious(change, filter));
+    if (isWanted(change.isDeletion, filter)) parts.add(change, wantsPrevious(change, filter));
   });
   const bytes = Buffer.allocUnsafe(parts.length);
   let at = 0;
   changes.forEach(through, (change) => {
-    if (isWanted(change, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
+    if (isWanted(change.isDeletion, filter)) at = putEvent(bytes, at, change, wantsPrevious(change, filter));
   });
   return parts.of(bytes, through);
 }
 
-function isWanted({ isDeletion }: ChangeInReply, filter: EventFilter): boolean {
+function isWanted(isDeletion: boolean, filter: EventFilter): boolean {
   return isDeletion ? filter.hasDeletes : filter.hasPuts;
 }
 

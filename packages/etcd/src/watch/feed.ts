@@ -129,7 +129,9 @@ export class Feed {
   #subscribe({ range, hasPrevious }: Needs): Subscription {
     const ending = new AbortController();
     const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
-    const take = (changes: RevisionChanges): void => void (ending.signal.aborted || this.#tell(changes));
+    const take = (changes: RevisionChanges): void => {
+      if (!ending.signal.aborted) this.#tell(changes);
+    };
     const changes = this.#backing.store.changes(pushed(continued(wanted), take));
     if (this.#waiting.size > 0) changes.requestProgress();
     this.#subscription = { range, hasPrevious, changes, ending };

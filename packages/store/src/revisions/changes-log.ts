@@ -63,7 +63,7 @@ export class ChangesLog {
   #oldestOffset = 0;
   #keptOffset = 0;
   #nextOffset = 0;
-  /** The changes from the first of these to before the second are entered in the steps of earlier ones. */
+  /** The range of changes that `#link` has processed; the end is exclusive. */
   #linkedStart = 0;
   #linkedEnd = 0;
   readonly #captured: Chunks | undefined;
@@ -269,6 +269,7 @@ export class ChangesLog {
 
   /** Determines the steps of all changes from this one on. A watch of new changes does not wait for those of a long history. */
   #linkFrom(change: number): void {
+    // A new range begins if linking the gap would cost more than linking the present range again later.
     if (change - this.#linkedEnd > this.#linkedEnd - this.#linkedStart) this.#linkedStart = this.#linkedEnd = change;
     if (change < this.#linkedStart) this.#link(change, this.#linkedStart);
     if (this.#linkedEnd < this.#next) this.#link(this.#linkedEnd, this.#next);
