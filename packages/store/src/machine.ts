@@ -69,6 +69,7 @@ export class KeyValueMachine implements StateMachine {
 
   restore(parts: Iterable<Uint8Array>): void {
     const { state, contents } = readSnapshot(parts);
+    this.#store.state.entries.close();
     if (contents === undefined) this.#store = new PlainStore(state);
     else this.#store = contents.isCurrent ? new Store(contents) : new EarlierStore(contents);
   }

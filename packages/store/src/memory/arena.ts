@@ -8,50 +8,16 @@
  * Captured content is never overwritten: a capture keeps its chunks as they were, and a captured piece is moved before
  * it changes.
  */
+import { Chunk, ChunkPool, maxWords, placeBits } from "./chunk-pool.ts";
 
 /** A place is a word of 4 bytes: 20 bits for the position within a chunk, and 12 bits for the chunk. */
-export const placeBits = 20;
-const mostWords = 1 << placeBits;
-export const wordMask = mostWords - 1;
+export const wordMask = maxWords - 1;
 const mostChunks = 1 << (32 - placeBits);
-const leastWords = 256;
 
 /** The number of words before the content of a piece. */
 export const headWords = 2;
 /** Replaces the number of a removed piece. */
 const gone = 0xffffffff;
-
-/** A block of memory, which can be read as words and as bytes. */
-export class Chunk {
-  readonly words: Uint32Array<ArrayBuffer>;
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Two words at a time, for copying. */
-  readonly pairs: BigInt64Array<ArrayBuffer>;
-  /** The number of used words, and how many of them belong to removed pieces. */
-  taken = 0;
-  gone = 0;
-  /** Pieces below this word belong to a capture. */
-  captured = 0;
-
-  constructor(words: number) {
-    this.words = new Uint32Array(words);
-    this.bytes = new Uint8Array(this.words.buffer);
-    this.pairs = new BigInt64Array(this.words.buffer);
-  }
-
-  /** Removes all pieces. Their words stay as they were. */
-  empty(): void {
-    this.taken = 0;
-    this.gone = 0;
-    this.captured = 0;
-  }
-}
-
-/**
- * The number of free chunks that are kept for later use. After every 8 MiB of new memory, V8 collects the garbage of the
- * whole thread, which takes longer than filling that memory. The end of a capture may free the whole default history at once.
- */
-const mostSpare = 8;
 
 export const noChunk = new Chunk(0);
 
@@ -74,7 +40,8 @@ function wordOf(place: number): number {
 }
 
 export class Arena {
-  readonly chunks: (Chunk | undefined)[] = [new Chunk(leastWords)];
+  readonly #pool = new ChunkPool();
+  readonly chunks: (Chunk | undefined)[] = [this.#pool.take(headWords, "numbered")];
   /** The chunk that pieces are added to. */
   #open = 0;
   /** The number of words of all existing pieces. */
@@ -88,9 +55,8 @@ export class Arena {
   #lastingOpen = noChunk;
   /** The place of the first word of that chunk. */
   #lastingStart = 0;
-  /** Dropped chunks: those that a capture still needs, and those that can be used again. */
+  /** Dropped chunks that a capture still needs. */
   readonly #captured: Chunk[] = [];
-  readonly #spare: Chunk[] = [];
 
   /** The place of the piece with this number. It is valid until the next write. */
   place(number: number): number {
@@ -158,7 +124,12 @@ export class Arena {
   /** Called when no capture is needed any more. */
   release(): void {
     for (const chunk of this.chunks) if (chunk !== undefined) chunk.captured = 0;
-    for (const chunk of this.#captured.splice(0)) this.#keepSpare(chunk);
+    for (const chunk of this.#captured.splice(0)) this.#pool.release(chunk);
+  }
+
+  /** Frees the memory of all pieces; that of captured ones after `release`. Only captures may be read afterwards. */
+  close(): void {
+    for (const index of this.chunks.keys()) this.#drop(index);
   }
 
   #takeNumber(): number {
@@ -191,16 +162,16 @@ export class Arena {
    * most of it is free, the rest of its pieces move to the new chunk.
    */
   #openNext(last: Chunk, words: number): Chunk {
-    const chunk = this.#newChunk(2 * (this.#words + words));
+    const chunk = this.#pool.take(2 * (this.#words + words), "numbered");
     const index = this.#open;
     this.#open = this.#addChunk(chunk);
-    const isMoved = last.words.length < mostWords || isWorn(last);
+    const isMoved = last.words.length < maxWords || isWorn(last);
     if (isMoved && last.taken - last.gone + words <= chunk.words.length) this.#clear(index, last);
     return chunk;
   }
 
   #openLasting(words: number): Chunk {
-    const chunk = this.#newChunk(2 * (this.#lastingOpen.words.length + words));
+    const chunk = this.#pool.take(2 * (this.#lastingOpen.words.length + words), "lasting");
     const index = this.#addChunk(chunk);
     this.#lasting.push(index);
     this.#lastingOpen = chunk;
@@ -249,23 +220,7 @@ export class Arena {
     this.chunks[index] = undefined;
     if (chunk === undefined) return;
     if (chunk.captured > 0) this.#captured.push(chunk);
-    else this.#keepSpare(chunk);
-  }
-
-  /** Keeps the latest chunks, because a state that grows needs no small ones any more. */
-  #keepSpare(chunk: Chunk): void {
-    this.#spare.push(chunk);
-    if (this.#spare.length > mostSpare) this.#spare.shift();
-  }
-
-  /** An empty chunk of at least this many words, up to the full size. */
-  #newChunk(words: number): Chunk {
-    // The sizes are powers of two, so that a spare chunk often fits.
-    const size = words > mostWords / 2 ? mostWords : Math.max(leastWords, 2 ** Math.ceil(Math.log2(words)));
-    const index = this.#spare.findIndex((spare) => spare.words.length === size);
-    const [spare] = index === -1 ? [] : this.#spare.splice(index, 1);
-    spare?.empty();
-    return spare ?? new Chunk(size);
+    else this.#pool.release(chunk);
   }
 }
 

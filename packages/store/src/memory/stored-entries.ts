@@ -8,7 +8,8 @@
  * A key that was created before the store had revisions begins with a stamp of zeroes: see `completeStamp`.
  */
 import { copyBytes, joined, type ByteWriter } from "@synod/wire";
-import { Arena, headWords, noChunk, placeBits, wordMask, type Captured, type Chunk, type Chunks } from "./arena.ts";
+import { Arena, headWords, noChunk, wordMask, type Captured, type Chunks } from "./arena.ts";
+import { placeBits, type Chunk } from "./chunk-pool.ts";
 import { compareBytes, headOf, type Keys } from "./sorted-keys.ts";
 
 const twoTo32 = 2 ** 32;
@@ -419,6 +420,11 @@ export class StoredEntries implements Keys {
   /** Called when no capture is needed any more. */
   release(): void {
     this.#arena.release();
+  }
+
+  /** Frees the memory. Only captures may be read afterwards. */
+  close(): void {
+    this.#arena.close();
   }
 
   /** The present version of an entry, as `versionAt` returns it. */

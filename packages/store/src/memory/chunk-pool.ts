@@ -1,0 +1,98 @@
+/**
+ * Allocates the chunks of an arena, and returns unused memory to the operating system.
+ *
+ * Leaving that to the garbage collector fails twice: an idle thread never collects, and glibc keeps freed blocks below 32 MiB for
+ * the process (`M_MMAP_THRESHOLD` in mallopt(3)). So full chunks are cut from slabs of 32 MiB, and empty slabs are freed at once.
+ */
+
+/** A full chunk has 2 ** 20 words of 4 bytes. */
+export const placeBits = 20;
+export const maxWords = 1 << placeBits;
+const minWords = 256;
+const slabChunks = 8;
+
+/** The number of free chunks below the full size that are kept for later use. */
+const maxSmallChunks = 8;
+
+/** A block of memory, which can be read as words and as bytes. */
+export class Chunk {
+  readonly words: Uint32Array<ArrayBuffer>;
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  /** Two words at a time, for copying. */
+  readonly pairs: BigInt64Array<ArrayBuffer>;
+  /** The number of used words, and how many of them belong to removed pieces. */
+  taken = 0;
+  gone = 0;
+  /** Pieces below this word belong to a capture. */
+  captured = 0;
+
+  constructor(words: number, buffer = new ArrayBuffer(4 * words), offsetBytes = 0) {
+    this.words = new Uint32Array(buffer, offsetBytes, words);
+    this.bytes = new Uint8Array(buffer, offsetBytes, 4 * words);
+    this.pairs = new BigInt64Array(buffer, offsetBytes, words / 2);
+  }
+
+  /** Removes all pieces. Their words stay as they were. */
+  empty(): void {
+    this.taken = 0;
+    this.gone = 0;
+    this.captured = 0;
+  }
+}
+
+/** The kind of the pieces in a chunk. A slab serves one kind, or else a few keys would keep the slabs of a compacted history. */
+type Kind = "numbered" | "lasting";
+
+class Slab {
+  readonly buffer = new ArrayBuffer(4 * maxWords * slabChunks);
+  /** The last one is taken first, so the pages of chunks that were never used stay untouched. */
+  readonly free = Array.from({ length: slabChunks }, (_, at) => new Chunk(maxWords, this.buffer, 4 * maxWords * at));
+}
+
+export class ChunkPool {
+  /** The slabs with chunks in use, oldest first. */
+  readonly #slabs = new Map<Slab, Kind>();
+  /** One empty slab is kept, because new memory makes V8 collect the garbage of the whole thread. */
+  #spare: Slab | undefined;
+  readonly #small: Chunk[] = [];
+
+  /** An empty chunk of at least this many words, up to the full size. */
+  take(words: number, kind: Kind): Chunk {
+    return words > maxWords / 2 ? this.#takeFull(kind) : this.#takeSmall(words);
+  }
+
+  /** Nobody may read the chunk afterwards. */
+  release(chunk: Chunk): void {
+    chunk.empty();
+    for (const slab of this.#slabs.keys())
+      if (slab.buffer === chunk.words.buffer) return this.#releaseFull(chunk, slab);
+    // The latest ones are kept, because a state that grows no longer needs the smallest.
+    if (this.#small.push(chunk) > maxSmallChunks) this.#small.shift();
+  }
+
+  #takeSmall(words: number): Chunk {
+    // The sizes are powers of two, so that a free chunk often fits.
+    const size = Math.max(minWords, 2 ** Math.ceil(Math.log2(words)));
+    const index = this.#small.findIndex((chunk) => chunk.words.length === size);
+    const [chunk = new Chunk(size)] = index === -1 ? [] : this.#small.splice(index, 1);
+    return chunk;
+  }
+
+  /** Fills the oldest slabs first, so that the others become empty when the state shrinks. */
+  #takeFull(kind: Kind): Chunk {
+    for (const [slab, used] of this.#slabs) {
+      const chunk = used === kind ? slab.free.pop() : undefined;
+      if (chunk !== undefined) return chunk;
+    }
+    this.#slabs.set(this.#spare ?? new Slab(), kind);
+    this.#spare = undefined;
+    return this.#takeFull(kind);
+  }
+
+  #releaseFull(chunk: Chunk, slab: Slab): void {
+    if (slab.free.push(chunk) < slabChunks) return;
+    this.#slabs.delete(slab);
+    this.#spare?.buffer.transfer(0);
+    this.#spare = slab;
+  }
+}

@@ -1,0 +1,95 @@
+/** A store that shrinks frees its memory without the garbage collector. A freed buffer has the length 0. */
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { expect, onTestFinished, test, vi } from "vitest";
+import * as calls from "../src/internal.ts";
+import { ChunkPool } from "../src/memory/chunk-pool.ts";
+
+const mebibyte = 2 ** 20;
+const keyOf = (number: number) => Buffer.from(String(number).padStart(4, "0"));
+const valueOf = (number: number) => Buffer.alloc(250_000, number);
+const range = (count: number) => Array.from({ length: count }, (_, number) => number);
+
+function encoded<Request>(encode: (writer: ByteWriter, request: Request) => void, request: Request): ByteReader {
+  const writer = new ByteWriter();
+  encode(writer, request);
+  return new ByteReader(writer.view());
+}
+
+function newStore() {
+  const take = vi.spyOn(ChunkPool.prototype, "take");
+  onTestFinished(() => take.mockRestore());
+  const machine = calls.newStore();
+  const apply = (command: ByteReader) => machine.apply(command, new ByteWriter());
+  const write = (operation: calls.Operation) =>
+    apply(encoded(calls.encodeTransaction, { compare: [], success: [operation], failure: [] }));
+  const put = (number: number) => write({ kind: "put", key: keyOf(number), value: valueOf(number) });
+  const buffers = () => [...new Set<ArrayBuffer>(take.mock.results.map(({ value }) => value.bytes.buffer))];
+  return {
+    machine,
+    apply,
+    put,
+    remove: (first: number, end: number) => write({ kind: "delete", key: keyOf(first), end: keyOf(end) }),
+    /** The changes of the compacted revision stay, and the next command frees the earlier ones. */
+    compact() {
+      put(9998);
+      apply(encoded(calls.encodeCompact, machine.revisions?.current ?? 0));
+      put(9999);
+    },
+    keptSlabs: () => buffers().filter(({ byteLength }) => byteLength >= 32 * mebibyte).length,
+    freedSlabs: () => buffers().filter(({ detached }) => detached).length,
+  };
+}
+
+function expectValues(machine: calls.KeyValueMachine, numbers: readonly number[]): void {
+  const wrong = numbers.filter((number) => {
+    const reply = encoded((writer, key) => machine.query(encoded(calls.encodeRange, { key }), writer), keyOf(number));
+    return !valueOf(number).equals(calls.readRangePage(reply).records[0]?.value ?? Buffer.alloc(0));
+  });
+  expect(wrong).toEqual([]);
+}
+
+test("the memory of deleted keys is freed with their history", () => {
+  const store = newStore();
+  for (const number of range(800)) store.put((number * 37) % 800);
+  expect(store.keptSlabs()).toBeGreaterThanOrEqual(6);
+  store.remove(10, 800);
+  store.compact();
+  // The keys may lie in two slabs. The history has one, and one is spare.
+  expect(store.keptSlabs()).toBeLessThanOrEqual(4);
+  expectValues(store.machine, range(10));
+});
+
+test("keys that were created during a long history do not keep its memory", () => {
+  const store = newStore();
+  store.apply(encoded(calls.encodeRetain, { changes: 10_000, sizeBytes: 1024 * mebibyte }));
+  for (const number of range(800)) store.put(number % 8 === 0 ? number : 0);
+  expect(store.keptSlabs()).toBeGreaterThanOrEqual(6);
+  store.compact();
+  expect(store.keptSlabs()).toBe(3);
+});
+
+test("steady updates use their memory again", () => {
+  const store = newStore();
+  for (const number of range(800)) store.put(number % 10);
+  expect([store.keptSlabs(), store.freedSlabs()]).toEqual([3, 0]);
+});
+
+test("a restore frees the replaced state, but only after the snapshots that still read it", () => {
+  const store = newStore();
+  for (const number of range(400)) store.put(number);
+  const [abandoned, running] = [store.machine.snapshot(), store.machine.snapshot()];
+  store.machine.restore(calls.newStore().snapshot());
+  abandoned.return?.();
+  expect(store.freedSlabs()).toBe(0);
+  const parts = [...running];
+  expect(store.keptSlabs()).toBe(1);
+  store.machine.restore(parts);
+  expectValues(store.machine, range(400));
+});
+
+test("a restore that fails keeps the state", () => {
+  const store = newStore();
+  store.put(1);
+  expect(() => store.machine.restore([Uint8Array.of(1)])).toThrow("key length");
+  expectValues(store.machine, [1]);
+});
