@@ -161,11 +161,13 @@ export class Driver<Message, Entry extends Message, Delivery> {
   /** Restores the state that the role persisted. Must be called once, before the first turn. */
   recover(): Recovery {
     const { role, log, codec } = this.#options;
+    this.#canReadAgain = log.readOlder !== undefined;
     const recovery = log.recover(
       (record) => role.restore(codec.decode(record)),
       (through) => role.lost?.(through) === true,
+      () => this.#tellRotated(),
     );
-    this.#canReadAgain = log.readOlder !== undefined && recovery.damage === undefined;
+    this.#canReadAgain &&= recovery.damage === undefined;
     return recovery;
   }
 
@@ -383,12 +385,16 @@ export class Driver<Message, Entry extends Message, Delivery> {
       this.#fullBytes = Math.max(this.#segmentBytes, 2 * log.segmentBytes);
       this.#unsynced = false;
       this.#syncedBytes = this.#loggedBytes;
-      if (this.#canReadAgain) role.rotated?.((slot) => this.#olderEntries(slot));
+      this.#tellRotated();
       return true;
     } catch (failure) {
       this.#fail(failure);
       return false;
     }
+  }
+
+  #tellRotated(): void {
+    if (this.#canReadAgain) this.#options.role.rotated?.((slot) => this.#olderEntries(slot));
   }
 
   *#olderEntries(slot: number): Generator<readonly Entry[], void> {

@@ -1,10 +1,10 @@
 /** The acceptor of a separate node keeps the chosen values of full segments only on its disk. */
-import { addressOf } from "@synod/protocol";
+import { addressOf, encodeMembership } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { FileLog, type StorageError } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
 import { newCodec } from "@synod/wire";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Driver, entryCodec } from "../src/index.ts";
 
@@ -12,8 +12,8 @@ const [leader, learner] = [addressOf("proposer", 1), addressOf("learner", 3)];
 const firstSegment = join("log", "0000000000000001.log");
 const valueOf = (text: string): Uint8Array => new TextEncoder().encode(text.padEnd(400));
 
-/** Each value fills a segment. */
-function acceptor(files = new FaultyFiles()) {
+/** By default, each value fills a segment. */
+function acceptor(files = new FaultyFiles(), segmentBytes = 1) {
   const log = new FileLog("log", "acceptor", files);
   const [sent, failures, damages]: [multi.Message[], StorageError[], StorageError[]] = [[], [], []];
   const driver = new Driver<multi.Message, multi.Entry, unknown>({
@@ -24,7 +24,7 @@ function acceptor(files = new FaultyFiles()) {
     deliver: () => undefined,
     failed: (failure) => void failures.push(failure),
     unreadable: (failure) => void damages.push(failure),
-    segmentBytes: 1,
+    segmentBytes,
   });
   driver.recover();
   const take = (from: number, message: multi.Message): void => (driver.post(from, message), driver.turn());
@@ -110,4 +110,42 @@ test("an acceptor that has started with a damaged log keeps its values in memory
   accept(1, 4, 3, "d");
   expect(chosenFrom(1)).toEqual(["a", "b", "c"]);
   expect([reads.mock.calls, failures]).toEqual([[], []]);
+});
+
+test("a start keeps no chosen value of an older segment in memory", () => {
+  const before = acceptor();
+  for (const [index, text] of ["a", "b", "c"].entries()) before.accept(1, index + 1, index, text);
+  before.log.close();
+  const { chosenFrom, take, sent, reads } = acceptor(before.files);
+  take(leader, { kind: "Prepare", ballot: 1, from: 1 });
+  expect(sent.at(-1)).toMatchObject({ chosenThrough: 2, accepted: [{ slot: 3, value: valueOf("c") }] });
+  expect([chosenFrom(1), chosenFrom(2)]).toEqual([["a"], ["b"]]);
+  expect(reads).toHaveBeenCalledTimes(2);
+});
+
+test("a start finds a change of members, also if the Trim of the removed segments comes after it", () => {
+  const before = acceptor();
+  const first = multi.firstMemberships(multi.configurationOf(3));
+  const change = encodeMembership({ ...first.latest.membership, number: 1 });
+  before.accept(1, 1, 0, "a");
+  before.accept(1, 2, 1, "b");
+  before.take(leader, { kind: "Accept", ballot: 1, slot: 3, commitPoint: 2, value: change });
+  for (const slot of [4, 5, 6]) before.accept(1, slot, slot - 1, "later");
+  before.take(addressOf("learner", 2), { kind: "Trim", slot: 2, memberships: first.bytes });
+  before.log.close();
+  expect(before.files.list("log")).not.toContain(basename(firstSegment));
+  const { take, sent } = acceptor(before.files);
+  take(leader, { kind: "Prepare", ballot: 4, from: 1 });
+  const promise = sent.find((message) => message.kind === "Promised") ?? expect.unreachable();
+  expect(first.from(promise.memberships)?.latest.membership.number).toBe(1);
+});
+
+test("a start keeps the values that precede the damage of a segment, and reads those of earlier segments again", () => {
+  const before = acceptor(new FaultyFiles(), 1200);
+  for (const [index, text] of [..."abcdefghij"].entries()) before.accept(1, index + 1, index, text);
+  before.log.close();
+  before.files.damage(join("log", "0000000000000002.log"), 1400);
+  const { chosenFrom, reads, damages } = acceptor(before.files);
+  expect(chosenFrom(1)).toEqual([..."abcde"]);
+  expect([reads.mock.calls, damages]).toEqual([[[1]], []]);
 });

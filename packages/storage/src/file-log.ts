@@ -67,7 +67,7 @@ export class FileLog implements Log {
     return this.#writer?.file.isStalled === true;
   }
 
-  recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss): Recovery {
+  recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss, segmentEnded?: () => void): Recovery {
     if (this.#writer !== undefined || this.#failure !== undefined) throw new Error("the log is already open");
     const numbers = this.#segments.find();
     const last = numbers.at(-1);
@@ -76,7 +76,10 @@ export class FileLog implements Log {
       return { records: 0, sizeBytes: 0, tornBytes: 0 };
     }
     const reading = new LogReading(this.#segments, last, visit, acceptsLoss);
-    for (const number of numbers.slice(0, -1)) reading.readOlder(number);
+    for (const number of numbers.slice(0, -1)) {
+      reading.readOlder(number);
+      if (reading.recovery.damage === undefined) segmentEnded?.();
+    }
     const current = reading.readLast();
     for (const segment of reading.older) this.#addOlder(segment);
     this.#appendTo(current);

@@ -38,9 +38,11 @@ export interface Log {
    *
    * @param acceptsLoss decides about damage before the end of the log; without it, or if it returns false, the damage is
    * thrown
+   * @param segmentEnded called after each segment before the current one, until one is damaged. Once the log is open, `readOlder` has
+   * all records that were visited until then.
    * @throws StorageError when the log is corrupt before its end, or belongs to another owner or version
    */
-  recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss): Recovery;
+  recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss, segmentEnded?: () => void): Recovery;
   /**
    * Adds a record; it is durable only after a sync. The bytes are taken before this returns.
    *

@@ -1,6 +1,6 @@
 /**
  * The history of memberships, as an acceptor's log knows it. A proposer that has not seen the chosen values gets this
- * history from acceptors that have. The log is read only when a proposer asks or before values are unloaded, and each slot only once.
+ * history from acceptors that have. The log is read only when a proposer asks, and each slot only once.
  */
 import type { AcceptorLog } from "../replication/acceptor-log.ts";
 import { unchanged, type Memberships } from "../reconfiguration/memberships.ts";
@@ -21,19 +21,16 @@ export class AcceptorMemberships {
 
   /** The memberships after all values that the log knows to be chosen. */
   get now(): Memberships {
-    this.readLog();
-    return this.#memberships;
-  }
-
-  /** Reads the chosen values that are new. */
-  readLog(): void {
-    const { chosenThrough } = this.#log;
-    while (this.#through < chosenThrough) {
-      const value = this.#log.valueOf(this.#through + 1);
-      if (value === undefined) throw new Error(`slot ${this.#through + 1} is chosen, but not in the log`);
-      this.#through += 1;
-      this.#memberships = this.#memberships.chosen(this.#through, value);
+    const log = this.#log;
+    while (this.#through < log.chosenThrough) {
+      const slot = this.#through + 1;
+      const value = log.valueOf(slot);
+      if (value !== undefined) this.#memberships = this.#memberships.chosen(slot, value);
+      // A change of members is never unloaded.
+      else if (!log.isUnloaded(slot)) throw new Error(`slot ${slot} is chosen, but not in the log`);
+      this.#through = slot;
     }
+    return this.#memberships;
   }
 
   /** The history after the slots that the log has dropped. */

@@ -7,7 +7,7 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { noBallot, type Ballot } from "../ballot.ts";
 import type { Clock, RoleMachine, RoleStatus } from "../output.ts";
-import { isFormer, membersAmong } from "../reconfiguration/memberships.ts";
+import { isFormer, isMembershipValue, membersAmong } from "../reconfiguration/memberships.ts";
 import { AcceptorLog, lastSlot } from "../replication/acceptor-log.ts";
 import { outlivesLosses } from "../quorum.ts";
 import { LogKeeper } from "../replication/log-keeper.ts";
@@ -200,8 +200,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   /** Nodes in one process share one copy of their values. A node on its own machine would keep a second store in memory. */
   rotated(older: (slot: Slot) => Iterable<readonly Entry[]>): void {
     if (this.#configuration.isThrifty !== true) return;
-    this.#memberships.readLog();
-    this.#log.unload((slot) => {
+    this.#log.unload(isMembershipValue, (slot) => {
       for (const entries of older(slot)) {
         for (const entry of entries) this.#reload(entry);
         if (this.#log.valueOf(slot) !== undefined) return;

@@ -1,5 +1,6 @@
 /** The values that an acceptor has accepted for each slot, and the slot up to which they are known to be chosen. */
 import { noBallot, type Ballot } from "../ballot.ts";
+import { keptBytes } from "../kept-bytes.ts";
 import type { Promised, SlotProposal } from "../leader/messages.ts";
 import type { Bounds } from "../limits.ts";
 import type { Value } from "../value.ts";
@@ -45,7 +46,7 @@ export class AcceptorLog {
   /** The commit point that the leader with the highest ballot has reported. */
   #commit: { readonly ballot: Ballot; readonly through: Slot } = { ballot: noBallot, through: 0 };
   #readAgain: ReadAgain | undefined;
-  /** The values up to here are only on the disk, except for the slots of the last reads. */
+  /** The values up to here are only on the disk, except for those that must stay and those of the last reads. */
   #unloadedThrough: Slot = 0;
   readonly #reads: Slot[][] = [];
   #unreadable: Slot = 0;
@@ -114,12 +115,13 @@ export class AcceptorLog {
     this.#advance();
   }
 
-  /** Frees the memory of all chosen values. Only a node that is behind needs them again. */
-  unload(readAgain: ReadAgain): void {
+  /** Frees the memory of all chosen values that need not stay. Only a node that is behind needs them again. */
+  unload(mustStay: (value: Value) => boolean, readAgain: ReadAgain): void {
     this.#readAgain = readAgain;
     for (const [slot, proposal] of this.#accepted.from(this.#unloadedThrough + 1)) {
       if (slot > this.chosenThrough) break;
-      proposal.value = undefined;
+      const { value } = proposal;
+      proposal.value = value !== undefined && mustStay(value) ? keptBytes(value) : undefined;
     }
     this.#unloadedThrough = this.chosenThrough;
     while (this.#reads.length > 0) this.#unloadOldestRead();
@@ -185,10 +187,10 @@ export class AcceptorLog {
   chosenFrom(from: Slot): Chosen {
     const values: { readonly value: Value }[] = [];
     const { answerBytes, answerValues } = this.#limits;
-    if (this.#isUnloaded(from) && !this.isUnreadable(from)) {
+    if (this.isUnloaded(from) && !this.isUnreadable(from)) {
       if (this.#reads.push([]) > maxKeptReads) this.#unloadOldestRead();
       this.#readAgain?.(from);
-      if (this.#isUnloaded(from)) this.#unreadable = from;
+      if (this.isUnloaded(from)) this.#unreadable = from;
     }
     let sizeBytes = 0;
     for (let slot = from; sizeBytes < answerBytes && values.length < answerValues; slot++) {
@@ -200,9 +202,15 @@ export class AcceptorLog {
     return { kind: "Chosen", from, values, trimmedThrough: this.trimmedThrough };
   }
 
+  /** Whether the value of a slot is only on the disk. */
+  isUnloaded(slot: Slot): boolean {
+    const proposal = this.#accepted.get(slot);
+    return proposal !== undefined && proposal.value === undefined;
+  }
+
   /** Whether the value of a slot was needed, and the disk has failed to give it. */
   isUnreadable(slot: Slot): boolean {
-    return slot === this.#unreadable && this.#isUnloaded(slot);
+    return slot === this.#unreadable && this.isUnloaded(slot);
   }
 
   #unloadOldestRead(): void {
@@ -210,11 +218,6 @@ export class AcceptorLog {
       const proposal = this.#accepted.get(slot);
       if (proposal !== undefined) proposal.value = undefined;
     }
-  }
-
-  #isUnloaded(slot: Slot): boolean {
-    const proposal = this.#accepted.get(slot);
-    return proposal !== undefined && proposal.value === undefined;
   }
 
   #advance(): void {
