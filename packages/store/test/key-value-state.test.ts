@@ -172,6 +172,34 @@ test("keys stay in order while their blocks grow, split and merge", () => {
   expect(model.size).toBeGreaterThan(5000);
 });
 
+test.each([1, 2, 7, 700])("many keys are deleted at once, from ranges with a gap after every %i keys", (run) => {
+  const twins = new Twins();
+  const { state, model } = twins;
+  for (const [first, end] of [
+    [100, 2900],
+    [0, 1500],
+    [2400, 3000],
+    [0, 3000],
+  ]) {
+    for (let i = 0; i < 3000; i++) twins.put(`key${(i * 1237) % 3000}`, `value ${i}`);
+    const keys = [...model.keys()]
+      .sort()
+      .slice(first, end)
+      .filter((_, index) => index % (run + 1) < run);
+    const seen: string[] = [];
+    state.deleteAll(
+      keys.map((key) => state.find(Buffer.from(key), 0, key.length)),
+      (number) => void seen.push(Buffer.from(state.entries.value(number)).toString()),
+    );
+    expect(seen).toEqual(keys.map((key) => model.get(key)));
+    for (const key of keys) model.delete(key);
+    twins.expectSame();
+    const capture = state.capture();
+    expect(contents(capture)).toEqual(model);
+    state.release(capture);
+  }
+});
+
 test.each([8, 512])("memory of %i KiB values that a capture has released is used again, and only then", (size) => {
   const twins = new Twins();
   const { entries } = twins.state;

@@ -113,7 +113,7 @@ export class LeaseCalls {
   }
 
   #end(lease: Lease): void {
-    for (const entry of this.#entriesOf(lease)) this.#revisions.deleteEntry(entry);
+    this.#revisions.deleteAll(this.#entriesOf(lease));
     this.#revisions.leases.delete(lease);
     this.#revisions.commit();
   }

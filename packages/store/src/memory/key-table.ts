@@ -109,7 +109,8 @@ export class KeyTable {
     for (let slot = (free + 1) & this.#mask; slots[2 * slot + 1] !== 0; slot = (slot + 1) & this.#mask) {
       const wanted = (slots[2 * slot] ?? 0) & this.#mask;
       if (((slot - wanted) & this.#mask) < ((slot - free) & this.#mask)) continue;
-      slots.copyWithin(2 * free, 2 * slot, 2 * slot + 2);
+      slots[2 * free] = slots[2 * slot] ?? 0;
+      slots[2 * free + 1] = slots[2 * slot + 1] ?? 0;
       free = slot;
     }
     slots[2 * free + 1] = 0;

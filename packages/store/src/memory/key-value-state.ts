@@ -47,13 +47,17 @@ export class KeyValueState {
 
   /** Removes the entry with this number and key. */
   delete(number: number, bytes: Uint8Array, start: number, end: number): void {
-    const hash = this.#hash(bytes, start, end);
-    tableOf(this.#tables, hash).delete(hash, number);
-    this.#size -= 1;
     this.#sorted.delete(bytes, start, end);
-    const shard = this.#shards[number] ?? 0;
-    this.#shardSizes[shard] = (this.#shardSizes[shard] ?? 0) - 1;
-    this.entries.delete(number);
+    this.#remove(number);
+  }
+
+  /** Removes entries, fastest in the order of their keys. @param beforeEach may read the entry, but no range */
+  deleteAll(numbers: readonly number[], beforeEach: (number: number) => void): void {
+    this.#sorted.deleteAll(numbers);
+    for (const number of numbers) {
+      beforeEach(number);
+      this.#remove(number);
+    }
   }
 
   /**
@@ -153,6 +157,16 @@ export class KeyValueState {
     }
     this.#shards[number] = shard;
     this.#shardSizes[shard] = (this.#shardSizes[shard] ?? 0) + 1;
+  }
+
+  /** Removes an entry that has left the order of the keys. */
+  #remove(number: number): void {
+    const hash = this.entries.keyHash(number, this.#hash);
+    tableOf(this.#tables, hash).delete(hash, number);
+    this.#size -= 1;
+    const shard = this.#shards[number] ?? 0;
+    this.#shardSizes[shard] = (this.#shardSizes[shard] ?? 0) - 1;
+    this.entries.delete(number);
   }
 }
 

@@ -71,11 +71,28 @@ export class SortedKeys {
   delete(bytes: Uint8Array, start: number, end: number): void {
     const index = this.#blockOf(bytes, start, end);
     const block = this.#blocks[index];
-    if (block === undefined) return;
-    const place = this.#placeIn(block, bytes, start, end);
-    block.numbers.copyWithin(place, place + 1, block.size);
-    block.heads.copyWithin(place, place + 1, block.size);
-    block.size -= 1;
+    if (block !== undefined) this.#remove(index, block, this.#placeIn(block, bytes, start, end), 1);
+  }
+
+  /** Removes existing entries. If they follow each other in a block, only the first needs a search. */
+  deleteAll(numbers: readonly number[]): void {
+    for (let at = 0; at < numbers.length;) {
+      const key = this.#keys.key(numbers[at] ?? 0);
+      const index = this.#blockOf(key, 0, key.length);
+      const block = this.#blocks[index];
+      if (block === undefined) return;
+      const place = this.#placeIn(block, key, 0, key.length);
+      let count = 1;
+      while (place + count < block.size && block.numbers[place + count] === numbers[at + count]) count += 1;
+      this.#remove(index, block, place, count);
+      at += count;
+    }
+  }
+
+  #remove(index: number, block: Block, place: number, count: number): void {
+    block.numbers.copyWithin(place, place + count, block.size);
+    block.heads.copyWithin(place, place + count, block.size);
+    block.size -= count;
     const next = this.#blocks[index + 1];
     if (block.size === 0) this.#blocks.splice(index, 1);
     else if (next !== undefined && block.size + next.size <= fewKeys) {

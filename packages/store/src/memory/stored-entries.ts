@@ -10,6 +10,7 @@
 import { copyBytes, joined, type ByteWriter } from "@synod/wire";
 import { Arena, headWords, noChunk, wordMask, type Captured, type Chunks } from "./arena.ts";
 import { placeBits, type Chunk } from "./chunk-pool.ts";
+import type { KeyHash } from "./key-table.ts";
 import { compareBytes, headOf, type Keys } from "./sorted-keys.ts";
 
 const twoTo32 = 2 ** 32;
@@ -398,6 +399,11 @@ export class StoredEntries implements Keys {
   keyHead(number: number, skipped: number): number {
     const { chunk, key, value } = this.#present(number);
     return headOf(chunk.bytes, key + skipped, value);
+  }
+
+  keyHash(number: number, hash: KeyHash): number {
+    const { chunk, key, value } = this.#present(number);
+    return hash(chunk.bytes, key, value);
   }
 
   keyBytes(number: number): number {

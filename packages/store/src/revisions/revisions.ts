@@ -240,20 +240,23 @@ export class Revisions {
 
   /** Deletes a key in the revision of the present write. `find` has found its entry. */
   delete(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void {
-    const stamp = this.#stamp;
-    this.readStamp(this.state.entries.place(found), stamp);
-    if (stamp.leaseLow !== 0 || stamp.leaseHigh !== 0) {
-      this.leases.detach(numberOf(stamp.leaseLow, stamp.leaseHigh), found);
-    }
-    this.log.addDeletion(this.#current + 1, found);
+    this.#recordDeletion(found);
     this.state.delete(found, bytes, keyStart, keyEnd);
-    this.#written += 1;
   }
 
-  /** Deletes the key of an entry. */
-  deleteEntry(entry: number): void {
-    const key = this.state.entries.key(entry);
-    this.delete(entry, key, 0, key.length);
+  /** Deletes the keys of entries, in this order. */
+  deleteAll(entries: readonly number[]): void {
+    this.state.deleteAll(entries, (entry) => this.#recordDeletion(entry));
+  }
+
+  #recordDeletion(entry: number): void {
+    const stamp = this.#stamp;
+    this.readStamp(this.state.entries.place(entry), stamp);
+    if (stamp.leaseLow !== 0 || stamp.leaseHigh !== 0) {
+      this.leases.detach(numberOf(stamp.leaseLow, stamp.leaseHigh), entry);
+    }
+    this.log.addDeletion(this.#current + 1, entry);
+    this.#written += 1;
   }
 
   /** Ends a write: if it has changed anything, the store has a new revision. */

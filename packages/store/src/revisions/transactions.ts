@@ -188,13 +188,12 @@ export class Transactions {
     reply.u32(0);
     let told = 0;
     for (const entry of found) {
-      if (operation.previous === true && reply.length <= end) {
-        this.#ranges.writeRecord(this.#revisions.state.entries.place(entry), reply);
-        told += 1;
-      }
-      this.#revisions.deleteEntry(entry);
+      if (operation.previous !== true || reply.length > end) break;
+      this.#ranges.writeRecord(this.#revisions.state.entries.place(entry), reply);
+      told += 1;
     }
     reply.setU32(countAt, told);
+    this.#revisions.deleteAll(found);
   }
 }
 
