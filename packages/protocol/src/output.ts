@@ -87,7 +87,7 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   checkpoint(): readonly Entry[];
   /**
    * A new log segment has begun, so all entries until now can be read again. The role may free the memory of their values.
-   * After a restart, this is also called between the restored entries of two segments.
+   * After a restart, this is also called between the restored entries of two segments. `older` works once all are restored.
    *
    * @param older the entries of each older segment that may concern a slot, oldest first. It ends at a segment that cannot be read.
    */
