@@ -149,3 +149,15 @@ test("a start keeps the values that precede the damage of a segment, and reads t
   expect(chosenFrom(1)).toEqual([..."abcde"]);
   expect([reads.mock.calls, damages]).toEqual([[[1]], []]);
 });
+
+test("a start unloads nothing if the log cannot be read again", () => {
+  const before = acceptor();
+  for (const [index, text] of ["a", "b", "c"].entries()) before.accept(1, index + 1, index, text);
+  before.log.close();
+  const role = new multi.Acceptor(multi.configurationOf(3, { isThrifty: true }), 2);
+  const rotated = vi.spyOn(role, "rotated");
+  const log = Object.defineProperty(new FileLog("log", "acceptor", before.files), "readOlder", { value: undefined });
+  const codec = entryCodec(newCodec<multi.Message>(multi.layout), multi.definition);
+  new Driver({ role, log, codec, send: vi.fn(), deliver: vi.fn(), failed: vi.fn() }).recover();
+  expect([role.status()["chosenThrough"], rotated.mock.calls]).toEqual([2, []]);
+});

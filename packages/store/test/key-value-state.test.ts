@@ -200,6 +200,14 @@ test.each([1, 2, 7, 700])("many keys are deleted at once, from ranges with a gap
   }
 });
 
+test("keys that were added in order are deleted at once, across the place where their block was split", () => {
+  const twins = new Twins();
+  for (let i = 1000; i < 1600; i++) twins.put(String(i), "");
+  twins.state.deleteAll([...twins.state.range(Buffer.from("1100"), Buffer.from("1400"))], () => undefined);
+  for (let i = 1100; i < 1400; i++) twins.model.delete(String(i));
+  twins.expectSame();
+});
+
 test.each([8, 512])("memory of %i KiB values that a capture has released is used again, and only then", (size) => {
   const twins = new Twins();
   const { entries } = twins.state;
