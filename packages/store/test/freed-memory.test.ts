@@ -2,7 +2,8 @@
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as calls from "../src/internal.ts";
-import { ChunkPool } from "../src/memory/chunk-pool.ts";
+import { Arena, wordMask } from "../src/memory/arena.ts";
+import { ChunkPool, maxWords, placeBits } from "../src/memory/chunk-pool.ts";
 
 const mebibyte = 2 ** 20;
 const keyOf = (number: number) => Buffer.from(String(number).padStart(4, "0"));
@@ -35,14 +36,20 @@ function newStore() {
       apply(encoded(calls.encodeCompact, machine.revisions?.current ?? 0));
       put(9999);
     },
+    passTime() {
+      for (const step of range(20)) Array.from(machine.due({ nowMs: 250 * step, members: [], elections: 0 }));
+    },
     keptSlabs: () => buffers().filter(({ byteLength }) => byteLength >= 32 * mebibyte).length,
     freedSlabs: () => buffers().filter(({ detached }) => detached).length,
   };
 }
 
-function expectValues(machine: calls.KeyValueMachine, numbers: readonly number[]): void {
+function expectValues(machine: calls.KeyValueMachine, numbers: readonly number[], revision = 0): void {
   const wrong = numbers.filter((number) => {
-    const reply = encoded((writer, key) => machine.query(encoded(calls.encodeRange, { key }), writer), keyOf(number));
+    const reply = encoded(
+      (writer, key) => machine.query(encoded(calls.encodeRange, { key, revision }), writer),
+      keyOf(number),
+    );
     return !valueOf(number).equals(calls.readRangePage(reply).records[0]?.value ?? Buffer.alloc(0));
   });
   expect(wrong).toEqual([]);
@@ -54,8 +61,9 @@ test("the memory of deleted keys is freed with their history", () => {
   expect(store.keptSlabs()).toBeGreaterThanOrEqual(6);
   store.remove(10, 800);
   store.compact();
-  // The keys may lie in two slabs. The history has one, and one is spare.
-  expect(store.keptSlabs()).toBeLessThanOrEqual(4);
+  store.passTime();
+  // One slab is spare.
+  expect(store.keptSlabs()).toBe(2);
   expectValues(store.machine, range(10));
 });
 
@@ -65,13 +73,34 @@ test("keys that were created during a long history do not keep its memory", () =
   for (const number of range(800)) store.put(number % 8 === 0 ? number : 0);
   expect(store.keptSlabs()).toBeGreaterThanOrEqual(6);
   store.compact();
-  expect(store.keptSlabs()).toBe(3);
+  store.passTime();
+  expect(store.keptSlabs()).toBeLessThanOrEqual(3);
+});
+
+test("a few keys in each slab move together, unless a snapshot reads them, and the history continues", () => {
+  const store = newStore();
+  for (const number of range(1024)) store.put(number);
+  for (const slab of range(8)) store.remove(128 * slab + 16, 128 * slab + 128);
+  store.compact();
+  const kept = range(1024).filter((number) => number % 128 < 16);
+  const running = store.machine.snapshot();
+  store.passTime();
+  expect(store.keptSlabs()).toBeGreaterThanOrEqual(6);
+  const parts = [...running];
+  store.passTime();
+  expect(store.keptSlabs()).toBeLessThanOrEqual(3);
+  expect(Buffer.concat([...store.machine.snapshot()]).equals(Buffer.concat(parts))).toBe(true);
+  expectValues(store.machine, kept);
+  const revision = store.machine.revisions?.current;
+  store.remove(0, 16);
+  store.put(2000);
+  expectValues(store.machine, kept, revision);
 });
 
 test("steady updates use their memory again", () => {
   const store = newStore();
   for (const number of range(800)) store.put(number % 10);
-  expect([store.keptSlabs(), store.freedSlabs()]).toEqual([3, 0]);
+  expect([store.keptSlabs(), store.freedSlabs()]).toEqual([2, 0]);
 });
 
 test("a restore frees the replaced state, but only after the snapshots that still read it", () => {
@@ -92,4 +121,17 @@ test("a restore that fails keeps the state", () => {
   store.put(1);
   expect(() => store.machine.restore([Uint8Array.of(1)])).toThrow("key length");
   expectValues(store.machine, [1]);
+});
+
+test("pieces are added to the open chunk of the history after it has moved", () => {
+  const arena = new Arena();
+  arena.add(maxWords / 2);
+  for (const number of range(16)) arena.addLasting(number, maxWords);
+  const first = arena.addLasting(100, 2);
+  arena.dropLasting(first);
+  const before = arena.chunks[first >>> placeBits];
+  arena.defragment();
+  expect(arena.chunks.includes(before)).toBe(false);
+  const places = [first, arena.addLasting(101, 2)];
+  expect(places.map((place) => arena.chunks[place >>> placeBits]?.words[place & wordMask])).toEqual([100, 101]);
 });

@@ -115,7 +115,7 @@ export class AcceptorLog {
     this.#advance();
   }
 
-  /** Frees the memory of all chosen values that need not stay. Only a role that is behind needs them again. */
+  /** Frees the memory of all chosen values, except those that must stay, such as changes of members. Only a role that is behind needs them again. */
   unload(mustStay: (value: Value) => boolean, readAgain: ReadAgain): void {
     this.#readAgain = readAgain;
     for (const [slot, proposal] of this.#accepted.from(this.#unloadedThrough + 1)) {

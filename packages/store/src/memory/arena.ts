@@ -1,7 +1,7 @@
 /**
  * Stores pieces of data outside the JavaScript heap. There are two kinds. A numbered piece has a fixed number, and
  * moves when it needs more room or when most of its chunk is free. So no pause is longer than copying one chunk. A
- * lasting piece never moves or changes, and lasting pieces are dropped in the order in which they were added.
+ * lasting piece keeps its place and content, and lasting pieces are dropped in the order in which they were added.
  *
  *     piece    number u32 | its words u32, always an even number | the content
  *
@@ -18,6 +18,9 @@ const mostChunks = 1 << (32 - placeBits);
 export const headWords = 2;
 /** Replaces the number of a removed piece. */
 const gone = 0xffffffff;
+
+/** One step of a defragmentation copies at most this many chunks. */
+const maxMovedChunks = 4;
 
 export const noChunk = new Chunk(0);
 
@@ -41,7 +44,7 @@ function wordOf(place: number): number {
 
 export class Arena {
   readonly #pool = new ChunkPool();
-  readonly chunks: (Chunk | undefined)[] = [this.#pool.take(headWords, "numbered")];
+  readonly chunks: (Chunk | undefined)[] = [this.#pool.take(headWords)];
   /** The chunk that pieces are added to. */
   #open = 0;
   /** The number of words of all existing pieces. */
@@ -127,7 +130,19 @@ export class Arena {
     for (const chunk of this.#captured.splice(0)) this.#pool.release(chunk);
   }
 
-  /** Frees the memory of all pieces; that of captured ones after `release`. Only captures may be read afterwards. */
+  /** Moves a few chunks, so that the pool can free their slab. All places stay valid. */
+  defragment(): void {
+    for (let count = 0; count < maxMovedChunks; count++) {
+      const { surplus } = this.#pool;
+      const chunk = surplus && this.chunks.find((each) => each?.captured === 0 && each.words.buffer === surplus);
+      if (chunk === undefined) return;
+      const copy = this.#pool.move(chunk);
+      this.chunks[this.chunks.indexOf(chunk)] = copy;
+      if (chunk === this.#lastingOpen) this.#lastingOpen = copy;
+    }
+  }
+
+  /** Returns all chunks to the pool; captured ones after `release`. Only captures may be read afterwards. */
   close(): void {
     for (const index of this.chunks.keys()) this.#drop(index);
   }
@@ -162,7 +177,7 @@ export class Arena {
    * most of it is free, the rest of its pieces move to the new chunk.
    */
   #openNext(last: Chunk, words: number): Chunk {
-    const chunk = this.#pool.take(2 * (this.#words + words), "numbered");
+    const chunk = this.#pool.take(2 * (this.#words + words));
     const index = this.#open;
     this.#open = this.#addChunk(chunk);
     const isMoved = last.words.length < maxWords || isWorn(last);
@@ -171,7 +186,7 @@ export class Arena {
   }
 
   #openLasting(words: number): Chunk {
-    const chunk = this.#pool.take(2 * (this.#lastingOpen.words.length + words), "lasting");
+    const chunk = this.#pool.take(2 * (this.#lastingOpen.words.length + words));
     const index = this.#addChunk(chunk);
     this.#lasting.push(index);
     this.#lastingOpen = chunk;

@@ -10,6 +10,8 @@ export const placeBits = 20;
 export const maxWords = 1 << placeBits;
 const minWords = 256;
 const slabChunks = 8;
+/** Above this many free chunks, a slab is emptied. They are more than a slab has, so that a state of steady size does not move. */
+const maxFreeChunks = 12;
 
 /** The number of free chunks below the full size that are kept for later use. */
 const maxSmallChunks = 8;
@@ -40,9 +42,6 @@ export class Chunk {
   }
 }
 
-/** The kind of the pieces in a chunk. A slab serves one kind, or else a few keys would keep the slabs of a compacted history. */
-type Kind = "numbered" | "lasting";
-
 class Slab {
   readonly buffer = new ArrayBuffer(4 * maxWords * slabChunks);
   /** The last one is taken first, so the pages of chunks that were never used stay untouched. */
@@ -51,23 +50,39 @@ class Slab {
 
 export class ChunkPool {
   /** The slabs with chunks in use, oldest first. */
-  readonly #slabs = new Map<Slab, Kind>();
+  readonly #slabs: Slab[] = [];
   /** One empty slab is kept, because new memory makes V8 collect the garbage of the whole thread. */
   #spare: Slab | undefined;
   readonly #small: Chunk[] = [];
 
   /** An empty chunk of at least this many words, up to the full size. */
-  take(words: number, kind: Kind): Chunk {
-    return words > maxWords / 2 ? this.#takeFull(kind) : this.#takeSmall(words);
+  take(words: number): Chunk {
+    return words > maxWords / 2 ? this.#takeFull() : this.#takeSmall(words);
   }
 
   /** Nobody may read the chunk afterwards. */
   release(chunk: Chunk): void {
     chunk.empty();
-    for (const slab of this.#slabs.keys())
-      if (slab.buffer === chunk.words.buffer) return this.#releaseFull(chunk, slab);
+    const slab = this.#slabs.find(({ buffer }) => buffer === chunk.words.buffer);
+    if (slab !== undefined) return this.#releaseFull(chunk, slab);
     // The latest ones are kept, because a state that grows no longer needs the smallest.
     if (this.#small.push(chunk) > maxSmallChunks) this.#small.shift();
+  }
+
+  /** The memory of the newest slab, if the older ones have plenty of room for its chunks. */
+  get surplus(): ArrayBuffer | undefined {
+    const freeChunks = this.#slabs.reduce((sum, { free }) => sum + free.length, 0);
+    return freeChunks > maxFreeChunks ? this.#slabs.at(-1)?.buffer : undefined;
+  }
+
+  /** Releases a full chunk that belongs to no capture, and returns a copy in the oldest slab with room. */
+  move(chunk: Chunk): Chunk {
+    const copy = this.#takeFull();
+    copy.words.set(chunk.words.subarray(0, chunk.taken));
+    copy.taken = chunk.taken;
+    copy.gone = chunk.gone;
+    this.release(chunk);
+    return copy;
   }
 
   #takeSmall(words: number): Chunk {
@@ -78,20 +93,21 @@ export class ChunkPool {
     return chunk;
   }
 
-  /** Fills the oldest slabs first, so that the others become empty when the state shrinks. */
-  #takeFull(kind: Kind): Chunk {
-    for (const [slab, used] of this.#slabs) {
-      const chunk = used === kind ? slab.free.pop() : undefined;
+  /** Fills the oldest slabs first, so that the newest becomes empty when the state shrinks. */
+  #takeFull(): Chunk {
+    for (const { free } of this.#slabs) {
+      const chunk = free.pop();
       if (chunk !== undefined) return chunk;
     }
-    this.#slabs.set(this.#spare ?? new Slab(), kind);
+    this.#slabs.push(this.#spare ?? new Slab());
     this.#spare = undefined;
-    return this.#takeFull(kind);
+    return this.#takeFull();
   }
 
   #releaseFull(chunk: Chunk, slab: Slab): void {
     if (slab.free.push(chunk) < slabChunks) return;
-    this.#slabs.delete(slab);
+    this.#slabs.splice(this.#slabs.indexOf(slab), 1);
+    // A transfer to the length 0 frees the memory.
     this.#spare?.buffer.transfer(0);
     this.#spare = slab;
   }

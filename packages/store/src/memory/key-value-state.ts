@@ -51,7 +51,11 @@ export class KeyValueState {
     this.#remove(number);
   }
 
-  /** Removes entries, fastest in the order of their keys. @param beforeEach may read the entry, but no range */
+  /**
+   * Removes distinct entries, fastest in the order of their keys.
+   *
+   * @param beforeEach may read the entry, but no range, because all the entries have left the sorted index by then
+   */
   deleteAll(numbers: readonly number[], beforeEach: (number: number) => void): void {
     this.#sorted.deleteAll(numbers);
     for (const number of numbers) {
@@ -159,7 +163,7 @@ export class KeyValueState {
     this.#shardSizes[shard] = (this.#shardSizes[shard] ?? 0) + 1;
   }
 
-  /** Removes an entry that has left the order of the keys. */
+  /** Removes an entry that has left the sorted index. */
   #remove(number: number): void {
     const hash = this.entries.keyHash(number, this.#hash);
     tableOf(this.#tables, hash).delete(hash, number);

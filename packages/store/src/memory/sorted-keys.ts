@@ -74,7 +74,7 @@ export class SortedKeys {
     if (block !== undefined) this.#remove(index, block, this.#placeIn(block, bytes, start, end), 1);
   }
 
-  /** Removes existing entries. If they follow each other in a block, only the first needs a search. */
+  /** Removes distinct, existing entries. If they follow each other in a block, only the first needs a search. */
   deleteAll(numbers: readonly number[]): void {
     for (let at = 0; at < numbers.length;) {
       const key = this.#keys.key(numbers[at] ?? 0);

@@ -428,7 +428,12 @@ export class StoredEntries implements Keys {
     this.#arena.release();
   }
 
-  /** Frees the memory. Only captures may be read afterwards. */
+  /** One short step of returning unused memory. Places stay valid, but views do not. */
+  defragment(): void {
+    this.#arena.defragment();
+  }
+
+  /** Frees all slabs but one. Only captures may be read afterwards. */
   close(): void {
     this.#arena.close();
   }

@@ -148,6 +148,7 @@ export class Revisions {
   passTime(nowMs: number): void {
     this.holds.passTime(nowMs, this.log.forgottenBytes, this.#compacted);
     if (this.#oldest < this.#compacted) this.#free();
+    this.state.entries.defragment();
   }
 
   /** Frees the compacted changes that no reader holds. Readers that fall too far behind lose their holds. */
