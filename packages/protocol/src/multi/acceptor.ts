@@ -200,7 +200,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   /** Nodes in one process share one copy of their values. A node on its own machine would keep a second store in memory. */
   rotated(older: (slot: Slot) => Iterable<readonly Entry[]>): void {
     if (this.#configuration.isThrifty !== true) return;
-    // During a start, the changes of members cannot be read yet: the Trim with the earlier ones may come later in the log.
+    // Changes of members stay in memory. A start cannot apply them yet, because the Trim with the earlier ones may come later.
     this.#log.unload(isMembershipValue, (slot) => {
       for (const entries of older(slot)) {
         for (const entry of entries) this.#reload(entry);

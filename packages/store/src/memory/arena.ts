@@ -1,6 +1,6 @@
 /**
  * Stores pieces of data outside the JavaScript heap. There are two kinds. A numbered piece has a fixed number, and
- * moves when it needs more room or when most of its chunk is free. So no pause is longer than copying one chunk. A
+ * moves when it needs more room or when most of its chunk is free. So no pause is longer than copying a few chunks. A
  * lasting piece keeps its place and content, and lasting pieces are dropped in the order in which they were added.
  *
  *     piece    number u32 | its words u32, always an even number | the content

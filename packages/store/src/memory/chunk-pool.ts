@@ -1,16 +1,16 @@
 /**
  * Allocates the chunks of an arena, and returns unused memory to the operating system.
  *
- * Leaving that to the garbage collector fails twice: an idle thread never collects, and glibc keeps freed blocks below 32 MiB for
- * the process (`M_MMAP_THRESHOLD` in mallopt(3)). So full chunks are cut from slabs of 32 MiB, and empty slabs are freed at once.
+ * Leaving that to the garbage collector fails twice: an idle thread rarely collects, and glibc keeps freed blocks below 32 MiB for
+ * the process (`M_MMAP_THRESHOLD` in mallopt(3)). So chunks of the full size are cut from slabs of 32 MiB, which the pool frees itself.
  */
 
-/** A full chunk has 2 ** 20 words of 4 bytes. */
+/** A chunk of the full size has 2 ** 20 words of 4 bytes. */
 export const placeBits = 20;
 export const maxWords = 1 << placeBits;
 const minWords = 256;
 const slabChunks = 8;
-/** Above this many free chunks, a slab is emptied. They are more than a slab has, so that a state of steady size does not move. */
+/** Above this many free chunks, a slab is emptied. The limit is above one slab, so that small changes of size move nothing. */
 const maxFreeChunks = 12;
 
 /** The number of free chunks below the full size that are kept for later use. */
