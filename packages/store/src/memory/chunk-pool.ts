@@ -49,6 +49,8 @@ class Slab {
 }
 
 export class ChunkPool {
+  /** The memory of the newest slab, if the older ones have plenty of room for its chunks. It is stored, because idle replicas read it. */
+  surplus: ArrayBuffer | undefined;
   /** The slabs with chunks in use, oldest first. */
   readonly #slabs: Slab[] = [];
   /** One empty slab is kept, because new memory makes V8 collect the garbage of the whole thread. */
@@ -57,22 +59,19 @@ export class ChunkPool {
 
   /** An empty chunk of at least this many words, up to the full size. */
   take(words: number): Chunk {
-    return words > maxWords / 2 ? this.#takeFull() : this.#takeSmall(words);
+    const chunk = words > maxWords / 2 ? this.#takeFull() : this.#takeSmall(words);
+    this.#findSurplus();
+    return chunk;
   }
 
   /** Nobody may read the chunk afterwards. */
   release(chunk: Chunk): void {
     chunk.empty();
     const slab = this.#slabs.find(({ buffer }) => buffer === chunk.words.buffer);
-    if (slab !== undefined) return this.#releaseFull(chunk, slab);
-    // The latest ones are kept, because a state that grows no longer needs the smallest.
-    if (this.#small.push(chunk) > maxSmallChunks) this.#small.shift();
-  }
-
-  /** The memory of the newest slab, if the older ones have plenty of room for its chunks. */
-  get surplus(): ArrayBuffer | undefined {
-    const freeChunks = this.#slabs.reduce((sum, { free }) => sum + free.length, 0);
-    return freeChunks > maxFreeChunks ? this.#slabs.at(-1)?.buffer : undefined;
+    if (slab !== undefined) this.#releaseFull(chunk, slab);
+    // The latest small ones are kept, because a state that grows no longer needs the smallest.
+    else if (this.#small.push(chunk) > maxSmallChunks) this.#small.shift();
+    this.#findSurplus();
   }
 
   /** Releases a full chunk that belongs to no capture, and returns a copy in the oldest slab with room. */
@@ -83,6 +82,11 @@ export class ChunkPool {
     copy.gone = chunk.gone;
     this.release(chunk);
     return copy;
+  }
+
+  #findSurplus(): void {
+    const freeChunks = this.#slabs.reduce((sum, { free }) => sum + free.length, 0);
+    this.surplus = freeChunks > maxFreeChunks ? this.#slabs.at(-1)?.buffer : undefined;
   }
 
   #takeSmall(words: number): Chunk {
