@@ -135,3 +135,29 @@ test("pieces are added to the open chunk of the history after it has moved", () 
   const places = [first, arena.addLasting(101, 2)];
   expect(places.map((place) => arena.chunks[place >>> placeBits]?.words[place & wordMask])).toEqual([100, 101]);
 });
+
+test("one step moves four chunks, and a moved chunk is still dropped when most of it is free", () => {
+  const arena = new Arena();
+  const filling = range(16).map(() => arena.add(maxWords));
+  const [first = 0, second = 0, third = 0] = range(4).map(() => arena.add(maxWords / 4));
+  for (let count = 0; count < 7; count++) arena.add(maxWords);
+  for (const number of [first, second, ...filling.slice(1, -1)]) arena.delete(number);
+  const before = [...arena.chunks];
+  const index = arena.place(third) >>> placeBits;
+  arena.defragment();
+  const moved = [...before.keys()].filter((at) => before[at] !== arena.chunks[at]);
+  expect([moved.length, moved.includes(index)]).toEqual([4, true]);
+  arena.delete(third);
+  expect(arena.chunks[index] === undefined).toBe(true);
+});
+
+test("no slab is emptied once new chunks have filled the gaps", () => {
+  const pool = new ChunkPool();
+  const gaps = range(16)
+    .map(() => pool.take(maxWords))
+    .slice(1, -1);
+  for (const chunk of gaps) pool.release(chunk);
+  expect(pool.surplus?.byteLength).toBe(32 * mebibyte);
+  gaps.forEach(() => pool.take(maxWords));
+  expect(pool.surplus?.byteLength).toBeUndefined();
+});
