@@ -57,6 +57,43 @@ describe("a watch from a revision", () => {
     expect(await (await watch(2)).through(4)).toEqual(messages);
   });
 
+  test("is created after an earlier watch of its stream that must ask a majority", async () => {
+    const { client, put } = await start();
+    await put(["z"]);
+    const stream = client.open("/etcdserverpb.Watch/Watch");
+    const requests = [0, 2].map((from) => ({ create_request: { key, start_revision: from, watch_id: 10 + from } }));
+    stream.write(Buffer.concat(requests.map((request) => encodeFrame(WatchRequest, request))));
+    const answers = messagesOf(stream, WatchResponse);
+    expect([(await answers.next()).value?.watch_id, (await answers.next()).value?.watch_id]).toEqual([10, 12]);
+  });
+
+  test("gets each change once, as do a thousand others that are requested with it", async () => {
+    const { client, put } = await start();
+    for (const each of "abc") await put([each], 1000);
+    const stream = client.open("/etcdserverpb.Watch/Watch");
+    const starts = Array.from({ length: 1000 }, (_, id) => 2 + (id % 4));
+    const requests = starts.map((from) => ({
+      create_request: { key, range_end: Buffer.from("x"), start_revision: from },
+    }));
+    stream.write(Buffer.concat(requests.map((request) => encodeFrame(WatchRequest, request))));
+    const seen: unknown[][] = [];
+    let complete = 0;
+    for await (const { created, watch_id: id, events } of messagesOf(stream, WatchResponse)) {
+      if (created && seen.push([]) === 10) await put(["d"]);
+      seen[Number(id)]?.push(...events.map(({ kv }) => kv?.mod_revision));
+      if (events.at(-1)?.kv?.mod_revision === 5 && ++complete === starts.length) break;
+    }
+    expect(seen).toEqual(starts.map((from) => [2, 3, 4, 5].filter((revision) => revision >= from)));
+  });
+
+  test("has no previous value from a compacted revision, as in etcd", async () => {
+    const { store, put, watch } = await start();
+    for (const each of "aaa") await put([each]);
+    await store.compact(3);
+    const answer = await (await watch(3, { prev_kv: true })).next();
+    expect(answer?.events.map(({ prev_kv }) => prev_kv?.mod_revision)).toEqual([undefined, 3]);
+  });
+
   test("reads no values that it filters out", async () => {
     const { state, store, put, watch } = await start();
     await put(["a"], 100_000);

@@ -23,23 +23,34 @@ export interface PastPage extends EncodedEvents {
   readonly isProgress?: boolean;
 }
 
+/** The changes up to `revision` or further, if the node's replica has them in one page, and this turn has time for it. */
+export function pastAtOnce(
+  backing: Backing,
+  request: PastRequest,
+  revision: number,
+): readonly EncodedEvents[] | undefined {
+  if (backing.internals?.hasLocalReplica !== true || !steps.admitsAtOnce()) return undefined;
+  const page = ownPage(backing, request);
+  return page !== undefined && page.through >= revision ? encodePage(page, request.filter) : undefined;
+}
+
 /** Goes on until its reader leaves. @param ending is read only if needed, because Node creates its signal at the first use */
 export async function* pastChanges(
-  { store, internals }: Backing,
+  backing: Backing,
   { key, end, filter, from, isContinued }: PastRequest,
   ending: AbortController,
 ): AsyncGenerator<PastPage, void> {
-  const previous = filter.previousFrom < Infinity;
-  const only = onlyKindOf(filter);
+  const { store, internals } = backing;
   while (internals?.hasLocalReplica === true) {
     // Without a pause, the first events leave in one write with the answer that has created their watch.
     if (isContinued || !steps.admitsAtOnce()) await steps.wait();
-    const page = internals.localChanges({ key, end, previous, only, from: { slot: from, index: 0 }, isContinued });
+    const page = ownPage(backing, { key, end, filter, from, isContinued });
     if (page === undefined) break;
     for (const events of encodePage(page, filter)) yield events;
     from = page.through + 1;
     isContinued = true;
   }
+  const previous = filter.previousFrom < Infinity;
   const wanted = { key, ...(end === undefined ? {} : { end }), from, previous, signal: ending.signal };
   const all = store.changes(isContinued ? continued(wanted) : wanted);
   all.requestProgress();
@@ -49,6 +60,12 @@ export async function* pastChanges(
     yield { ...encodeRevision(changes, filter), isProgress: changes.changes.length === 0 };
     all.requestProgress();
   }
+}
+
+function ownPage({ internals }: Backing, { key, end, filter, from, isContinued }: PastRequest) {
+  const previous = filter.previousFrom < Infinity;
+  const only = onlyKindOf(filter);
+  return internals?.localChanges({ key, end, previous, only, from: { slot: from, index: 0 }, isContinued });
 }
 
 function onlyKindOf({ hasPuts, hasDeletes }: EventFilter): "put" | "delete" | undefined {

@@ -10,6 +10,10 @@ export class Semaphore {
     this.#max = max;
   }
 
+  get isIdle(): boolean {
+    return this.#running === 0;
+  }
+
   /** Resolves when the turn begins, with the function that ends it. That may be called again. */
   async begin(): Promise<() => void> {
     if (this.#running < this.#max) this.#running += 1;

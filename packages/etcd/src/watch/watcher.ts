@@ -12,7 +12,7 @@ import { maxPastBytes, type EventFilter } from "./encode-events.ts";
 import type { Events } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
-import { pastChanges } from "./past.ts";
+import { pastAtOnce, pastChanges, type PastRequest } from "./past.ts";
 import type { Semaphore } from "./semaphore.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
@@ -93,6 +93,8 @@ export class Watcher implements Follower {
    */
   start(isPastCompacted = false): void {
     if (isPastCompacted) this.#filter = filterOf(this.request, this.#next + 1);
+    if (this.#next <= this.#feed.position) this.#catchUpAtOnce();
+    if (this.#isClosed) return;
     if (this.#next > this.#feed.position) this.#follow();
     else void this.#catchUp(false);
   }
@@ -154,6 +156,19 @@ export class Watcher implements Follower {
     this.#feed.backlogs.delete(this);
   }
 
+  #missing(isContinued: boolean): PastRequest {
+    return { key: this.key, end: this.end, filter: this.#filter, from: this.#next, isContinued };
+  }
+
+  /** Most watches that resume lack only a few changes. While others need longer, this one probably does, too. */
+  #catchUpAtOnce(): void {
+    if (!this.#ends.hasRoom() || !this.#feed.pastReads.isIdle) return;
+    for (const { bytes, through } of pastAtOnce(this.#backing, this.#missing(false), this.#feed.position) ?? []) {
+      this.#next = through + 1;
+      if (bytes.length > 0) void this.#sendPast([bytes]);
+    }
+  }
+
   /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
   async #catchUp(hasFollowed: boolean): Promise<void> {
     const ending = (this.#catchingUp = new AbortController());
@@ -163,7 +178,7 @@ export class Watcher implements Follower {
       await this.#ends.room();
       endRead = await this.#feed.pastReads.begin();
       if (this.#isClosed) return;
-      const wanted = { key: this.key, end: this.end, filter: this.#filter, from: this.#next, isContinued: hasFollowed };
+      const wanted = this.#missing(hasFollowed);
       // Like etcd, it sends earlier changes in as few answers as possible.
       const unsent: Buffer[] = [];
       let unsentBytes = 0;
