@@ -1,8 +1,8 @@
 /** The signal of a call ends its work. */
-import { once } from "node:events";
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
+import { abortSignalOf, CloseSignal, whenAborted } from "../src/close-signal.ts";
 import type { Gateway, HttpRequest } from "../src/server/gateway.ts";
 import { serveHttp1 } from "../src/server/http.ts";
 import type { Call } from "../src/server/method.ts";
@@ -14,9 +14,50 @@ const [key, end] = [Buffer.from("a"), Buffer.from("z")];
 test("a cancelled list does not read even its first page", async () => {
   await using server = await startSynod();
   const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
-  const list = readList(server.store, { key, end }, { signal: AbortSignal.abort() } as Call, receiver);
+  const list = readList(server.store, { key, end }, { signal: AbortSignal.abort() } as unknown as Call, receiver);
   await expect(list).rejects.toMatchObject({ code: 1 });
   expect(receiver.take).not.toHaveBeenCalled();
+});
+
+test("of a thousand lists that wait for the store, only the cancelled ones end without a page", async () => {
+  await using server = await startSynod();
+  const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
+  const signals = Array.from({ length: 1000 }, () => new CloseSignal());
+  const lists = signals.map((signal) => readList(server.store, { key, end }, { signal } as unknown as Call, receiver));
+  for (const signal of signals.slice(10)) signal.abort();
+  const outcomes = await Promise.all(
+    lists.map((list) =>
+      list.then(
+        () => "answered",
+        ({ code }) => code,
+      ),
+    ),
+  );
+  expect(outcomes).toEqual(signals.map((_, index) => (index < 10 ? "answered" : 1)));
+  expect(receiver.take).toHaveBeenCalledTimes(10);
+});
+
+test("a signal calls the same listeners as an AbortSignal", () => {
+  const [own, controller] = [new CloseSignal(), new AbortController()];
+  const calls = [own, controller.signal].map((signal) => {
+    const called: string[] = [];
+    const listenerOf = (name: string) => () => void called.push(`${name} ${signal.aborted}`);
+    const [twice, removed, removedLate] = [listenerOf("twice"), listenerOf("removed"), listenerOf("removed late")];
+    const remove = () => signal.removeEventListener("abort", removedLate);
+    for (const listener of [twice, removed, remove, removedLate, twice]) signal.addEventListener("abort", listener);
+    signal.removeEventListener("abort", removed);
+    return called;
+  });
+  own.abort();
+  controller.abort();
+  expect(calls).toEqual([["twice true"], ["twice true"]]);
+});
+
+test("a call that has ended gives an AbortSignal that is aborted", async () => {
+  const signal = new CloseSignal();
+  signal.abort();
+  await whenAborted(signal);
+  expect(abortSignalOf(signal).reason).toMatchObject({ name: "AbortError" });
 });
 
 test.for(["before", "after"])("over HTTP/1.1, a signal that is first used %s the end is aborted", async (when) => {
@@ -25,7 +66,7 @@ test.for(["before", "after"])("over HTTP/1.1, a signal that is first used %s the
   const { call } = await new Promise<HttpRequest>((serve) =>
     serveHttp1({ serve } as unknown as Gateway, request, response),
   );
-  const aborted = when === "before" ? once(call.signal, "abort") : undefined;
+  const aborted = when === "before" ? whenAborted(call.signal) : undefined;
   response.emit("close");
   await aborted;
   expect(call.signal.aborted).toBe(true);

@@ -83,9 +83,11 @@ test("a list whose call was cancelled reads no further page", async () => {
   const [range] = kvMethods(backing as unknown as Backing) as [UnaryMethod];
   const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
   const list = (signal: AbortSignal) =>
-    new Promise((answered, failed) => range.callBinary(request, { signal } as Call, { answered, failed }));
+    new Promise((answered, failed) => range.callBinary(request, { signal } as unknown as Call, { answered, failed }));
   await expect(list(AbortSignal.abort())).rejects.toMatchObject({ code: 1 });
-  const asJson = range.callJson({ key: btoa("a"), range_end: btoa("z") }, { signal: AbortSignal.abort() } as Call);
+  const asJson = range.callJson({ key: btoa("a"), range_end: btoa("z") }, {
+    signal: AbortSignal.abort(),
+  } as unknown as Call);
   await expect(asJson).rejects.toMatchObject({ code: 1 });
   const later = new AbortController();
   const wait = vi.spyOn(StepQueue.prototype, "wait").mockImplementation(async () => later.abort());
@@ -196,7 +198,7 @@ async function streamed(store: Pick<EtcdStore, "range">, room?: () => Promise<vo
   await rangeStream.callBinary(
     async (take) => take(request),
     (frame) => (messages.push((frame as Buffer).subarray(5)), room?.()),
-    { signal: new AbortController().signal } as Call,
+    { signal: new AbortController().signal } as unknown as Call,
   );
   return messages.map((message) => ({
     isWithinLimit: message.length <= 1024 * 1024,
@@ -264,7 +266,7 @@ test("a list that has read a page is in the queue at once, so that lists which b
     await taker?.pause();
   };
   const receiver = { begin() {}, take() {}, flush: async () => undefined };
-  const call = { signal: new AbortController().signal } as Call;
+  const call = { signal: new AbortController().signal } as unknown as Call;
   await Promise.all([1, 2].map(() => readList({ range } as never, { key: Buffer.from("a") }, call, receiver)));
   expect(mustPause).toEqual([false, true]);
 });
@@ -279,7 +281,7 @@ test("a serializable read that is cancelled while it waits for its turn is not r
   };
   const range = kvMethods(backing as unknown as Backing)[0] as UnaryMethod;
   const ending = new AbortController();
-  const answer = range.callJson({ key: btoa("a"), serializable: true }, { signal: ending.signal } as Call);
+  const answer = range.callJson({ key: btoa("a"), serializable: true }, { signal: ending.signal } as unknown as Call);
   ending.abort();
   await expect(answer).rejects.toMatchObject({ code: 1 });
   expect(store.range).not.toHaveBeenCalled();

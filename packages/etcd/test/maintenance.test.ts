@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { CloseSignal } from "../src/close-signal.ts";
 import { Access } from "../src/auth/access.ts";
 import type { Call } from "../src/server/method.ts";
 import { Backing } from "../src/services/backing.ts";
@@ -19,10 +20,10 @@ const call: Call = {
   peer: { certificate: undefined, commonName: undefined },
 };
 
-async function ask(name: string, request: object): Promise<unknown> {
+async function ask(name: string, request: object, asking = call): Promise<unknown> {
   const method = maintenanceMethods(backing).find(({ path }) => path === `/etcdserverpb.Maintenance/${name}`);
   if (method?.kind !== "unary") throw new Error(`there is no method ${name}`);
-  return JSON.parse([...(await method.callJson(request, call))].join(""));
+  return JSON.parse([...(await method.callJson(request, asking))].join(""));
 }
 
 test("a store without data has a size, because etcdctl 3.6 divides by it", async () => {
@@ -47,14 +48,18 @@ test("to cancel a downgrade succeeds as in etcd, although none is under way", as
 test("a snapshot and a hash stop reading when their caller has gone", async () => {
   const reads = vi.spyOn(store, "range");
   onTestFinished(() => reads.mockRestore());
-  await ask("Hash", {});
+  const signal = new CloseSignal();
+  await ask("Hash", {}, { ...call, signal });
   const snapshot = maintenanceMethods(backing).find(({ path }) => path.endsWith("/Snapshot"));
   if (snapshot?.kind !== "stream") throw new Error("there is no method Snapshot");
   const readsOfKeys = () => reads.mock.calls.filter(([{ limit }]) => limit !== undefined);
   await snapshot.callBinary(
     async () => undefined,
     () => undefined,
-    call,
+    { ...call, signal },
   );
-  expect(readsOfKeys().map(([, options]) => options?.signal === call.signal)).toEqual([true, true]);
+  const areAborted = () => readsOfKeys().map(([, options]) => options?.signal?.aborted);
+  expect(areAborted()).toEqual([false, false]);
+  signal.abort();
+  expect(areAborted()).toEqual([true, true]);
 });

@@ -111,7 +111,9 @@ test("a call without a lease that is cancelled while it takes a free lock leaves
   using transactions = vi.spyOn(server.store, "transact");
   transactions.mockImplementationOnce((...given) => transact(...given).finally(() => ending.abort()));
   const backing = { storeFor: () => server.store, waiters: new Set() } as unknown as Backing;
-  const taking = takeTurn(backing, { name: Buffer.from("gone"), lease: 0n }, { signal: ending.signal } as Call);
+  const taking = takeTurn(backing, { name: Buffer.from("gone"), lease: 0n }, {
+    signal: ending.signal,
+  } as unknown as Call);
   await expect(taking).rejects.toThrow("context canceled");
   expect(await server.store.count("gone/")).toBe(0);
 });
@@ -120,7 +122,7 @@ test("a call that arrives together with its cancellation takes no lock", async (
   const unreachable = { transact: () => expect.unreachable() } as unknown as EtcdStore;
   const backing = { storeFor: () => unreachable } as unknown as Backing;
   const ending = new AbortController();
-  const call = { timeoutMs: undefined, signal: ending.signal } as Call;
+  const call = { timeoutMs: undefined, signal: ending.signal } as unknown as Call;
   const taking = takeTurn(backing, { name: Buffer.from("late"), lease: 1n }, call);
   ending.abort();
   await expect(taking).rejects.toThrow("context canceled");

@@ -2,15 +2,24 @@
  * Listens to the signals of callers. Node searches all listeners of a signal whenever one is added or removed, and thousands
  * of calls may share a signal. So each signal has one listener, which calls the others.
  */
+
+/** The parts of an `AbortSignal` that a session uses. */
+export interface Signal {
+  readonly aborted: boolean;
+  readonly reason: unknown;
+  addEventListener(type: "abort", listener: () => void): void;
+  removeEventListener(type: "abort", listener: () => void): void;
+}
+
 interface Listeners {
   readonly all: Set<() => void>;
   readonly callAll: () => void;
 }
 
-const bySignal = new WeakMap<AbortSignal, Listeners>();
+const bySignal = new WeakMap<Signal, Listeners>();
 
 /** Returns the function that removes the listener. */
-export function onAbort(signal: AbortSignal, listener: () => void): () => void {
+export function onAbort(signal: Signal, listener: () => void): () => void {
   const { all, callAll } = bySignal.get(signal) ?? listenTo(signal);
   all.add(listener);
   return () => {
@@ -20,7 +29,7 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   };
 }
 
-function listenTo(signal: AbortSignal): Listeners {
+function listenTo(signal: Signal): Listeners {
   const all = new Set<() => void>();
   const listeners = { all, callAll: (): void => all.forEach((listener) => listener()) };
   bySignal.set(signal, listeners);

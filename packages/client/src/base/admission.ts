@@ -3,6 +3,7 @@
  */
 import { limits } from "@synod/protocol";
 import { Cancelled, Overloaded } from "../errors.ts";
+import type { Signal } from "./abort-listeners.ts";
 import { amountOf, showValue } from "./numbers.ts";
 
 export interface CallOptions {
@@ -22,6 +23,9 @@ export interface QueryOptions extends CallOptions {
   readonly staleMs?: number;
 }
 
+/** Options whose signal need not be a complete `AbortSignal`. */
+export type WithAnySignal<Options> = Omit<Options, "signal"> & { readonly signal?: Signal };
+
 export const defaultDeadlineMs = 5000;
 
 const lastingKey = Symbol("synod.call.lasting");
@@ -39,7 +43,7 @@ export function lasting(signal: AbortSignal | undefined): CallOptions {
  *
  * @throws Cancelled, TypeError, RangeError, Overloaded
  */
-export function admit(options: CallOptions | undefined, waiting = 0): number {
+export function admit(options: WithAnySignal<CallOptions> | undefined, waiting = 0): number {
   const signal = options?.signal;
   if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason, mayTakeEffect: false });
   // Otherwise the call would fail only after its command was written.
@@ -61,7 +65,7 @@ export function afterEarlierSteps(failure: unknown): unknown {
 }
 
 /** Callers without type checks may pass anything. @throws TypeError */
-export function requireSignal(signal: AbortSignal): void {
+export function requireSignal(signal: Signal): void {
   if (typeof signal?.addEventListener !== "function")
     throw new TypeError(`signal: expected an AbortSignal, got ${showValue(signal)}`);
 }

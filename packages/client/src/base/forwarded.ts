@@ -1,6 +1,7 @@
 /** Calls of a server that runs beside a replica, and forwards the answers to its own clients at once. */
 import type { EncodedRecords } from "@synod/store/internal";
-import type { QueryOptions } from "./admission.ts";
+import type { Signal } from "./abort-listeners.ts";
+import type { QueryOptions, WithAnySignal } from "./admission.ts";
 
 const forwardedKey = Symbol.for("synod.call.forwarded");
 const takerKey = Symbol.for("synod.call.pageTaker");
@@ -8,6 +9,8 @@ const minRevisionKey = Symbol.for("synod.call.minRevision");
 
 /** Takes the records of a range page by page. The answer then has none. */
 export interface PageTaker {
+  /** Cancels the queries for the pages. */
+  readonly signal?: Signal;
   /** The range is read from its beginning, possibly again. */
   begin(): void;
   /** The records are valid only during the call. */
@@ -29,7 +32,7 @@ interface Marked {
  * has no `toJSON`, and the records of a range are views of the reply. The client's replica answers even a linearizable read, so that
  * only the read index comes from the leader.
  */
-export function forwarded<Options extends QueryOptions>(options: Options, taker?: PageTaker): Options {
+export function forwarded<Options extends WithAnySignal<QueryOptions>>(options: Options, taker?: PageTaker): Options {
   return Object.assign(options, { [forwardedKey]: true }, taker && { [takerKey]: taker });
 }
 
@@ -42,7 +45,7 @@ export function minRevisionOf(options: QueryOptions): number | undefined {
   return (options as Marked)[minRevisionKey];
 }
 
-export function isForwarded(options: QueryOptions | undefined): boolean {
+export function isForwarded(options: WithAnySignal<QueryOptions> | undefined): boolean {
   return (options as Marked | undefined)?.[forwardedKey] === true;
 }
 

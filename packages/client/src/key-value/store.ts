@@ -36,7 +36,7 @@ import {
   type PagedReply,
 } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
+import { lasting, type CallOptions, type QueryOptions, type WithAnySignal } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
@@ -369,12 +369,13 @@ export class StoreClient {
   }
 
   #encodedPagesFor(options: QueryOptions | undefined): ReadPage<EncodedPage> {
-    const ask = this.#pagesAs(readEncodedPage, options);
+    const taker = pageTakerOf(options);
+    const ask = this.#pagesAs(readEncodedPage, taker?.signal ? { ...options, signal: taker.signal } : options);
     const { localReplica } = this.#connection;
-    return localReplica ? replicaPages(localReplica, ask, pageTakerOf(options)) : ask;
+    return localReplica ? replicaPages(localReplica, ask, taker) : ask;
   }
 
-  #pagesAs<Page>(decode: (reply: ByteReader) => Page, options: QueryOptions | undefined): ReadPage<Page> {
+  #pagesAs<Page>(decode: (reply: ByteReader) => Page, options: WithAnySignal<Asking> | undefined): ReadPage<Page> {
     return (request, mayBeBehind) => {
       const encode = (query: ByteWriter): void => encodeRange(query, request);
       const asking = mayBeBehind ? options : { ...options, staleMs: 0 };
@@ -393,7 +394,7 @@ export class StoreClient {
   #ask<Answer>(
     encode: (query: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
-    options: Asking | undefined,
+    options: WithAnySignal<Asking> | undefined,
   ): Routine<Answer> {
     return answerTo((resolve, reject) =>
       this.#connection.session.submitQuery(encode, decode, resolve, reject, options),

@@ -6,8 +6,8 @@ import { limits } from "@synod/protocol";
 import { IllFormedText, queriesOf, type QueryWriter, type Refusal } from "@synod/machines";
 import type { ReplyVisitor, RequestWriter } from "@synod/machines";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { onAbort } from "../base/abort-listeners.ts";
-import { admit, type CallOptions } from "../base/admission.ts";
+import { onAbort, type Signal } from "../base/abort-listeners.ts";
+import { admit, type CallOptions, type WithAnySignal } from "../base/admission.ts";
 import { rareTickMs } from "../base/time.ts";
 import { Cancelled, Closed, CommandRefused, UnreadableReply, type ClientError, type NotPermitted } from "../errors.ts";
 import type { Witnesses } from "./witnesses.ts";
@@ -55,7 +55,7 @@ export class Batch implements ReplyVisitor {
   readonly #since: number[] = [];
   readonly #deadlines: number[] = [];
   /** The signals of the calls that have one. */
-  #signals: Map<number, { readonly signal: AbortSignal; readonly stopListening: () => void }> | undefined;
+  #signals: Map<number, { readonly signal: Signal; readonly stopListening: () => void }> | undefined;
   #earliest = Infinity;
   /** A proposer that refuses the batch names this number. Each attempt has a new one. */
   ticket = 0;
@@ -170,7 +170,7 @@ export class Batch implements ReplyVisitor {
   }
 
   /** Gives a call up when the signal fires. */
-  cancelWith(signal: AbortSignal, index: number): void {
+  cancelWith(signal: Signal, index: number): void {
     const abort = (): void => this.fail(index, new Cancelled({ reason: signal.reason }));
     (this.#signals ??= new Map()).set(index, { signal, stopListening: onAbort(signal, abort) });
   }
@@ -348,7 +348,7 @@ export class Intake {
     decode: Decode<Answer>,
     resolve: (answer: Answer) => void,
     reject: (error: unknown) => void,
-    options: CallOptions | undefined,
+    options: WithAnySignal<CallOptions> | undefined,
   ): Batch {
     if (this.#closed) throw new Closed();
     if (this.#options.refusal !== undefined) throw this.#options.refusal;

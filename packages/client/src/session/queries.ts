@@ -5,7 +5,7 @@
 import { QueryWriter } from "@synod/machines";
 import { anyAgeMs } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { QueryOptions } from "../base/admission.ts";
+import type { QueryOptions, WithAnySignal } from "../base/admission.ts";
 import { isForwarded } from "../base/forwarded.ts";
 import { amountOf } from "../base/numbers.ts";
 import { Intake, type Batch, type ErrorOf, type IntakeRules, type Waiting } from "./intake.ts";
@@ -63,7 +63,7 @@ export class Queries {
     decode: (reader: ByteReader) => Answer,
     resolve: (answer: Answer) => void,
     reject: (error: unknown) => void,
-    options: Asking | undefined,
+    options: WithAnySignal<Asking> | undefined,
   ): void {
     this.isEmpty = false;
     const staleMs = options?.staleMs || Number.isNaN(options?.staleMs) ? amountOf("staleMs", options?.staleMs) : 0;

@@ -17,7 +17,7 @@ import {
   type Reply,
 } from "@synod/machines";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import type { CallOptions } from "../base/admission.ts";
+import type { CallOptions, WithAnySignal } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { givenUpFor, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch, type ErrorOf } from "./intake.ts";
@@ -125,7 +125,7 @@ export class Session implements HostedActor<ServiceMessage> {
     decode: (reader: ByteReader) => Answer,
     resolve: (answer: Answer) => void,
     reject: (error: unknown) => void,
-    options?: Asking,
+    options?: WithAnySignal<Asking>,
   ): void {
     this.#queries.submit(encode, decode, resolve, reject, options);
   }

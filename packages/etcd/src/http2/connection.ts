@@ -2,10 +2,10 @@
  * The server's end of an HTTP/2 connection (RFC 9113). Node's own implementation takes several times the processor time
  * for a gRPC call, mostly for its stream objects, and because it writes each answer in three pieces.
  */
-import { once } from "node:events";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
 import { clearTimeout, setTimeout } from "node:timers";
+import { whenAborted } from "../close-signal.ts";
 import { ConnectionError, errorCodes, protocolError } from "./errors.ts";
 import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPadding } from "./frame-rules.ts";
 import {
@@ -184,7 +184,7 @@ export class Http2Connection implements StreamConnection {
     if (!this.#isLeaving) this.write(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none));
     this.#isLeaving = true;
     const awaited = [...this.#streams.values()].filter(({ isAwaited }) => isAwaited);
-    await Promise.all(awaited.map(({ signal }) => once(signal, "abort")));
+    await Promise.all(awaited.map(({ signal }) => whenAborted(signal)));
     this.#flush();
     this.socket.destroySoon();
   }

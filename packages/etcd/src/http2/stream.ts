@@ -2,6 +2,7 @@
  * One request of an HTTP/2 connection, and its answer.
  */
 import type { Socket } from "node:net";
+import { CloseSignal } from "../close-signal.ts";
 import { errorCodes } from "./errors.ts";
 import { flags, frameTypes, mostFrameBytes, numbers } from "./frames.ts";
 import type { Header, HeaderWriter } from "./headers.ts";
@@ -53,9 +54,6 @@ const partBytes = 300;
 
 const noReader: RequestReader = { data: () => undefined, end: () => undefined, closed: () => undefined };
 
-/** One reason for all streams, because a new one would capture a stack trace for each call. */
-const closed = new DOMException("the stream was closed", "AbortError");
-
 export class Http2Stream {
   readonly id: number;
   readonly connection: StreamConnection;
@@ -82,7 +80,7 @@ export class Http2Stream {
   /** Whether the answer is complete after the waiting parts. */
   #isWhole = false;
   #room: PromiseWithResolvers<void> | undefined;
-  #closing: AbortController | undefined;
+  #closing: CloseSignal | undefined;
 
   /** @param sizeBytes what the stream takes itself */
   constructor(
@@ -111,12 +109,12 @@ export class Http2Stream {
   }
 
   /** Aborts when the stream closes. */
-  get signal(): AbortSignal {
+  get signal(): CloseSignal {
     if (this.#closing === undefined) {
-      this.#closing = new AbortController();
-      if (this.isClosed) this.#closing.abort(closed);
+      this.#closing = new CloseSignal();
+      if (this.isClosed) this.#closing.abort();
     }
-    return this.#closing.signal;
+    return this.#closing;
   }
 
   /** A part of the request was read. */
@@ -285,7 +283,7 @@ export class Http2Stream {
     if (this.unsentBytes > 0) this.#queue(-this.unsentBytes);
     this.#waiting.length = 0;
     this.#tellRoom();
-    this.#closing?.abort(closed);
+    this.#closing?.abort();
     const { reader } = this;
     // The map of streams may keep this one until the next full garbage collection.
     this.reader = noReader;

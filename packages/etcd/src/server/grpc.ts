@@ -2,6 +2,7 @@
  * Serves gRPC over a stream of HTTP/2: each message has its length in front, and a status follows at the end. See
  * https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
+import type { Signal } from "@synod/client/internal";
 import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Header } from "../http2/headers.ts";
@@ -59,7 +60,7 @@ export class StreamCall implements Call {
     return millisecondsOf(this.header("grpc-timeout"));
   }
 
-  get signal(): AbortSignal {
+  get signal(): Signal {
     return this.#stream.signal;
   }
 

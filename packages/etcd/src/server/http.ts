@@ -1,6 +1,7 @@
 /** Connects the gateway to HTTP/1.1 and HTTP/2. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { CloseSignal } from "../close-signal.ts";
 import { RequestBody } from "../http2/body.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import type { Gateway, HttpAnswer } from "./gateway.ts";
@@ -64,26 +65,15 @@ function roomIn(response: ServerResponse): Promise<void> {
 
 class RequestCall implements Call {
   readonly timeoutMs = undefined;
+  readonly signal = new CloseSignal();
   readonly #request: IncomingMessage;
   /** A request refers to its socket only until its whole body was read. */
   readonly #socket: Socket;
-  #isClosed = false;
-  #closing: AbortController | undefined;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
     this.#request = request;
     this.#socket = request.socket;
-    response.on("close", () => {
-      this.#isClosed = true;
-      this.#closing?.abort();
-    });
-  }
-
-  /** Most calls need no signal, so it is created at its first use. */
-  get signal(): AbortSignal {
-    this.#closing ??= new AbortController();
-    if (this.#isClosed) this.#closing.abort();
-    return this.#closing.signal;
+    response.once("close", () => this.signal.abort());
   }
 
   header(name: string): string | undefined {

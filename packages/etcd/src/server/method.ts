@@ -2,6 +2,7 @@
  * A method of a service: its handler, and the types of its messages. It can be called with the binary format of gRPC
  * and with JSON.
  */
+import type { Signal } from "@synod/client/internal";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
@@ -18,7 +19,7 @@ export interface Call {
   /** How long the client waits for the answer, in milliseconds. */
   readonly timeoutMs: number | undefined;
   /** Aborts when the client has disconnected or cancelled the call. */
-  readonly signal: AbortSignal;
+  readonly signal: Signal;
   readonly peer: Peer;
 }
 

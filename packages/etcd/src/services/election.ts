@@ -1,4 +1,5 @@
 /** etcd's Election service: one of the candidates for a name is the leader, until its lease ends or it resigns. */
+import { abortSignalOf } from "../close-signal.ts";
 import { codes, GrpcError } from "../errors.ts";
 import {
   CampaignRequest,
@@ -51,7 +52,8 @@ export function electionMethods(backing: Backing): readonly Method[] {
         sent = record;
         await send({ header: backing.header(revision), kv: keyValueOf(record) });
       };
-      while (!call.signal.aborted) await asked(observeOne(name, tell, call));
+      const signal = abortSignalOf(call.signal);
+      while (!signal.aborted) await asked(observeOne(name, tell, call, signal));
     }),
     unary(`${path}/Resign`, ["/v3/election/resign"], ResignRequest, ResignResponse, async (request, call) => {
       const { queue, entry } = await entryOf(request.leader, call);
@@ -70,11 +72,12 @@ export function electionMethods(backing: Backing): readonly Method[] {
     name: Uint8Array,
     tell: (record: KeyRecord, revision: number) => Promise<void>,
     call: Call,
+    signal: AbortSignal,
   ) {
     const queue = queueOf(await backing.storeFor(call), name);
     const { records, revision } = await queue.list({ limit: 1 }, optionsOf(call));
     const [leader] = records;
-    const after = { from: revision + 1, signal: call.signal };
+    const after = { from: revision + 1, signal };
     if (leader === undefined) return queue.nextChange({ only: "put", ...after });
     await tell(leader, revision);
     for await (const { changes, revision: now } of queue.changes({ key: leader.key, ...after })) {

@@ -1,6 +1,7 @@
 /**
  * etcd's Lease service.
  */
+import { abortSignalOf } from "../close-signal.ts";
 import { etcdError } from "../errors.ts";
 import {
   LeaseGrantRequest,
@@ -81,7 +82,7 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       LeaseLeasesResponse,
       async (_, call) => {
         const store = await backing.storeFor(call);
-        const leases = await asked(store.leases({ ...optionsOf(call), signal: call.signal }));
+        const leases = await asked(store.leases({ ...optionsOf(call), signal: abortSignalOf(call.signal) }));
         return { header: await backing.headerNow(call), leases: leases.map((ID) => ({ ID })) };
       },
     ),

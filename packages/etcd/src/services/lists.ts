@@ -20,6 +20,8 @@ export interface ListReceiver {
 /** The reply has records only if the store gave them all at once, as it does for a single key. */
 export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiver: ListReceiver): Promise<RangeReply> {
   const taker: PageTaker = {
+    // Without the signal, cancelled lists would pile up while there is no majority.
+    signal: call.signal,
     begin: () => receiver.begin(),
     take: (records) => receiver.take(encodeRecords(records)),
     mustPause: () => !steps.admitsAtOnce(),
@@ -30,8 +32,7 @@ export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiv
       requireOpen(call);
     },
   };
-  // Without the signal, cancelled lists would pile up while there is no majority.
-  return store.range(range, forwarded({ ...optionsOf(call), signal: call.signal }, taker)).catch((failure: unknown) => {
+  return store.range(range, forwarded(optionsOf(call), taker)).catch((failure: unknown) => {
     requireOpen(call);
     throw failure;
   });

@@ -1,5 +1,6 @@
 /** etcd's Maintenance service, and the health service of gRPC. */
 import { crc32 } from "node:zlib";
+import { abortSignalOf } from "../close-signal.ts";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import {
   AlarmRequest,
@@ -90,7 +91,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     stream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
       await backing.access.requireAdministration(call);
       const { revision, sizeBytes, parts } = await asked(
-        snapshotOf(backing, backing.access.accounts, { signal: call.signal }),
+        snapshotOf(backing, backing.access.accounts, { signal: abortSignalOf(call.signal) }),
       );
       let left = sizeBytes;
       for (const blob of parts) {
@@ -147,7 +148,7 @@ function downgradeRefusal(version: string): GrpcError {
 /** A checksum of this member's keys at a revision, or now for revision 0. */
 async function hashAt(backing: Backing, at: number, call: Call) {
   let [hash, hashed] = [0, at];
-  const options = { ...optionsOf(call), signal: call.signal };
+  const options = { ...optionsOf(call), signal: abortSignalOf(call.signal) };
   for await (const { revision, keys } of encodedPagesOf(backing, options, at > 0 ? at : undefined)) {
     hashed = revision;
     hash = crc32(keys.bytes, hash);

@@ -4,6 +4,7 @@
  */
 import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
 import { clearTimeout, setTimeout } from "node:timers";
+import { abortSignalOf } from "../close-signal.ts";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
@@ -49,7 +50,7 @@ export async function takeTurn(
   // A client that is frozen or cut off does not cancel its call at its deadline.
   const timer = call.timeoutMs === undefined ? undefined : setTimeout(expire, Math.min(call.timeoutMs, maxTimerMs));
   backing.waiters.add(late);
-  const signal = AbortSignal.any([call.signal, late.signal]);
+  const signal = AbortSignal.any([abortSignalOf(call.signal), late.signal]);
   try {
     if (value !== undefined && earlierValue !== undefined && Buffer.compare(value, earlierValue) !== 0) {
       await asked(queue.write(entry, value, options));

@@ -2,6 +2,7 @@
  * etcd's Watch service: many watches in one stream.
  */
 import { clearInterval, setInterval } from "node:timers";
+import { whenAborted } from "../close-signal.ts";
 import type { Caller } from "../auth/caller.ts";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
 import { WatchRequest, WatchResponse, type WatchCreateRequest } from "../messages/watch.ts";
@@ -63,7 +64,7 @@ export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultP
       const ticking = setInterval(() => void watches.tellProgress(), Math.min(progressMs, maxTimerMs));
       try {
         // The client may have sent all its requests, but still wants to receive changes.
-        const gone = goneOf(call.signal);
+        const gone = whenAborted(call.signal);
         await Promise.race([watches.serve(requests).then(() => gone), gone, watches.failure]);
       } finally {
         clearInterval(ticking);
@@ -134,7 +135,7 @@ class WatchStream {
     else if (progress_request !== undefined) void this.#answerProgress();
   }
 
-  /** Returns a promise if the next request must wait. Most watches that resume need none, which would cost more than their creation. */
+  /** Returns a promise if the next request must wait. Most watches that resume are created at once. */
   #takeCreation(request: Creation): Promise<void> | undefined {
     const known = this.#starts.known(request.start_revision);
     const isReady = this.#creating === 0 && known !== undefined && !needsRevisionBefore(request);
@@ -328,12 +329,4 @@ function refusalOf(failure: unknown): string {
 
 function sizeOf({ key, range_end: end }: Creation): number {
   return watchBytes + key.length + end.length;
-}
-
-/** Resolves when the client has disconnected. */
-function goneOf(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }
