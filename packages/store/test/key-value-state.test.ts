@@ -172,6 +172,25 @@ test("keys stay in order while their blocks grow, split and merge", () => {
   expect(model.size).toBeGreaterThan(5000);
 });
 
+test("a range has the keys between its bounds, also if these do not exist or are swapped", () => {
+  const twins = new Twins();
+  const { state, model } = twins;
+  const keyOf = (number: number) => `key${number}`;
+  for (let i = 1000; i < 3000; i++) twins.put(keyOf(i), "");
+  // Blocks are split after 256 keys. The second one loses the key with which it begins.
+  for (let i = 1250; i < 1260; i++) twins.delete(keyOf(i));
+  const keys = [1000, 1249, 1256, 1260, 1511, 1512, 2999].map(keyOf);
+  const bounds = ["", "a", "key", "key15", "z", ...keys, ...keys.map((key) => `${key}\0`)];
+  for (const start of bounds) {
+    for (const end of [...bounds, undefined]) {
+      const entries = state.range(Buffer.from(start), end === undefined ? undefined : Buffer.from(end));
+      const found = Array.from(entries, (entry) => String.fromCharCode(...state.entries.key(entry)));
+      const expected = [...model.keys()].filter((key) => key >= start && (end === undefined || key < end));
+      expect(found.join(), `${start} to ${end}`).toBe(expected.join());
+    }
+  }
+});
+
 test.each([1, 2, 7, 700])("many keys are deleted at once, from ranges with a gap after every %i keys", (run) => {
   const twins = new Twins();
   const { state, model } = twins;

@@ -71,8 +71,7 @@ export class KeyValueState {
   *keys(prefix: Uint8Array, after?: Uint8Array): Generator<number, undefined> {
     const { entries } = this;
     const isFurther = after !== undefined && compareBytes(after, prefix, 0, prefix.length) >= 0;
-    for (const number of this.#sorted.from(isFurther ? after : prefix)) {
-      if (!entries.keyBegins(number, prefix)) return undefined;
+    for (const number of this.range(isFurther ? after : prefix, behindAll(prefix))) {
       if (!isFurther || !entries.hasKey(number, after, 0, after.length)) yield number;
     }
     return undefined;
@@ -81,13 +80,8 @@ export class KeyValueState {
   /**
    * The entries with keys from `start` up to `end`, or up to the last key. They must be read before the state changes.
    */
-  *range(start: Uint8Array, end: Uint8Array | undefined): Generator<number, undefined> {
-    const { entries } = this;
-    for (const number of this.#sorted.from(start)) {
-      if (end !== undefined && entries.compareKey(number, end, 0, end.length) >= 0) return undefined;
-      yield number;
-    }
-    return undefined;
+  range(start: Uint8Array, end: Uint8Array | undefined): Generator<number, undefined> {
+    return this.#sorted.range(start, end);
   }
 
   /** The number of keys from `start` up to `end`, or up to the last key. */

@@ -102,14 +102,16 @@ export class SortedKeys {
     }
   }
 
-  /** The entries from a key on. The key itself need not exist. The keys must not change meanwhile. */
-  *from(key: Uint8Array): Generator<number, undefined> {
-    const first = Math.max(0, this.#blockOf(key, 0, key.length));
-    for (let index = first; index < this.#blocks.length; index++) {
+  /** The entries from `start` up to `end`, or up to the last key. Neither key need exist. The keys must not change meanwhile. */
+  *range(start: Uint8Array, end: Uint8Array | undefined): Generator<number, undefined> {
+    const first = Math.max(0, this.#blockOf(start, 0, start.length));
+    const last = end === undefined ? this.#blocks.length - 1 : this.#blockOf(end, 0, end.length);
+    for (let index = first; index <= last; index++) {
       const block = this.#blocks[index];
       if (block === undefined) return undefined;
-      const start = index === first ? this.#placeIn(block, key, 0, key.length) : 0;
-      for (let place = start; place < block.size; place++) yield block.numbers[place] ?? 0;
+      const from = index === first ? this.#placeIn(block, start, 0, start.length) : 0;
+      const to = index === last && end !== undefined ? this.#placeIn(block, end, 0, end.length) : block.size;
+      for (let place = from; place < to; place++) yield block.numbers[place] ?? 0;
     }
     return undefined;
   }

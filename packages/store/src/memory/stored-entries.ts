@@ -369,12 +369,6 @@ export class StoredEntries implements Keys {
     return this.versions.compareKey(this.#arena.place(number), bytes, start, end);
   }
 
-  /** Whether an entry's key begins with these bytes. */
-  keyBegins(number: number, prefix: Uint8Array): boolean {
-    const { chunk, key, keyBytes } = this.#present(number);
-    return keyBytes >= prefix.length && isSame(chunk.bytes, key, prefix, 0, prefix.length);
-  }
-
   /** The first position from `start` on at which two keys differ or one of them ends; at most `end`. */
   firstDifference(one: number, other: number, start: number, end: number): number {
     const { chunk, key, keyBytes } = this.#present(one);
