@@ -16,10 +16,9 @@ function encoded<Request>(encode: (writer: ByteWriter, request: Request) => void
   return new ByteReader(writer.view());
 }
 
-function newStore() {
+function newStore(machine = calls.newStore()) {
   const take = vi.spyOn(ChunkPool.prototype, "take");
   onTestFinished(() => take.mockRestore());
-  const machine = calls.newStore();
   const apply = (command: ByteReader) => machine.apply(command, new ByteWriter());
   const write = (operation: calls.Operation) =>
     apply(encoded(calls.encodeTransaction, { compare: [], success: [operation], failure: [] }));
@@ -121,6 +120,31 @@ test("a restore that fails keeps the state", () => {
   store.put(1);
   expect(() => store.machine.restore([Uint8Array.of(1)])).toThrow("key length");
   expectValues(store.machine, [1]);
+});
+
+test("a restore that fails frees what it has read", () => {
+  const store = newStore();
+  for (const number of range(400)) store.put(number);
+  const before = store.keptSlabs();
+  expect(() => store.machine.restore([...store.machine.snapshot(), Uint8Array.of(1)])).toThrow("key-value snapshot");
+  expect(store.keptSlabs()).toBe(before + 1);
+  expectValues(store.machine, range(400));
+});
+
+test("a store without revisions moves its keys together, too", () => {
+  const { machine, apply, passTime, keptSlabs } = newStore(new calls.KeyValueMachine());
+  for (const number of range(1024))
+    apply(encoded((writer, key) => calls.encodePut(writer, key, valueOf(number)), keyOf(number)));
+  for (const number of range(1024)) if (number % 128 >= 16) apply(encoded(calls.encodeDelete, keyOf(number)));
+  expect(machine.revisions).toBeUndefined();
+  expect(keptSlabs()).toBeGreaterThanOrEqual(6);
+  passTime();
+  expect(keptSlabs()).toBeLessThanOrEqual(3);
+  machine.apply(encoded(calls.encodeBegin, undefined), new ByteWriter(), 1);
+  expectValues(
+    machine,
+    range(1024).filter((number) => number % 128 < 16),
+  );
 });
 
 test("pieces are added to the open chunk of the history after it has moved", () => {

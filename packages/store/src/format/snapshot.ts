@@ -78,11 +78,16 @@ export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueStat
   const reader = new PartsReader(parts);
   const start = reader.u32("key length");
   const state = new KeyValueState();
-  const contents = start === revisionsMark ? readContents(reader, state) : undefined;
-  if (contents === undefined) readEntries(reader, start, state);
-  reader.end("key-value snapshot");
-  state.sort();
-  return { state, contents };
+  try {
+    const contents = start === revisionsMark ? readContents(reader, state) : undefined;
+    if (contents === undefined) readEntries(reader, start, state);
+    reader.end("key-value snapshot");
+    state.sort();
+    return { state, contents };
+  } catch (failure) {
+    state.entries.close();
+    throw failure;
+  }
 }
 
 /** While the entries are being sorted, the parts are empty, so that commands can run in between. */

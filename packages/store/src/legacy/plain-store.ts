@@ -81,6 +81,7 @@ export class PlainStore implements KeyWrites {
   }
 
   due(): Iterable<DueCommand> {
+    this.state.entries.defragment();
     return [];
   }
 
