@@ -37,6 +37,15 @@ test("of a thousand lists that wait for the store, only the cancelled ones end w
   expect(receiver.take).toHaveBeenCalledTimes(10);
 });
 
+test("a cancelled list of a single key does not wait for the store", async () => {
+  await using server = await startSynod();
+  const signal = new CloseSignal();
+  const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
+  const list = readList(server.store, { key }, { signal } as unknown as Call, receiver);
+  signal.abort();
+  await expect(list).rejects.toMatchObject({ code: 1 });
+});
+
 test("a signal calls the same listeners as an AbortSignal", () => {
   const [own, controller] = [new CloseSignal(), new AbortController()];
   const calls = [own, controller.signal].map((signal) => {

@@ -1,6 +1,7 @@
 /** Reads a list page by page, and encodes each page when it arrives, so that it needs no objects. Other calls run between the pages. */
 import type { RangeQuery } from "@synod/client";
 import { forwarded, type PageTaker } from "@synod/client/internal";
+import { abortSignalOf } from "../close-signal.ts";
 import { codes, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import { steps } from "../step-queue.ts";
@@ -32,7 +33,10 @@ export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiv
       requireOpen(call);
     },
   };
-  return store.range(range, forwarded(optionsOf(call), taker)).catch((failure: unknown) => {
+  // A single key is read without the taker.
+  const options =
+    range.end === undefined ? { ...optionsOf(call), signal: abortSignalOf(call.signal) } : optionsOf(call);
+  return store.range(range, forwarded(options, taker)).catch((failure: unknown) => {
     requireOpen(call);
     throw failure;
   });
