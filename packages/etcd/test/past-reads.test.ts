@@ -1,3 +1,4 @@
+import { internalsOf } from "@synod/client/internal";
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -7,7 +8,11 @@ import type { Call, StreamMethod } from "../src/server/method.ts";
 import { requestsOf } from "../src/server/requests.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
+import { steps } from "../src/step-queue.ts";
 import { Feed } from "../src/watch/feed.ts";
+import { Semaphore } from "../src/watch/semaphore.ts";
+import { Watcher } from "../src/watch/watcher.ts";
+import { startBesideReplica } from "./beside-replica.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -91,4 +96,33 @@ test("a stream stores the earlier changes of at most 8 watches for a client that
   feed.close();
   closing.abort();
   await serving;
+});
+
+test.for([
+  ["nothing is in the way", 1],
+  ["its client is busy", 0],
+  ["the turn has taken too long", 0],
+  ["another watch catches up", 0],
+  ["the changes fill two pages", 0],
+] as const)("if %s, a watch that resumes sends %i messages at once, and one in all", async ([situation, count]) => {
+  const { store, put } = await startBesideReplica();
+  for (const key of "abc") await put([key], situation === "the changes fill two pages" ? 300_000 : 1);
+  const backing = { store, internals: internalsOf(store) } as unknown as Backing;
+  const feed = new Feed(backing);
+  await feed.reach(4);
+  if (situation === "another watch catches up") await feed.pastReads.begin();
+  const admits = vi.spyOn(steps, "admitsAtOnce").mockReturnValue(situation !== "the turn has taken too long");
+  onTestFinished(() => (admits.mockRestore(), feed.close()));
+  const ends = {
+    sendPast: vi.fn<() => undefined>(),
+    hasRoom: () => situation !== "its client is busy",
+    room: async () => undefined,
+    pastReads: new Semaphore(1),
+  };
+  const request = { key: Buffer.from("a"), range_end: Buffer.from("z"), start_revision: 2, filters: [] };
+  const watcher = new Watcher(1, request as never, 2, { backing, feed }, ends as never);
+  watcher.start();
+  expect(ends.sendPast).toHaveBeenCalledTimes(count);
+  await expect.poll(() => watcher.isCurrent).toBe(true);
+  expect(ends.sendPast).toHaveBeenCalledTimes(1);
 });
