@@ -48,7 +48,7 @@ test.each([false, true])("watches send one copy of a long event; with fragments:
   };
   const backing = {
     revision: async () => 5,
-    access: { known: () => undefined, of: async () => ({ requireRead: () => undefined }) },
+    access: { of: async () => ({ requireRead: () => undefined }) },
     header: () => ({}),
     store: {
       async *changes() {

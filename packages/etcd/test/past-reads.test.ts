@@ -59,7 +59,7 @@ test("many watches that are behind read from the store 32 at a time, and all get
 test("a stream stores the earlier changes of at most 8 watches for a client that does not read", async () => {
   const backing = {
     revision: async () => 5,
-    access: { known: () => undefined, of: async () => ({ requireRead: () => undefined }) },
+    access: { of: async () => ({ requireRead: () => undefined }) },
     header: () => ({}),
     store: {
       changes: ({ from, signal }: { from: number; signal: AbortSignal }) => ({

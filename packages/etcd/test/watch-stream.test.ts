@@ -24,7 +24,7 @@ test("a stream creates its watches together, and answers in the order of the req
         asked.push(() => resolve(5));
         if (asked.length === 3) for (const answer of asked.toReversed()) answer();
       }),
-    access: { known: () => undefined, of: async () => ({ requireRead: () => undefined }) },
+    access: { of: async () => ({ requireRead: () => undefined }) },
     header: () => ({}),
     store: {
       changes: () => ({
@@ -59,7 +59,7 @@ test("each watch gets its progress notification, also if the buffer is full afte
   const { signal } = closing;
   const backing = {
     revision: async () => 5,
-    access: { known: () => undefined, of: async () => ({ requireRead: () => undefined }) },
+    access: { of: async () => ({ requireRead: () => undefined }) },
     leader: { isPresent: async () => true },
     header: () => ({}),
     store: {
@@ -93,7 +93,7 @@ test("a watch without a revision never needs earlier changes, which a compaction
   const backing = {
     revision: async () => 5,
     // The feed continues while the permission is checked.
-    access: { known: () => undefined, of: () => feed.reach(9).then(() => ({ requireRead: () => undefined })) },
+    access: { of: () => feed.reach(9).then(() => ({ requireRead: () => undefined })) },
     header: (revision: number) => ({ revision }),
     store: {
       changes: ({ from }: { from: number }) => ({
@@ -268,7 +268,7 @@ test("a request for progress is answered, not too low, if a watch overtakes the 
   };
   const backing = {
     revision: async () => reads.shift(),
-    access: { known: () => undefined, of: async () => ({ requireRead: () => undefined }) },
+    access: { of: async () => ({ requireRead: () => undefined }) },
     header: (revision: number) => ({ revision }),
     store: {
       changes: ({ from }: { from: number }) => ({

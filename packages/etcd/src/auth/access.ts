@@ -77,11 +77,6 @@ export class Access {
     return known ?? this.callerIn(await this.refresh(), call);
   }
 
-  /** The same at once; undefined if the accounts must be read first. @throws GrpcError for a token that has expired */
-  known(call: Call): Caller | undefined {
-    return this.#known.isReady ? this.#knownCaller(this.accounts, call) : undefined;
-  }
-
   /** What the caller may do according to these accounts. @throws GrpcError for an invalid token */
   callerIn(accounts: Accounts, call: Call): Caller {
     const caller = this.#knownCaller(accounts, call);
@@ -103,7 +98,7 @@ export class Access {
    * immediately. @throws GrpcError
    */
   storeFor(call: Call, store = this.#store): EtcdStore | Promise<EtcdStore> {
-    const known = this.known(call);
+    const known = this.#known.isReady ? this.#knownCaller(this.accounts, call) : undefined;
     return known === undefined ? this.of(call).then((caller) => storeOf(caller, store)) : storeOf(known, store);
   }
 

@@ -3,7 +3,6 @@
  */
 import { clearInterval, setInterval } from "node:timers";
 import { whenAborted } from "../close-signal.ts";
-import type { Caller } from "../auth/caller.ts";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
 import { WatchRequest, WatchResponse, type WatchCreateRequest } from "../messages/watch.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
@@ -42,11 +41,6 @@ const watchBytes = 1024;
 
 /** The events of a fragment leave room for its other fields. */
 const maxFragmentBytes = mostMessageBytes - 128;
-
-type Creation = Message<typeof WatchCreateRequest>;
-
-/** The reason why a watch is not created. */
-type Refusal = string | undefined;
 
 /** The memory that the watches of a connection take, on all its streams. */
 interface Usage {
@@ -118,9 +112,17 @@ class WatchStream {
   }
 
   async serve(requests: Requests<Message<typeof WatchRequest>>): Promise<void> {
-    await requests((request) =>
-      request.create_request === undefined ? this.#takeOther(request) : this.#takeCreation(request.create_request),
-    );
+    await requests(async ({ create_request, cancel_request, progress_request }) => {
+      if (create_request !== undefined) {
+        this.#created = this.#createAfter(this.#created, create_request);
+        this.#created.catch((failure: unknown) => this.#failed.reject(failure));
+        if (this.#creating >= maxCreating) await this.#created;
+        return;
+      }
+      await this.#created;
+      if (cancel_request !== undefined) await this.#cancel(cancel_request.watch_id);
+      else if (progress_request !== undefined) void this.#answerProgress();
+    });
     await this.#created;
   }
 
@@ -129,28 +131,13 @@ class WatchStream {
     for (const watcher of this.#watchers.values()) this.#remove(watcher);
   }
 
-  async #takeOther({ cancel_request, progress_request }: Message<typeof WatchRequest>): Promise<void> {
-    await this.#created;
-    if (cancel_request !== undefined) await this.#cancel(cancel_request.watch_id);
-    else if (progress_request !== undefined) void this.#answerProgress();
-  }
-
-  /** Returns a promise if the next request must wait. Most watches that resume are created at once. */
-  #takeCreation(request: Creation): Promise<void> | undefined {
-    const known = this.#starts.known(request.start_revision);
-    const isReady = this.#creating === 0 && known !== undefined && !needsRevisionBefore(request);
-    if (isReady && this.#feed.reachAtOnce(known)) return this.#create(request, false);
-    this.#created = this.#createAfter(this.#created, request, known ?? this.#starts.ask(this.#call));
-    this.#created.catch((failure: unknown) => this.#failed.reject(failure));
-    return this.#creating < maxCreating ? undefined : this.#created;
-  }
-
   /** Clients expect the answers in the order of their requests. */
-  async #createAfter(earlier: Promise<void>, request: Creation, revision: number | Promise<number>): Promise<void> {
+  async #createAfter(earlier: Promise<void>, request: Message<typeof WatchCreateRequest>): Promise<void> {
     this.#creating += 1;
     try {
-      const reached = Promise.resolve(revision).then((found) => this.#feed.reach(found));
-      const checked = needsRevisionBefore(request) && this.#backing.isCompacted(request.start_revision - 1, this.#call);
+      const { start_revision: start, prev_kv: wantsPrevious } = request;
+      const reached = this.#starts.find(start, this.#call).then((revision) => this.#feed.reach(revision));
+      const checked = wantsPrevious && start > 1 && this.#backing.isCompacted(start - 1, this.#call);
       const [isPastCompacted] = await Promise.all([checked, earlier, reached]);
       await this.#create(request, isPastCompacted);
     } finally {
@@ -158,16 +145,11 @@ class WatchStream {
     }
   }
 
-  #create(request: Creation, isPastCompacted: boolean): Promise<void> | undefined {
-    const refusal = request.start_revision < 0 ? etcdError("compacted").message : this.#accessRefusal(request);
-    if (refusal instanceof Promise) return refusal.then((found) => this.#add(request, found, isPastCompacted));
-    return this.#add(request, refusal, isPastCompacted);
-  }
-
-  #add(request: Creation, refusal: Refusal, isPastCompacted: boolean): Promise<void> | undefined {
-    if (this.#isClosed) return undefined;
+  async #create(request: Message<typeof WatchCreateRequest>, isPastCompacted: boolean): Promise<void> {
     const { start_revision: start } = request;
-    const reason = refusal ?? this.#refusal(request);
+    const reason =
+      start < 0 ? etcdError("compacted").message : ((await this.#accessRefusal(request)) ?? this.#refusal(request));
+    if (this.#isClosed) return;
     // The feed has continued meanwhile, and a compaction may have removed the changes before its position.
     const { position } = this.#feed;
     if (reason !== undefined) {
@@ -199,25 +181,25 @@ class WatchStream {
     this.#usage.sizeBytes += sizeOf(request);
     const room = this.#write(position, { watch_id: id, created: true });
     watcher.start(isPastCompacted);
-    return room;
+    await room;
   }
 
-  #refusal({ watch_id: id, key, range_end: end }: Creation): Refusal {
+  #refusal({ watch_id: id, key, range_end: end }: Message<typeof WatchCreateRequest>): string | undefined {
     if (end.length > 0 && !isOpen(end) && Buffer.compare(key, end) >= 0) return "mvcc: watcher range is empty";
     if (id !== 0 && this.#watchers.has(id)) return "mvcc: duplicate watch ID provided on the WatchStream";
     if (this.#usage.sizeBytes >= maxWatchBytes) return "synod: too many watches on this connection";
     return undefined;
   }
 
-  #accessRefusal({ key, range_end: end }: Creation): Refusal | Promise<Refusal> {
-    const { access } = this.#backing;
-    const check = (caller: Caller) =>
-      void caller.requireRead(keyRange({ key: key.length === 0 ? Uint8Array.of(0) : key, range_end: end }));
+  async #accessRefusal({ key, range_end: end }: Message<typeof WatchCreateRequest>): Promise<string | undefined> {
     try {
-      const caller = access.known(this.#call);
-      return caller === undefined ? access.of(this.#call).then(check).catch(refusalOf) : check(caller);
+      const caller = await this.#backing.access.of(this.#call);
+      caller.requireRead(keyRange({ key: key.length === 0 ? Uint8Array.of(0) : key, range_end: end }));
+      return undefined;
     } catch (failure) {
-      return refusalOf(failure);
+      const { code, message } = grpcErrorOf(failure);
+      // The text that Go creates for a gRPC error.
+      return `rpc error: code = ${nameOfCode(code)} desc = ${message}`;
     }
   }
 
@@ -316,17 +298,6 @@ class WatchStream {
   }
 }
 
-/** Whether the previous values of the first events come from a revision that may be compacted. */
-function needsRevisionBefore({ prev_kv, start_revision }: Creation): boolean {
-  return prev_kv && start_revision > 1;
-}
-
-/** The text that Go creates for a gRPC error. */
-function refusalOf(failure: unknown): string {
-  const { code, message } = grpcErrorOf(failure);
-  return `rpc error: code = ${nameOfCode(code)} desc = ${message}`;
-}
-
-function sizeOf({ key, range_end: end }: Creation): number {
+function sizeOf({ key, range_end: end }: Message<typeof WatchCreateRequest>): number {
   return watchBytes + key.length + end.length;
 }

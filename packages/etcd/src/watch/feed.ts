@@ -59,19 +59,12 @@ export class Feed {
 
   /** Resolves when the feed has reached the revision. */
   async reach(revision: number): Promise<void> {
-    if (this.#closing.signal.aborted || this.reachAtOnce(revision)) return;
+    if (this.#position >= revision || this.#closing.signal.aborted) return;
+    if (this.#followers.isEmpty || this.#isUnchangedThrough(revision)) return this.#arrive(revision);
     const arrived = new Promise<void>((resolve) => this.#waiting.add({ revision, resolve }));
     // The revision may have changed only other keys, of which the store does not report.
     this.#subscription?.changes.requestProgress();
     await arrived;
-  }
-
-  /** Returns false, and stays at its position, if watches may lack changes up to the revision. */
-  reachAtOnce(revision: number): boolean {
-    if (this.#position >= revision) return true;
-    if (!this.#followers.isEmpty && !this.#isUnchangedThrough(revision)) return false;
-    this.#arrive(revision);
-    return true;
   }
 
   /** The watch receives every change after the present position. */

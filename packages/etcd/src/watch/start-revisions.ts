@@ -19,20 +19,17 @@ export class StartRevisions {
   }
 
   /**
-   * Undefined if a majority must be asked. A watch without `start` begins after everything that was acknowledged until now. Any other one
-   * gets the same events whichever revision it is created at. So, as in etcd, that need only include what this node has answered.
+   * A watch without `start` begins after everything that was acknowledged until now. Any other one gets the same events whichever
+   * revision it is created at. So, as in etcd, that need only include what this node has answered. Rejects with a GrpcError.
    */
-  known(start: number): number | undefined {
-    if (start <= 0 || performance.now() - this.#confirmedAtMs >= recentMs) return undefined;
-    const own = this.#backing.internals?.localRevision();
-    return own !== undefined && own >= Math.max(start - 1, this.#backing.knownRevision) ? own : undefined;
-  }
-
-  /** Asks a majority. Rejects with a GrpcError. */
-  async ask(call: Call): Promise<number> {
-    const askedAtMs = performance.now();
+  async find(start: number, call: Call): Promise<number> {
+    const nowMs = performance.now();
+    if (start > 0 && nowMs - this.#confirmedAtMs < recentMs) {
+      const own = this.#backing.internals?.localRevision();
+      if (own !== undefined && own >= Math.max(start - 1, this.#backing.knownRevision)) return own;
+    }
     const revision = await this.#backing.revision(call);
-    this.#confirmedAtMs = askedAtMs;
+    this.#confirmedAtMs = nowMs;
     return revision;
   }
 }
