@@ -126,3 +126,18 @@ test.for([
   await expect.poll(() => watcher.isCurrent).toBe(true);
   expect(ends.sendPast).toHaveBeenCalledTimes(1);
 });
+
+test("a watch that is closed while it sends its earlier changes does not join the feed", async () => {
+  const { store, put } = await startBesideReplica();
+  await put(["a"]);
+  const feed = { position: 2, pastReads: new Semaphore(1), backlogs: new Set(), join: vi.fn<() => void>() };
+  const admits = vi.spyOn(steps, "admitsAtOnce").mockReturnValue(true);
+  onTestFinished(() => admits.mockRestore());
+  const ends = { hasRoom: () => true, sendPast: vi.fn<() => void>(() => watcher.close()) };
+  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [] };
+  const place = { backing: { internals: internalsOf(store) }, feed };
+  const watcher: Watcher = new Watcher(1, request as never, 2, place as never, ends as never);
+  watcher.start();
+  expect(ends.sendPast).toHaveBeenCalledOnce();
+  expect(feed.join).not.toHaveBeenCalled();
+});
