@@ -1,4 +1,5 @@
 /** The signal of a call ends its work. */
+import { once } from "node:events";
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
@@ -44,6 +45,14 @@ test("a cancelled list of a single key does not wait for the store", async () =>
   const list = readList(server.store, { key }, { signal } as unknown as Call, receiver);
   signal.abort();
   await expect(list).rejects.toMatchObject({ code: 1 });
+});
+
+test("a store that only has the methods of a client gets an AbortSignal with a list", async () => {
+  const signal = new CloseSignal();
+  const range = (_: unknown, options: { signal: AbortSignal }) => once(options.signal, "abort").then(() => "aborted");
+  const list = readList({ range } as never, { key, end }, { signal } as unknown as Call, {} as never, false);
+  signal.abort();
+  expect(await list).toBe("aborted");
 });
 
 test("a signal calls the same listeners as an AbortSignal", () => {

@@ -37,7 +37,7 @@ import type {
 import { asked, cancelled, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
-import { readList } from "./lists.ts";
+import { readList, type ListReceiver } from "./lists.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -76,8 +76,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
   const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>>) => {
     const ask = (store: EtcdStore) => {
-      if (range.end !== undefined)
-        return readList(store, range, call, { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) });
+      if (range.end !== undefined) {
+        const receiver: ListReceiver = { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) };
+        return readList(store, range, call, receiver, backing.internals !== undefined);
+      }
       if (range.staleMs !== undefined) return asStep(call, () => store.range(range, forwardingOf(call)));
       return store.range(range, forwardingOf(call));
     };

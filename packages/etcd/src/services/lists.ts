@@ -18,8 +18,18 @@ export interface ListReceiver {
   flush?(): Promise<void>;
 }
 
-/** The reply has records only if the store gave them all at once, as it does for a single key. */
-export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiver: ListReceiver): Promise<RangeReply> {
+/**
+ * The reply has records only if the store gave them all at once, as it does for a single key.
+ *
+ * @param isSynodClient false if the store only has the methods of a client
+ */
+export function readList(
+  store: EtcdStore,
+  range: RangeQuery,
+  call: Call,
+  receiver: ListReceiver,
+  isSynodClient = true,
+): Promise<RangeReply> {
   const taker: PageTaker = {
     // Without the signal, cancelled lists would pile up while there is no majority.
     signal: call.signal,
@@ -33,9 +43,8 @@ export function readList(store: EtcdStore, range: RangeQuery, call: Call, receiv
       requireOpen(call);
     },
   };
-  // A single key is read without the taker.
-  const options =
-    range.end === undefined ? { ...optionsOf(call), signal: abortSignalOf(call.signal) } : optionsOf(call);
+  const usesTaker = isSynodClient && range.end !== undefined;
+  const options = usesTaker ? optionsOf(call) : { ...optionsOf(call), signal: abortSignalOf(call.signal) };
   return store.range(range, forwarded(options, taker)).catch((failure: unknown) => {
     requireOpen(call);
     throw failure;

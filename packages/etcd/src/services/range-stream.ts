@@ -25,7 +25,14 @@ export async function streamRange(
   const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call, request.revision) : undefined;
   const messages = new Messages((bytes) => send({ range_response: alreadyEncoded(bytes) }));
   const store = await backing.storeFor(call);
-  const { records, revision, more, count } = await readList(store, { ...range, staleMs }, call, messages);
+  const isSynodClient = backing.internals !== undefined;
+  const { records, revision, more, count } = await readList(
+    store,
+    { ...range, staleMs },
+    call,
+    messages,
+    isSynodClient,
+  );
   for (const kvs of await encodeInParts(RangeResponse, { kvs: keyValuesOf(records) })) messages.take(kvs);
   await messages.end(encode(RangeResponse, { header: backing.header(revision), more, count }));
 }
