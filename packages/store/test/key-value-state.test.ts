@@ -183,10 +183,11 @@ test("a range has the keys between its bounds, also if these do not exist or are
   const bounds = ["", "a", "key", "key15", "z", ...keys, ...keys.map((key) => `${key}\0`)];
   for (const start of bounds) {
     for (const end of [...bounds, undefined]) {
-      const entries = state.range(Buffer.from(start), end === undefined ? undefined : Buffer.from(end));
-      const found = Array.from(entries, (entry) => String.fromCharCode(...state.entries.key(entry)));
+      const range = [Buffer.from(start), end === undefined ? undefined : Buffer.from(end)] as const;
+      const found = Array.from(state.range(...range), (entry) => String.fromCharCode(...state.entries.key(entry)));
       const expected = [...model.keys()].filter((key) => key >= start && (end === undefined || key < end));
       expect(found.join(), `${start} to ${end}`).toBe(expected.join());
+      expect(state.countRange(...range), `${start} to ${end}`).toBe(expected.length);
     }
   }
 });

@@ -14,6 +14,8 @@ import { sortEntries } from "./sort-entries.ts";
 import { compareBytes, copyOf, SortedKeys } from "./sorted-keys.ts";
 import { StoredEntries } from "./stored-entries.ts";
 
+const emptyKey = new Uint8Array(0);
+
 export class KeyValueState {
   readonly entries = new StoredEntries();
   readonly #tables = newKeyTables();
@@ -86,8 +88,7 @@ export class KeyValueState {
 
   /** The number of keys from `start` up to `end`, or up to the last key. */
   countRange(start: Uint8Array, end: Uint8Array | undefined): number {
-    const below = end === undefined ? this.size : this.#sorted.countBelow(end);
-    return Math.max(0, below - this.#sorted.countBelow(start));
+    return end === undefined ? this.size - this.#sorted.count(emptyKey, start) : this.#sorted.count(start, end);
   }
 
   /** The number of keys that begin with `prefix`. */

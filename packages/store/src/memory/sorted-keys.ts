@@ -116,13 +116,18 @@ export class SortedKeys {
     return undefined;
   }
 
-  /** The number of keys below `key`. */
-  countBelow(key: Uint8Array): number {
-    const index = this.#blockOf(key, 0, key.length);
+  /** The number of keys from `start` up to `end`. It reads only their blocks, so a short range is cheap in a store of any size. */
+  count(start: Uint8Array, end: Uint8Array): number {
+    const first = Math.max(0, this.#blockOf(start, 0, start.length));
+    const last = this.#blockOf(end, 0, end.length);
     let count = 0;
-    for (let i = 0; i < index; i++) count += this.#blocks[i]?.size ?? 0;
-    const block = this.#blocks[index];
-    return block === undefined ? 0 : count + this.#placeIn(block, key, 0, key.length);
+    for (let index = first; index <= last; index++) {
+      const block = this.#blocks[index];
+      if (block === undefined) break;
+      count += index === last ? this.#placeIn(block, end, 0, end.length) : block.size;
+      if (index === first) count -= this.#placeIn(block, start, 0, start.length);
+    }
+    return Math.max(0, count);
   }
 
   /** All entries in order. There must be `size` of them. */
