@@ -123,6 +123,41 @@ test("previous values are requested only for watches that want them", async () =
   feed.close();
 });
 
+test.each([
+  ["other keys", follower("a", "z")],
+  ["previous values", { ...follower("b", "c"), wantsPrevious: true }],
+])("after a watch of %s has left, they are no longer requested, even if changes never pause", async (_, wide) => {
+  const { feed, asked, previous, tell } = newStore();
+  const stays = follower("b", "c");
+  feed.join(wide);
+  feed.join(stays);
+  feed.leave(wide);
+  const revisions = Array.from({ length: 1005 }, (_, index) => index + 1);
+  for (const revision of revisions) await tell(revision, "b");
+  expect([asked.slice(1), previous.slice(1)]).toEqual([[`"b" to "c" from 1001`], [false]]);
+  expect(stays.taken).toEqual(revisions);
+  feed.close();
+});
+
+test("watches that come and go do not make the feed examine thousands of others each time", async () => {
+  const { feed, asked, tell } = newStore();
+  for (let left = 9999; left > 0; left--) feed.join(follower("a", "b"));
+  const examined = vi.fn(() => false);
+  feed.join(Object.defineProperty(follower("a"), "wantsPrevious", { get: examined }));
+  examined.mockClear();
+  for (let revision = 1; revision < 10; revision++) {
+    const short = follower(`x${revision}`);
+    feed.join(short);
+    await settled();
+    feed.leave(short);
+    await tell(revision);
+  }
+  expect(examined).not.toHaveBeenCalled();
+  await tell(10);
+  expect(asked.at(-1)).toBe(`"a" to "b" from 11`);
+  feed.close();
+});
+
 /** A stream with watches from revision 6 on, whose client reads one message each time that the test says so. */
 function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string, count = 1, end = "") {
   const request = { key: Buffer.from(key), range_end: Buffer.from(end), filters: [], start_revision: 0 };

@@ -20,6 +20,8 @@ const retryMs = 200;
 const progressMs = 1000;
 /** All watches of a full socket may have to catch up. More reads would overload the client of the store, which serves all other calls, too. */
 const maxPastReads = 32;
+/** A range that has become too wide stays for at least this many revisions, or until a progress report, which counts as this many. */
+const minWideRevisions = 1000;
 
 interface Needs {
   /** The smallest range that contains all watches. */
@@ -46,7 +48,8 @@ export class Feed {
   #subscription: Subscription | undefined;
   /** What the watches need together. It may be too much if watches have left since it was determined. */
   #needs: Needs | undefined;
-  #hasLeavers = false;
+  /** The revisions that were reported since the first of these watches left; undefined if none has. */
+  #wideRevisions: number | undefined;
 
   constructor(backing: Backing) {
     this.#backing = backing;
@@ -60,7 +63,7 @@ export class Feed {
   /** Resolves when the feed has reached the revision. */
   async reach(revision: number): Promise<void> {
     if (this.#position >= revision || this.#closing.signal.aborted) return;
-    if (this.#followers.isEmpty || this.#isUnchangedThrough(revision)) return this.#arrive(revision);
+    if (this.#followers.size === 0 || this.#isUnchangedThrough(revision)) return this.#arrive(revision);
     const arrived = new Promise<void>((resolve) => this.#waiting.add({ revision, resolve }));
     // The revision may have changed only other keys, of which the store does not report.
     this.#subscription?.changes.requestProgress();
@@ -79,7 +82,7 @@ export class Feed {
 
   leave(follower: Follower): void {
     this.#followers.delete(follower);
-    this.#hasLeavers = true;
+    this.#wideRevisions ??= 0;
   }
 
   close(): void {
@@ -92,9 +95,9 @@ export class Feed {
   /** Runs as long as there are watches. */
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let needs = this.#findNeeds(); needs !== undefined && !signal.aborted; needs = this.#findNeeds()) {
+    while (this.#needs !== undefined && this.#followers.size > 0 && !signal.aborted) {
       try {
-        const subscription = this.#subscribe(needs);
+        const subscription = this.#subscribe(this.#needs);
         for await (const changes of subscription.changes) {
           // After the end, changes may be missing that a new watch needs. The next subscription reports them again.
           if (subscription.ending.signal.aborted) break;
@@ -106,7 +109,7 @@ export class Feed {
       }
     }
     this.#isRunning = false;
-    this.#subscription = undefined;
+    this.#subscription = this.#needs = undefined;
     // Without watches, no change has to be distributed any more.
     this.#arrive([...this.#waiting].reduce((last, { revision }) => Math.max(last, revision), 0));
   }
@@ -118,12 +121,6 @@ export class Feed {
     const from = { slot: this.#position + 1, index: 0 };
     const page = this.#backing.internals?.localChanges({ ...this.#needs.range, from, isContinued: true });
     return page?.changes.length === 0 && page.through >= revision;
-  }
-
-  #findNeeds(): Needs | undefined {
-    if (this.#hasLeavers) this.#needs = this.#followers.all().reduce(withFollower, undefined);
-    this.#hasLeavers = false;
-    return this.#needs;
   }
 
   #subscribe({ range, hasPrevious }: Needs): Subscription {
@@ -159,10 +156,18 @@ export class Feed {
     this.#arrive(changes.revision);
     if (changes.changes.length > 0) {
       this.#followers.tell(changes);
-      return this.backlogs.fit(changes);
-    }
-    if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
-    if (this.#hasLeavers && !isSameRange(this.#findNeeds()?.range, this.#subscription?.range)) this.#endSubscription();
+      this.backlogs.fit(changes);
+    } else if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
+    if (this.#wideRevisions === undefined) return;
+    this.#wideRevisions += changes.changes.length > 0 ? 1 : minWideRevisions;
+    if (this.#wideRevisions >= Math.max(minWideRevisions, this.#followers.size)) this.#narrow();
+  }
+
+  /** Stops requesting what only former watches needed. It examines every watch, so the more there are, the less often it is called. */
+  #narrow(): void {
+    this.#wideRevisions = undefined;
+    this.#needs = this.#followers.all().reduce(withFollower, undefined);
+    if (!areSame(this.#needs, this.#subscription)) this.#endSubscription();
   }
 
   #arrive(revision: number): void {
@@ -180,6 +185,10 @@ function withFollower(needs: Needs | undefined, follower: Follower): Needs | und
   if (needs !== undefined && covers(needs, follower)) return needs;
   const range = rangeOfAll(needs === undefined ? [follower] : [needs.range, follower]);
   return range && { range, hasPrevious: needs?.hasPrevious === true || follower.wantsPrevious === true };
+}
+
+function areSame(one: Needs | undefined, other: Needs | undefined): boolean {
+  return one?.hasPrevious === other?.hasPrevious && isSameRange(one?.range, other?.range);
 }
 
 function covers({ range, hasPrevious }: Needs, follower: Follower): boolean {

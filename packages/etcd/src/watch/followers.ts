@@ -25,6 +25,7 @@ interface Group extends Pick<Follower, "key" | "end"> {
 }
 
 export class Followers {
+  readonly #all = new Set<Follower>();
   readonly #ofKeys = new Map<string, Group>();
   /** By their beginning, and then by both ends. */
   readonly #ofRanges = new Map<string, Map<string, Group>>();
@@ -32,6 +33,7 @@ export class Followers {
   readonly #lengths = new Map<number, number>();
 
   add(follower: Follower): void {
+    this.#all.add(follower);
     const { key, end } = follower;
     const name = nameOf(sharedStart({ key, end }));
     if (end === undefined) return addTo(this.#ofKeys, name, follower);
@@ -42,6 +44,7 @@ export class Followers {
   }
 
   delete(follower: Follower): void {
+    this.#all.delete(follower);
     const { key, end } = follower;
     const name = nameOf(sharedStart({ key, end }));
     if (end === undefined) return deleteFrom(this.#ofKeys, name, follower);
@@ -89,13 +92,12 @@ export class Followers {
     return found;
   }
 
-  get isEmpty(): boolean {
-    return this.#ofKeys.size + this.#ofRanges.size === 0;
+  get size(): number {
+    return this.#all.size;
   }
 
   all(): readonly Follower[] {
-    const groups = [this.#ofKeys, ...this.#ofRanges.values()].flatMap((each) => [...each.values()]);
-    return groups.flatMap(({ followers }) => [...followers]);
+    return [...this.#all];
   }
 
   #count(length: number, added: number): void {
