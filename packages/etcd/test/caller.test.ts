@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { addUser, enable, grantRole, noAccounts } from "../src/auth/accounts.ts";
 import { Caller } from "../src/auth/caller.ts";
+import { GuardedStore } from "../src/auth/guarded-store.ts";
+import { storeForKey } from "../src/services/turns.ts";
 
 const enabled = enable(grantRole(addUser(noAccounts, "root", undefined), "root", "root"));
 
@@ -15,4 +17,23 @@ test.for([
   const check = expect(() => caller.requireAccountChanges());
   if (may) check.not.toThrow();
   else check.toThrow("etcdserver: permission denied");
+});
+
+test.for(["renewLease", "revokeLease"] as const)("a read certificate does not allow %s", async (method) => {
+  const store = new GuardedStore({ [method]: async () => 1 } as never, new Caller(noAccounts, undefined, "read"));
+  await expect(store[method](1n)).rejects.toThrow("etcdserver: permission denied");
+});
+
+test("a user gets no changes of a key that it may not read", () => {
+  const caller = new Caller(addUser(enabled, "user", undefined), "user", "administer");
+  const store = new GuardedStore({ changes: () => [] } as never, caller);
+  expect(() => store.changes({ key: Buffer.from("a") })).toThrow("etcdserver: permission denied");
+});
+
+test.for([
+  ["read", "etcdserver: permission denied"],
+  ["write", "etcdserver: key is not provided"],
+] as const)("with a %s certificate, an unlock without a key fails with %s", async ([permission, message]) => {
+  const backing = { access: { of: async () => new Caller(noAccounts, undefined, permission) } };
+  await expect(storeForKey(backing as never, Buffer.alloc(0), {} as never)).rejects.toThrow(message);
 });

@@ -66,3 +66,11 @@ test.for([
   expect(await post(server, route, bodyWith(2), token)).toMatchObject({ message: denied });
   expect(await post(server, route, bodyWith(1), token)).toHaveProperty("header");
 });
+
+test("a lease without keys can be neither renewed nor revoked without a login", async () => {
+  const message = "etcdserver: user name is empty";
+  await post(server, "lease/grant", { ID: 3, TTL: 600 }, token);
+  expect(await post(server, "lease/keepalive", { ID: 3 })).toMatchObject({ error: { message } });
+  expect(await post(server, "lease/revoke", { ID: 3 })).toMatchObject({ message });
+  expect(await post(server, "lease/revoke", { ID: 3 }, token)).toHaveProperty("header");
+});
