@@ -2,12 +2,16 @@
 import { once } from "node:events";
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { abortSignalOf, CloseSignal, whenAborted } from "../src/close-signal.ts";
+import { EtcdServer, type EtcdStore } from "../src/index.ts";
+import { RangeRequest } from "../src/messages/kv.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { Gateway, HttpRequest } from "../src/server/gateway.ts";
 import { serveHttp1 } from "../src/server/http.ts";
 import type { Call } from "../src/server/method.ts";
 import { readList } from "../src/services/lists.ts";
+import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
 const [key, end] = [Buffer.from("a"), Buffer.from("z")];
@@ -53,6 +57,30 @@ test("a store that only has the methods of a client gets an AbortSignal with a l
   const list = readList({ range } as never, { key, end }, { signal } as unknown as Call, {} as never, false);
   signal.abort();
   expect(await list).toBe("aborted");
+});
+
+test.for(["Range", "RangeStream"])("a cancelled %s ends its read in a store that is not a client", async (method) => {
+  const listing = Promise.withResolvers<AbortSignal>();
+  const store = {
+    async range(range: { end?: Uint8Array }, options: { signal: AbortSignal }) {
+      if (range.end !== undefined) {
+        listing.resolve(options.signal);
+        await once(options.signal, "abort");
+      }
+      return { revision: 1, records: [], more: false, count: 0 };
+    },
+    async *changes() {},
+  } as unknown as EtcdStore;
+  const view = async () => ({ leader: 1n, term: 1, index: 0, appliedIndex: 0, storedBytes: 0 });
+  const cluster = { clusterId: 1n, memberId: 1n, view };
+  const server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+  const client = new RawClient(server.port);
+  onTestFinished(() => (client.close(), server.close()));
+  client.open(`/etcdserverpb.KV/${method}`).end(encodeFrame(RangeRequest, { key, range_end: end }));
+  const signal = await listing.promise;
+  expect(signal).toBeInstanceOf(AbortSignal);
+  client.close();
+  await once(signal, "abort");
 });
 
 test("a signal calls the same listeners as an AbortSignal", () => {
