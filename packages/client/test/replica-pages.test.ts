@@ -1,5 +1,13 @@
 /** A list beside a replica is read from that replica, page by page, but only if the replica is new enough. */
-import { encodeCompact, encodePut, encodeRange, newStore, Replica, type PageRequest } from "@synod/machines";
+import {
+  encodeCompact,
+  encodePut,
+  encodeRange,
+  newStore,
+  Replica,
+  StoreError,
+  type PageRequest,
+} from "@synod/machines";
 import { readEncodedPage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
@@ -14,7 +22,13 @@ const keys = ["a", "b", "c", "d", "e"];
 /** Two replicas with the same log: one beside the client, and one that answers its session. A page has two keys. */
 function listed() {
   const [local, remote] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
-  const state = { isLocalUp: true, isLocalTrusted: true, askedPages: 0, between: (): void => undefined };
+  const state = {
+    isLocalUp: true,
+    isLocalTrusted: true,
+    isSessionBehind: false,
+    askedPages: 0,
+    between: (): void => undefined,
+  };
   let slot = 0;
   const apply = (encode: (command: ByteWriter) => void): void => {
     const command = new ByteWriter();
@@ -24,7 +38,8 @@ function listed() {
       machine.apply(new ByteReader(command.view()), new ByteWriter(), slot);
   };
   const put = (key: string, fill: string): void => apply((command) => encodePut(command, key, fill.repeat(600_000)));
-  const ask: ReadPage<EncodedPage> = (request) => {
+  const ask: ReadPage<EncodedPage> = (request, mayBeBehind) => {
+    if (state.isSessionBehind && mayBeBehind) throw new StoreError("futureRevision");
     const query = new ByteWriter();
     encodeRange(query, request);
     if (request.countOnly !== true) state.askedPages += 1;
@@ -135,4 +150,12 @@ test("if the replica fails during a list, the session reads the rest", async () 
   state.between = () => void (state.isLocalTrusted = false);
   expect(await list()).toEqual(["a1", "b1", "c1", "d1", "e1"]);
   expect(state.askedPages).toBe(2);
+});
+
+test("if the session's replica lacks the revision of the first page too, an up-to-date one gives the rest", async () => {
+  const { state, put, list } = listed();
+  state.isLocalUp = false;
+  put("e", "2");
+  state.between = () => void (state.isSessionBehind = true);
+  expect(await list()).toEqual(["a1", "b1", "c1", "d1", "e2"]);
 });

@@ -10,6 +10,7 @@ import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
+import { post } from "./json-calls.ts";
 import { answerOf, messagesOf, RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
@@ -60,6 +61,14 @@ test("serializable reads are answered if the node has reached a majority since i
   hasMajority = false;
   expect(await read(true)).toMatchObject({ count: 1, header: { revision: 2 } });
   await expect(read(false)).rejects.toThrow("14: etcdserver: request timed out");
+});
+
+test("the first serializable read is answered if the majority was lost after the node learned the users", async () => {
+  hasMajority = true;
+  // The node reads the users for this call, but its refusal has no revision.
+  expect((await post(server, "kv/compaction", { revision: 0 })).error).toContain("compacted");
+  hasMajority = false;
+  expect(await read(true)).toMatchObject({ count: 1 });
 });
 
 test("nobody can read before the node knows the users, which may be newer than its own data", async () => {

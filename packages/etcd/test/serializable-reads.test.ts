@@ -17,7 +17,7 @@ import { RawClient } from "./raw-client.ts";
 const key = Buffer.from("a");
 
 /** The revisions of the leader and of the node's replica, and what a linearizable read does to the latter. */
-let cluster: { leader: number; own: number; read: "updates" | "bypasses" | "fails" };
+let cluster: { leader: number; own: number; read: "updates" | "bypasses" | "fails" | "overloads" };
 let asked: string[] = [];
 
 const store = {
@@ -27,6 +27,8 @@ const store = {
     const isOwn = (staleMs ?? options?.staleMs) === Infinity;
     asked.push(isOwn ? "own" : "majority");
     if (!isOwn && cluster.read === "fails") throw Object.assign(new Error("no quorum"), { _tag: "NoQuorum" });
+    if (!isOwn && cluster.read === "overloads")
+      throw Object.assign(new Error("overloaded"), { _tag: "Overloaded", mayTakeEffect: false });
     if (!isOwn && cluster.read === "updates") cluster.own = cluster.leader;
     return { revision: isOwn ? cluster.own : cluster.leader, records: [], more: false, count: 0 };
   },
@@ -80,6 +82,17 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
     cluster.read = "updates";
     await client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });
     expect(await read()).toBe(3);
+  });
+
+  test("sees what a linearizable read has got from the leader", async () => {
+    cluster = { leader: 3, own: 2, read: "bypasses" };
+    await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key });
+    expect(await read()).toBe(3);
+  });
+
+  test("fails and gives no old answer if the node is too busy to ask a majority", async () => {
+    cluster.read = "overloads";
+    await expect(read()).rejects.toThrow("etcdserver: too many requests");
   });
 
   test("asks no other node if the replica has the put", async () => {
