@@ -1,3 +1,4 @@
+import { StoreError } from "@synod/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
 import { decode } from "../src/protobuf/decode.ts";
@@ -25,11 +26,12 @@ function newStore() {
     asked.push(`${text(key)} to ${text(end)} from ${from}`);
     const waiting: (RevisionChanges | undefined)[] = [];
     let wake = (): void => undefined;
-    tell = (told) => {
+    const tellThis: typeof tell = (told) => {
       waiting.push(told);
       wake();
     };
-    signal?.addEventListener("abort", () => tell(undefined));
+    tell = tellThis;
+    signal?.addEventListener("abort", () => tellThis(undefined));
     return {
       requestProgress: () => void (requests += 1),
       async *[Symbol.asyncIterator]() {
@@ -155,6 +157,15 @@ test("watches that come and go do not make the feed examine thousands of others 
   expect(examined).not.toHaveBeenCalled();
   await tell(10);
   expect(asked.at(-1)).toBe(`"a" to "b" from 11`);
+  feed.close();
+});
+
+test("previous values are still requested after a watch of other keys has joined that wants none", async () => {
+  const { feed, previous } = newStore();
+  feed.join({ ...follower("a"), wantsPrevious: true });
+  feed.join(follower("x"));
+  await settled();
+  expect(previous).toEqual([true, true]);
   feed.close();
 });
 
@@ -429,4 +440,112 @@ test("changes that are pushed for a smaller range are ignored after a watch of o
   // Otherwise the new watch would miss a change in revision 7.
   expect([first.taken, feed.position]).toEqual([[6], 6]);
   feed.close();
+});
+
+test("a report that arrives just before a watch of other keys joins is requested again", async () => {
+  const { feed, asked, tell } = newStore();
+  await feed.reach(5);
+  feed.join(follower("a"));
+  const telling = tell(9, "a");
+  feed.join(follower("x"));
+  await telling;
+  expect(asked.at(-1)).toBe(`"a" to "x\\u0000" from 6`);
+  feed.close();
+});
+
+test("a wait for a revision ends when the last watch has left", async () => {
+  const { feed, tell } = newStore();
+  const last = follower("a");
+  feed.join(last);
+  const reaching = feed.reach(9);
+  feed.leave(last);
+  await tell(6);
+  expect(feed.position).toBe(9);
+  await reaching;
+});
+
+test("a late report does not move the feed back", async () => {
+  const { feed, tell } = newStore();
+  const last = follower("a");
+  feed.join(last);
+  feed.leave(last);
+  await feed.reach(9);
+  await tell(7, "a");
+  expect(feed.position).toBe(9);
+  feed.close();
+});
+
+test("a feed that skips compacted changes tells its watches what they have missed", async () => {
+  const { backing, feed } = newStore();
+  Object.assign(backing.store, { range: async () => ({ revision: 9 }) });
+  vi.spyOn(backing.store, "changes").mockImplementationOnce(() => {
+    throw new StoreError("compacted", 8);
+  });
+  await feed.reach(5);
+  const missed = vi.fn<(from: number) => void>();
+  feed.join({ ...follower("a"), missed });
+  await feed.reach(9);
+  expect(missed.mock.calls).toEqual([[6]]);
+  feed.close();
+});
+
+/** A watch of the key "a" whose client is never busy. The feed is at revision 5. */
+async function fastWatch(from: number) {
+  const store = newStore();
+  await store.feed.reach(5);
+  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), start_revision: from, filters: [] };
+  const sent: unknown[] = [];
+  const send = (_: unknown, revision: number): undefined => void sent.push(revision);
+  const ends = { ...fastClient, ...newTurns(), send, sendPast: send, failed: (why: unknown) => sent.push(why) };
+  const watcher = new Watcher(1, request as unknown as Request, from, store, ends);
+  onTestFinished(() => (watcher.close(), store.feed.close()));
+  watcher.start();
+  await settled();
+  const tell = async (revision: number, ...keys: readonly string[]): Promise<void> => {
+    await store.tell(revision, ...keys);
+    await steps.wait();
+    await settled();
+  };
+  return { ...store, watcher, sent, tell };
+}
+
+test("a watch from a future revision gets neither events nor progress before it, as in etcd", async () => {
+  const { watcher, sent, tell } = await fastWatch(8);
+  await tell(7, "a");
+  expect([sent, watcher.isCurrent]).toEqual([[], false]);
+  await tell(8, "a");
+  expect([sent, watcher.isCurrent]).toEqual([[8], true]);
+});
+
+test("a watch from a future revision keeps its start when the feed loses its place", async () => {
+  const { watcher, sent, tell } = await fastWatch(8);
+  // The first report ends the request of the feed, and the second one answers that of the watch.
+  watcher.missed(6);
+  await tell(5);
+  await tell(6);
+  for (const revision of [7, 8]) await tell(revision, "a");
+  expect(sent).toEqual([8]);
+});
+
+test("a watch that has missed changes sends no later one and reports no progress before it has read them", async () => {
+  const { feed, watcher, sent, tell } = await fastWatch(6);
+  vi.spyOn(feed.pastReads, "begin").mockReturnValue(new Promise(() => undefined));
+  watcher.missed(6);
+  await tell(7, "a");
+  expect([sent, watcher.isCurrent]).toEqual([[], false]);
+});
+
+test("a watch that catches up asks for progress again if the feed has moved on meanwhile", async () => {
+  const { feed, requests, tell } = await fastWatch(3);
+  await feed.reach(9);
+  await tell(5);
+  expect(requests()).toBe(2);
+});
+
+test("a watch that is closed while its earlier changes arrive does not send them", async () => {
+  const { watcher, sent, tell } = await fastWatch(3);
+  const telling = tell(5, "a");
+  watcher.close();
+  await telling;
+  expect(sent).toEqual([]);
 });

@@ -130,6 +130,20 @@ describe("a watch from a revision", () => {
     clock.mockReturnValue(1000 + passedMs);
     expect((await watch(from)).createdAt).toBe(2);
   });
+
+  test("asks a majority if the last answer of one took 100 ms", async () => {
+    const { state, clock, majority, put, watch } = await start();
+    const answering = Promise.withResolvers<void>();
+    majority.answered = answering.promise;
+    const slow = watch(0);
+    await expect.poll(() => state.leaderReads).toBeGreaterThan(0);
+    clock.mockReturnValue(1100);
+    answering.resolve();
+    await slow;
+    state.isBehind = true;
+    await put(["z"]);
+    expect((await watch(1)).createdAt).toBe(2);
+  });
 });
 
 describe("a transaction beside a replica that is behind", () => {

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { decode } from "../src/protobuf/decode.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { Call, StreamMethod } from "../src/server/method.ts";
 import { requestsOf } from "../src/server/requests.ts";
@@ -10,6 +11,7 @@ import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
 import { steps } from "../src/step-queue.ts";
 import { Feed } from "../src/watch/feed.ts";
+import { pastChanges } from "../src/watch/past.ts";
 import { Semaphore } from "../src/watch/semaphore.ts";
 import { Watcher } from "../src/watch/watcher.ts";
 import { startBesideReplica } from "./beside-replica.ts";
@@ -140,4 +142,38 @@ test("a watch that is closed while it sends its earlier changes does not join th
   watcher.start();
   expect(ends.sendPast).toHaveBeenCalledOnce();
   expect(feed.join).not.toHaveBeenCalled();
+});
+
+test("a compaction between two pages does not end the earlier changes of a watch", async () => {
+  const { store, put } = await startBesideReplica();
+  for (const key of "abc") await put([key], 600_000);
+  const backing = { store, internals: internalsOf(store) } as unknown as Backing;
+  const filter = { hasPuts: true, hasDeletes: true, previousFrom: Infinity };
+  const request = { key: Buffer.from("a"), end: Buffer.from("z"), from: 2, filter, isContinued: false };
+  const seen: unknown[] = [];
+  for await (const { bytes, through } of pastChanges(backing, request, new AbortController())) {
+    if (seen.length === 0) await store.compact(4);
+    seen.push(...decode(WatchResponse, bytes).events.map(({ kv }) => kv?.mod_revision));
+    if (through === 4) break;
+  }
+  expect(seen).toEqual([2, 3, 4]);
+});
+
+test("a watch that has left the feed gets compacted changes that the store still holds", async () => {
+  const { store, put } = await startBesideReplica();
+  const backing = { store } as unknown as Backing;
+  // Like the feed, this reader holds the changes after its last answer.
+  await put(["a"]);
+  for await (const _ of store.changes({ key: "a", from: 2 })) break;
+  for (const key of "aa") await put([key]);
+  await store.compact(4);
+  const feed = new Feed(backing);
+  onTestFinished(() => feed.close());
+  await feed.reach(4);
+  const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [] };
+  const sent = await new Promise<Buffer>((sendPast, failed) => {
+    const ends = { sendPast, failed, room: async () => undefined, pastReads: new Semaphore(1) };
+    new Watcher(1, request as never, 3, { backing, feed }, ends as never).missed(3);
+  });
+  expect(decode(WatchResponse, sent).events.map(({ kv }) => kv?.mod_revision)).toEqual([3, 4]);
 });
