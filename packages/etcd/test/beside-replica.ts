@@ -10,11 +10,18 @@ import { RawClient } from "./raw-client.ts";
 type Encode = (writer: ByteWriter) => void;
 type Decode = (reader: ByteReader) => unknown;
 type Settle = (outcome: unknown) => void;
-type Options = { readonly isPatient?: boolean } | undefined;
+type Options = { readonly isPatient?: boolean; readonly staleMs?: number } | undefined;
 
 export async function startBesideReplica() {
   const [own, leader] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
-  const state = { isBehind: false, leaderReads: 0, lastOwnBytes: 0, onOwnRead: (): void => undefined };
+  /** With `isStaleOwn`, the session asks the own replica for reads that accept any age. */
+  const state = {
+    isBehind: false,
+    isStaleOwn: false,
+    leaderReads: 0,
+    lastOwnBytes: 0,
+    onOwnRead: (): void => undefined,
+  };
   const followers = new Set<() => unknown>();
   /** Each command answers all long polls. */
   const polls: (() => void)[] = [];
@@ -39,7 +46,8 @@ export async function startBesideReplica() {
   }
 
   async function query(encode: Encode, decode: Decode, options: Options): Promise<unknown> {
-    const answer = () => decode(new ByteReader(new Uint8Array(leader.answerNow(bytesOf(encode)) ?? [])));
+    const asked = state.isStaleOwn && options?.staleMs === Infinity ? own : leader;
+    const answer = () => decode(new ByteReader(new Uint8Array(asked.answerNow(bytesOf(encode)) ?? [])));
     if (options?.isPatient !== true) state.leaderReads += 1;
     else if (!(Object(answer()).changes?.length > 0)) await new Promise<void>((wake) => polls.push(wake));
     if (majority.answered !== undefined) await majority.answered;

@@ -276,7 +276,7 @@ test("a serializable read that is cancelled while it waits for its turn is not r
   onTestFinished(() => admits.mockRestore());
   const store = { range: vi.fn() };
   const backing = {
-    serializableReads: { staleMsFor: () => Infinity },
+    serializableReads: { read: (_: Call, __: number, ask: (staleMs: number) => unknown) => ask(Infinity) },
     withStore: (_: Call, use: (store: object) => unknown) => use(store),
   };
   const range = kvMethods(backing as unknown as Backing)[0] as UnaryMethod;

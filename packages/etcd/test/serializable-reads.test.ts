@@ -95,6 +95,16 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
     await expect(read()).rejects.toThrow("etcdserver: too many requests");
   });
 
+  test("does not go back in time when a replica that is further behind takes over", async () => {
+    expect(await read()).toBe(2);
+    cluster = { leader: 2, own: 1, read: "bypasses" };
+    expect([await read(), await read()]).toEqual([2, 2]);
+    cluster.read = "fails";
+    expect(await read()).toBe(1);
+    asked = [];
+    expect([await read(), asked]).toEqual([1, ["own"]]);
+  });
+
   test("asks no other node if the replica has the put", async () => {
     cluster.own = 2;
     expect(await read()).toBe(2);

@@ -65,10 +65,6 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
     options = forwardingOf(call),
   ) => backing.withStore(call, (store) => store.transact(transaction, options)).then(answer, throwGrpcError);
   const rangeAnswer = (reply: RangeReply) => rangeResponse(reply, backing.header(reply.revision));
-  const staleAnswer = (reply: RangeReply) => {
-    backing.serializableReads.settle(reply.revision);
-    return rangeAnswer(reply);
-  };
   const putAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
     putResponse(reply?.kind === "put" ? reply.previous : undefined, backing.header(revision));
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
@@ -83,13 +79,16 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       if (range.staleMs !== undefined) return asStep(call, () => store.range(range, forwardingOf(call)));
       return store.range(range, forwardingOf(call));
     };
-    return backing.withStore(call, ask).then(range.staleMs === undefined ? rangeAnswer : staleAnswer, throwGrpcError);
+    return backing.withStore(call, ask);
   };
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
-      const staleMs = request.serializable ? backing.serializableReads.staleMsFor(call, request.revision) : undefined;
-      if (staleMs instanceof Promise) return staleMs.then((known) => read(rangeOf(request, known), call, parts));
-      return read(rangeOf(request, staleMs), call, parts);
+      const reply = request.serializable
+        ? backing.serializableReads.read(call, request.revision, (staleMs) =>
+            read(rangeOf(request, staleMs), call, parts),
+          )
+        : read(rangeOf(request), call, parts);
+      return reply.then(rangeAnswer, throwGrpcError);
     }),
     stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
       asked(streamRange(backing, await firstOf(requests), send, call)),

@@ -22,17 +22,20 @@ export async function streamRange(
 ): Promise<void> {
   const range = rangeOf(request);
   requireStreamable(request);
-  const staleMs = request.serializable ? await backing.serializableReads.staleMsFor(call, request.revision) : undefined;
   const messages = new Messages((bytes) => send({ range_response: alreadyEncoded(bytes) }));
-  const store = await backing.storeFor(call);
-  const isSynodClient = backing.internals !== undefined;
-  const { records, revision, more, count } = await readList(
-    store,
-    { ...range, staleMs },
-    call,
-    messages,
-    isSynodClient,
-  );
+  const read = async (staleMs?: number) => {
+    if (messages.hasSent)
+      throw new GrpcError(codes.unavailable, "synod: the replica that sent this list was behind: repeat the call");
+    return readList(
+      await backing.storeFor(call),
+      { ...range, staleMs },
+      call,
+      messages,
+      backing.internals !== undefined,
+    );
+  };
+  const reply = request.serializable ? backing.serializableReads.read(call, request.revision, read) : read();
+  const { records, revision, more, count } = await reply;
   for (const kvs of await encodeInParts(RangeResponse, { kvs: keyValuesOf(records) })) messages.take(kvs);
   await messages.end(encode(RangeResponse, { header: backing.header(revision), more, count }));
 }
@@ -40,7 +43,7 @@ export async function streamRange(
 class Messages implements ListReceiver {
   readonly #send: (rangeResponse: Buffer) => Promise<void> | undefined;
   readonly #unsent: Buffer[] = [];
-  #hasSent = false;
+  hasSent = false;
 
   constructor(send: (rangeResponse: Buffer) => Promise<void> | undefined) {
     this.#send = send;
@@ -48,7 +51,8 @@ class Messages implements ListReceiver {
 
   begin(): void {
     // The client already has records of the compacted revision.
-    if (this.#hasSent) throw etcdError("compacted");
+    if (this.hasSent) throw etcdError("compacted");
+    this.#unsent.length = 0;
   }
 
   take(kvs: Buffer): void {
@@ -57,7 +61,7 @@ class Messages implements ListReceiver {
 
   async flush(): Promise<void> {
     for (const kvs of this.#unsent.splice(0)) {
-      this.#hasSent = true;
+      this.hasSent = true;
       await this.#send(kvs);
     }
   }

@@ -3,9 +3,9 @@
  * leader answers, and the node's own replica may be behind. So a serializable read first lets that replica catch up.
  */
 import { forwarded } from "@synod/client/internal";
-import { codes } from "../errors.ts";
+import { codes, etcdError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { EtcdStore, StoreInternals } from "../store.ts";
+import type { EtcdStore, RangeReply, StoreInternals } from "../store.ts";
 import { asked, forwardingOf, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 
 /** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
@@ -15,8 +15,9 @@ export class SerializableReads {
   readonly #store: EtcdStore;
   readonly #answered: () => number;
   readonly #internals: StoreInternals | undefined;
-  /** The replica has this revision, or has failed to get it from a majority. */
-  #settled = 0;
+  /** The revision in the last answer of a replica, and the highest one for which a read has found no majority. */
+  #reached = 0;
+  #givenUp = 0;
 
   /** @param answered the highest revision that the server has answered */
   constructor(store: EtcdStore, answered: () => number, internals?: StoreInternals) {
@@ -26,16 +27,27 @@ export class SerializableReads {
   }
 
   /**
-   * The `staleMs` of a read; undefined if the replica is so far behind that the read must be linearizable. Rejects with a GrpcError.
+   * Runs a serializable read. While the node's replica does not answer, another one does, and either may be behind the other. So
+   * the revision of each answer is checked, and one that is too old is read again.
    *
    * @param named the revision that the read asks for, or 0. Another node may just have answered it.
+   * @param ask gets no `staleMs` if the read must be linearizable
    */
-  staleMsFor(call: Call, named: number): number | Promise<number | undefined> {
-    // A server that has just started does not know what it has answered before.
-    if (this.#answered() === 0)
-      return this.#reachesMajority().then((does) => (does ? undefined : serializable.staleMs));
-    const revision = Math.max(this.#answered(), named);
-    return revision <= this.#settled ? serializable.staleMs : this.#reach(revision, call);
+  async read(call: Call, named: number, ask: (staleMs?: number) => Promise<RangeReply>): Promise<RangeReply> {
+    const minRevision = Math.max(this.#answered(), named);
+    const found = this.#staleMsFor(call, minRevision);
+    const staleMs = found instanceof Promise ? await found : found;
+    if (staleMs === undefined) return ask();
+    let reply: RangeReply;
+    try {
+      reply = await ask(staleMs);
+    } catch (failure) {
+      const isBehind = grpcErrorOf(failure).message === etcdError("futureRevision").message;
+      if (isBehind && (await this.#canGet(named))) return ask();
+      throw failure;
+    }
+    this.#reached = reply.revision;
+    return reply.revision < minRevision && (await this.#canGet(minRevision)) ? ask() : reply;
   }
 
   /** Lets the replica apply a write that has no revision of its own, such as a compaction. */
@@ -43,19 +55,28 @@ export class SerializableReads {
     await this.#reachesMajority();
   }
 
-  /** Reads need not wait for the revisions up to this one. */
-  settle(revision: number): void {
-    this.#settled = Math.max(this.#settled, revision);
+  /** Undefined if the replica is so far behind that the read must be linearizable. */
+  #staleMsFor(call: Call, revision: number): number | Promise<number | undefined> {
+    // A server that has just started does not know what it has answered before.
+    if (this.#answered() === 0)
+      return this.#reachesMajority().then((does) => (does ? undefined : serializable.staleMs));
+    return revision <= Math.max(this.#reached, this.#givenUp) ? serializable.staleMs : this.#reach(revision, call);
   }
 
   async #reach(revision: number, call: Call): Promise<number | undefined> {
     if (await this.#has(revision, call)) return serializable.staleMs;
-    const isReached = this.#reachesMajority();
-    if ((await this.#appliesBefore(isReached)) && (await this.#has(revision, call))) return serializable.staleMs;
-    if (await isReached) return (await this.#has(revision, call)) ? serializable.staleMs : undefined;
+    const canGet = this.#canGet(revision);
+    if ((await this.#appliesBefore(canGet)) && (await this.#has(revision, call))) return serializable.staleMs;
+    return (await canGet) && !(await this.#has(revision, call)) ? undefined : serializable.staleMs;
+  }
+
+  /** Whether a majority answers. If not, later reads do not wait for this revision again. */
+  async #canGet(revision: number): Promise<boolean> {
+    if (revision <= this.#givenUp) return false;
+    if (await this.#reachesMajority()) return true;
     // A named revision may not exist yet.
-    this.settle(Math.min(revision, this.#answered()));
-    return serializable.staleMs;
+    this.#givenUp = Math.max(this.#givenUp, Math.min(revision, this.#answered()));
+    return false;
   }
 
   /**
@@ -71,8 +92,8 @@ export class SerializableReads {
 
   async #has(revision: number, call: Call): Promise<boolean> {
     const own = await asked(this.#store.range({ ...revisionOnly, ...serializable }, forwardingOf(call)));
-    this.settle(own.revision);
-    return revision <= this.#settled;
+    this.#reached = own.revision;
+    return revision <= own.revision;
   }
 
   /** The node's replica answers this linearizable read, unless it is far behind. So it then has every acknowledged write. */
