@@ -25,7 +25,7 @@ export interface Servers {
 
 const run = promisify(execFile);
 const startMs = 60_000;
-const quotaBytes = 4 * 2 ** 30;
+const quotaBytes = 8 * 2 ** 30;
 
 export async function withServers<Result>(store: Store, use: (servers: Servers) => Promise<Result>): Promise<Result> {
   const folder = mkdtempSync(join(scratch, "servers-"));
