@@ -332,7 +332,12 @@ export class Replica {
   #answerWaiting(slot: number, value: Value, respond: Respond): void {
     if (!this.#waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
     const due = new Set<WaitingRead>();
-    this.#recent.visitWrites(slot, value, (part) => this.#waiting.find(part, due));
+    let hasUnnamed = false;
+    this.#recent.visitWrites(slot, value, (part) => {
+      if (part === undefined) hasUnnamed = true;
+      else this.#waiting.find(part, due);
+    });
+    if (hasUnnamed) this.#waiting.findEach(this.#machine.unnamedWrites?.(slot), due);
     this.#slice.begin();
     for (const read of due) {
       this.#waiting.take(read);

@@ -84,14 +84,19 @@ export class WaitingReads {
     return false;
   }
 
-  /** Adds the reads that wait for this part of the state to `found`; without a name, all reads. */
-  find(part: string | undefined, found: Set<WaitingRead>): void {
-    if (part === undefined) return this.#reads.forEach((read) => found.add(read));
+  /** Adds the reads that wait for this part of the state to `found`. */
+  find(part: string, found: Set<WaitingRead>): void {
     const name = part + wholeName;
     for (const length of this.#lengths.keys()) {
       if (length > name.length) continue;
       for (const read of this.#byPart.get(name.slice(0, length)) ?? []) found.add(read);
     }
+  }
+
+  /** The same for several parts. If they are unknown, it adds all reads. */
+  findEach(parts: Iterable<string> | undefined, found: Set<WaitingRead>): void {
+    if (parts === undefined) this.#reads.forEach((read) => found.add(read));
+    else for (const part of parts) this.find(part, found);
   }
 
   #count({ length }: string, more: number): void {

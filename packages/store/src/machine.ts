@@ -21,6 +21,8 @@ export const storeMachine = "kv/1";
 export class KeyValueMachine implements StateMachine {
   readonly name = storeMachine;
   #store: Store | PlainStore;
+  /** The slot in which the store of an earlier release was replaced. */
+  #switchSlot: number | undefined;
 
   /** @param isCurrent false to begin as the stores of earlier releases did, which their logs require */
   constructor(isCurrent = false) {
@@ -48,6 +50,7 @@ export class KeyValueMachine implements StateMachine {
       return this.#store.apply(kind, command, reply, slot);
     command.end("begin");
     this.#store = (kind === commandKind.begin ? withRevisions : upgraded)(this.#store, slot);
+    this.#switchSlot = slot;
     reply.u8(replyKind.ok);
   }
 
@@ -61,6 +64,10 @@ export class KeyValueMachine implements StateMachine {
 
   mayHaveWritten(part: string, slot: number): boolean {
     return this.#store instanceof PlainStore || this.#store.mayHaveWritten(part, slot);
+  }
+
+  unnamedWrites(slot: number): Iterable<string> | undefined {
+    return this.#store instanceof PlainStore || slot === this.#switchSlot ? undefined : this.#store.unnamedWrites(slot);
   }
 
   snapshot(mayOverwrite = false): IterableIterator<Uint8Array> {

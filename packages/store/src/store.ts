@@ -26,6 +26,7 @@ import { mayWrite } from "./revisions/transaction-writes.ts";
 import { Transactions } from "./revisions/transactions.ts";
 import { ChangesByKey } from "./watches/changes-by-key.ts";
 import { writeHistory } from "./watches/history.ts";
+import { deletedKeys } from "./watches/touches.ts";
 
 /** The format of this store's snapshots. A node also uses this name to report that it can run the store. */
 export const storeFormat = "store 2";
@@ -50,8 +51,8 @@ export class Store implements KeyWrites {
   readonly #transactions: Transactions;
   readonly #leases: LeaseCalls;
   readonly #byKey: ChangesByKey;
-  /** The slot in which the accounts were last written. */
-  #accountsSlot: number | undefined;
+  /** The last slot with a write of the accounts or an import. */
+  #administeredSlot: number | undefined;
 
   constructor(contents: Contents) {
     const { revisions } = contents;
@@ -68,7 +69,7 @@ export class Store implements KeyWrites {
   /** Applies a command after its kind. @throws LimitError, DecodeError; then nothing has changed */
   apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined): void {
     this.#revisions.enter(slot);
-    if (kind === commandKind.writeAccounts) this.#accountsSlot = slot;
+    if (kind === commandKind.writeAccounts || kind === commandKind.import) this.#administeredSlot = slot;
     const at = reply.length;
     try {
       if (kind === commandKind.put) this.keys.put(command, reply);
@@ -92,7 +93,11 @@ export class Store implements KeyWrites {
 
   /** Each server for clients of etcd always waits for the accounts, which rarely change. */
   mayHaveWritten(part: string, slot: number): boolean {
-    return !part.startsWith(accountsPart) || slot === this.#accountsSlot;
+    return !part.startsWith(accountsPart) || slot === this.#administeredSlot;
+  }
+
+  unnamedWrites(slot: number): Iterable<string> | undefined {
+    return slot === this.#administeredSlot ? undefined : deletedKeys(this.#revisions, slot);
   }
 
   /** The commands that will be due: compactions of old history, a new quota, and the ends of leases. */

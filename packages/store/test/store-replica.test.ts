@@ -4,8 +4,8 @@
  */
 import { addressOf, limits } from "@synod/protocol";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { expect, test } from "vitest";
-import { encodeCompact } from "../src/format/commands.ts";
+import { expect, test, vi } from "vitest";
+import { encodeCompact, encodeExpire } from "../src/format/commands.ts";
 import {
   encodeOpen,
   numberRead,
@@ -17,17 +17,22 @@ import {
   type StateMachine,
 } from "@synod/replica";
 import {
+  encodeAccounts,
   encodeBegin,
   encodeChanges,
   encodeDelete,
   encodeEntries,
   encodeGrant,
   encodeHistory,
+  encodeImport,
   encodePut,
   encodeRange,
   encodeRenew,
   encodeRetain,
+  encodeRevoke,
   encodeTransaction,
+  encodeUpgrade,
+  encodeWriteAccounts,
   KeyValueMachine,
   readChanges,
   readEntries,
@@ -39,7 +44,7 @@ import {
 } from "../src/internal.ts";
 
 const client = addressOf("client", 7);
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (given: Uint8Array): string => new TextDecoder().decode(given);
 type Write = (command: ByteWriter) => void;
 const put =
@@ -329,3 +334,73 @@ function outcomeOf(read: () => readonly unknown[]): readonly unknown[] {
     return [failure];
   }
 }
+
+const deleteRange =
+  (key: string, end: string): Write =>
+  (command) =>
+    encodeTransaction(command, {
+      compare: [],
+      success: [{ kind: "delete", key: bytes(key), end: bytes(end) }],
+      failure: [],
+    });
+const revoke: Write = (command) => encodeRevoke(command, 5n);
+
+/** Lets a long poll wait for each key, and applies one slot. Returns the changed keys that they report, and how many have run. */
+function wake(node: Node, keys: readonly string[], commands: readonly Write[]) {
+  const from = { slot: (node.revision ?? 0) + 1, index: 0 };
+  keys.forEach((key, index) =>
+    node.ask((query) => encodeHistory(query, { key: bytes(key), from, mayWait: true }), readHistory, 10 + index),
+  );
+  using query = vi.spyOn(node.replica.machine, "query");
+  node.writeTogether(...commands);
+  const told: string[] = [];
+  for (const answer of node.answers) {
+    const reader = new ReplyReader();
+    reader.read(answer);
+    reader.visit({
+      reply: (_, reply) => void told.push(...readHistory(reply).changes.map(({ record }) => text(record.key))),
+      refused: () => undefined,
+    });
+  }
+  return { told: told.sort(), runs: query.mock.calls.length };
+}
+
+test.each<[string, Write[], string[]]>([
+  ["a revoked lease", [revoke], ["a", "c"]],
+  ["an expired lease", [(command) => encodeExpire(command, 5n, 1)], ["a", "c"]],
+  ["an unknown lease", [(command) => encodeRevoke(command, 6n)], []],
+  ["a deleted range", [deleteRange("b", "d")], ["b", "c"]],
+  ["an empty range", [deleteRange("e", "z")], []],
+  ["a slot with several writes", [revoke, put("e", ""), deleteRange("d", "e")], ["a", "c", "d", "e"]],
+  ["a deletion that its slot compacts", [revoke, put("x", ""), (command) => encodeCompact(command, 7)], ["a", "c"]],
+])("%s wakes only the long polls of its keys", (_, commands, told) => {
+  const node = new Node(new KeyValueMachine(true));
+  node.write((command) => encodeGrant(command, 5n, 60), put("a", "", 5n), put("b", ""), put("c", "", 5n), put("d", ""));
+  expect(wake(node, ["a", "b", "c", "d", "e"], commands)).toEqual({ told, runs: told.length });
+});
+
+test("the deletion of thousands of keys wakes all long polls", () => {
+  const node = new Node(new KeyValueMachine(true));
+  node.write(...Array.from({ length: 5000 }, (_, index) => put(`k${index}`, "")));
+  expect(wake(node, ["k0", "k999", "x"], [deleteRange("k", "l")])).toEqual({ told: ["k0", "k999"], runs: 3 });
+});
+
+test("an import wakes the long poll of its key", () => {
+  const record = { key: bytes("a"), value: bytes(""), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
+  const write: Write = (command) =>
+    encodeImport(command, { source: "s", through: 2, changes: [{ kind: "put", record }] });
+  expect(wake(new Node(new KeyValueMachine(true)), ["a"], [write]).told).toEqual(["a"]);
+});
+
+test("an upgrade wakes the long poll of the key that held the accounts", () => {
+  const node = new Node();
+  node.write(encodeBegin, put("", '{"isEnabled":true}'));
+  expect(wake(node, [""], [encodeUpgrade]).told).toEqual([""]);
+});
+
+test("a write of the accounts wakes their long poll", () => {
+  const node = new Node(new KeyValueMachine(true));
+  expect(node.ask((query) => encodeAccounts(query, 0), String)).toBeUndefined();
+  node.write((command) => encodeWriteAccounts(command, { version: 0, bytes: bytes("{}") }));
+  expect(node.answers).toHaveLength(1);
+});

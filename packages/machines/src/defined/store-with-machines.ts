@@ -148,6 +148,10 @@ export class StoreWithMachines implements StateMachine {
     return this.store.mayHaveWritten(part, slot);
   }
 
+  unnamedWrites(slot: number): Iterable<string> | undefined {
+    return this.store.unnamedWrites(slot);
+  }
+
   readonly due = (host?: DueHost): Iterable<DueCommand> => this.#due(host);
 
   snapshot(mayOverwrite = false): IterableIterator<Uint8Array> {

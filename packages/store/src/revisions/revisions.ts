@@ -144,6 +144,11 @@ export class Revisions {
     if (this.#oldest < this.#compacted) this.#free();
   }
 
+  /** The number of the first change in a slot; undefined unless it is the slot of the last command. */
+  firstChangeIn(slot: number): number | undefined {
+    return slot === this.#slot ? this.log.after(this.#before) : undefined;
+  }
+
   /** Called a few times a second. */
   passTime(nowMs: number): void {
     this.holds.passTime(nowMs, this.log.forgottenBytes, this.#compacted);

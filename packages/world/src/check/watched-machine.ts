@@ -81,6 +81,10 @@ export class WatchedMachine implements StateMachine {
     return this.#machine.migrations ?? 0;
   }
 
+  unnamedWrites(slot: number): Iterable<string> | undefined {
+    return this.#machine.unnamedWrites?.(slot);
+  }
+
   /** The slots applied since the last call. */
   takeApplied(): AppliedSlot {
     const applied = {
