@@ -41,8 +41,8 @@ test.each([
   ["a key at that revision", { ...get, revision: 3 }],
   ["a list at that revision", { ...list, revision: 3 }],
 ])("%s includes the revision that another replica has answered", async (_, request) => {
-  const { range, rangeStream } = await startBehind();
-  expect([await range(request), await rangeStream(request)]).toEqual([[3], [3]]);
+  expect(await (await startBehind()).range(request)).toEqual([3]);
+  expect(await (await startBehind()).rangeStream(request)).toEqual([3]);
 });
 
 test("a list of several pages is read again", async () => {

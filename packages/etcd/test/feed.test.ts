@@ -141,6 +141,17 @@ test.each([
   feed.close();
 });
 
+test("a feed whose watches have all left does not subscribe again, and forgets their range", async () => {
+  const { feed, asked } = newStore();
+  const short = [follower("a"), follower("z")];
+  for (const each of short) feed.join(each);
+  for (const each of short) feed.leave(each);
+  await settled();
+  feed.join(follower("b", "c"));
+  expect(asked.slice(1)).toEqual([`"b" to "c" from 1`]);
+  feed.close();
+});
+
 test("watches that come and go do not make the feed examine thousands of others each time", async () => {
   const { feed, asked, tell } = newStore();
   for (let left = 9999; left > 0; left--) feed.join(follower("a", "b"));
