@@ -30,6 +30,10 @@ export const wholeName = "\u0100";
 /** The limit for the queries of all waiting reads. */
 const mostBytes = 16 * 1024 * 1024;
 
+/** Running a read costs at least as much as this many look-ups, and reading this many bytes of a name about as much as one. */
+const lookUpsPerRead = 32;
+const bytesPerLookUp = 256;
+
 export class WaitingReads {
   /** The reads by client and sequence, beginning with the oldest. */
   readonly #reads = new Map<string, WaitingRead>();
@@ -84,19 +88,24 @@ export class WaitingReads {
     return false;
   }
 
-  /** Adds the reads that wait for this part of the state to `found`. */
-  find(part: string, found: Set<WaitingRead>): void {
+  /** Adds the reads that wait for this part of the state to `found`. Returns about how many look-ups that has cost. */
+  find(part: string, found: Set<WaitingRead>): number {
     const name = part + wholeName;
+    let lookUps = this.#lengths.size + name.length / bytesPerLookUp;
     for (const length of this.#lengths.keys()) {
-      if (length > name.length) continue;
-      for (const read of this.#byPart.get(name.slice(0, length)) ?? []) found.add(read);
+      const waiting = length > name.length ? undefined : this.#byPart.get(name.slice(0, length));
+      if (waiting === undefined) continue;
+      for (const read of waiting) found.add(read);
+      lookUps += waiting.size;
     }
+    return lookUps;
   }
 
-  /** The same for several parts. If they are unknown, it adds all reads. */
+  /** The same for several parts. It adds all reads if the parts are unknown, or if running all costs less than the search. */
   findEach(parts: Iterable<string> | undefined, found: Set<WaitingRead>): void {
-    if (parts === undefined) this.#reads.forEach((read) => found.add(read));
-    else for (const part of parts) this.find(part, found);
+    let lookUpsLeft = lookUpsPerRead * this.size;
+    for (const part of parts ?? []) if ((lookUpsLeft -= this.find(part, found)) < 0) break;
+    if (parts === undefined || lookUpsLeft < 0) for (const read of this.#reads.values()) found.add(read);
   }
 
   #count({ length }: string, more: number): void {

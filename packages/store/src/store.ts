@@ -26,7 +26,7 @@ import { mayWrite } from "./revisions/transaction-writes.ts";
 import { Transactions } from "./revisions/transactions.ts";
 import { ChangesByKey } from "./watches/changes-by-key.ts";
 import { writeHistory } from "./watches/history.ts";
-import { deletedKeys } from "./watches/touches.ts";
+import { deletedSince } from "./watches/touches.ts";
 
 /** The format of this store's snapshots. A node also uses this name to report that it can run the store. */
 export const storeFormat = "store 2";
@@ -51,7 +51,7 @@ export class Store implements KeyWrites {
   readonly #transactions: Transactions;
   readonly #leases: LeaseCalls;
   readonly #byKey: ChangesByKey;
-  /** The last slot with a write of the accounts or an import. */
+  /** The last slot with a write of the accounts or an import. Neither names its parts, and they do more than delete keys. */
   #administeredSlot: number | undefined;
 
   constructor(contents: Contents) {
@@ -97,7 +97,8 @@ export class Store implements KeyWrites {
   }
 
   unnamedWrites(slot: number): Iterable<string> | undefined {
-    return slot === this.#administeredSlot ? undefined : deletedKeys(this.#revisions, slot);
+    const first = this.#revisions.firstChangeIn(slot);
+    return first === undefined || slot === this.#administeredSlot ? undefined : deletedSince(this.#revisions, first);
   }
 
   /** The commands that will be due: compactions of old history, a new quota, and the ends of leases. */

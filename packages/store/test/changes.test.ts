@@ -269,6 +269,21 @@ test("the waiting reads are limited in bytes, and the oldest are dropped", () =>
   expect([24, 25].map((sequence) => reads.take({ client, sequence }) !== undefined)).toEqual([false, true]);
 });
 
+test.each([
+  ["match many reads", () => "x/", "x/1"],
+  ["meet prefixes of many lengths", (sequence: number) => "y".repeat(sequence), "x/1"],
+  ["are long", () => "y", "x".repeat(100_000)],
+])("the search for thousands of keys that %s ends early, and wakes all reads", (_, partOf, key) => {
+  const reads = new WaitingReads();
+  for (let sequence = 1; sequence <= 200; sequence++) {
+    reads.add({ client, sequence, query: new Uint8Array(0), parts: [partOf(sequence)], runs: 1 });
+  }
+  const [keys, found] = [new Array<string>(4000).fill(key).values(), new Set<never>()];
+  reads.findEach(keys, found);
+  expect(found.size).toBe(200);
+  expect([...keys].length).toBeGreaterThan(3950);
+});
+
 test("entries come with the slot of the state, and the next page begins after the last key", () => {
   const host = new Host();
   host.write(put("x/1", "a"), put("x/2", "b"), put("y/1", "c"));

@@ -9,9 +9,6 @@ import type { Transaction } from "../format/types.ts";
 import type { KeyCalls } from "../key-calls.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 
-/** Above this many changes in a slot, it is cheaper to wake all long polls than to name the deleted keys. */
-const maxNamedChanges = 4096;
-
 const singlePut = new SinglePut();
 
 /** These commands do not name the keys that they write. */
@@ -46,16 +43,8 @@ function transactionTouches(transaction: Transaction, touch: Touch): void {
   }
 }
 
-/** The keys that the last slot has deleted; undefined if they may be many. The end of a lease and the delete of a range do not name them. */
-export function deletedKeys(revisions: Revisions, slot: number): Iterable<string> | undefined {
-  const first = revisions.firstChangeIn(slot);
-  return first === undefined || revisions.log.next - first > maxNamedChanges
-    ? undefined
-    : deletedSince(revisions, first);
-}
-
-/** One at a time, because each key may have more than a megabyte. */
-function* deletedSince({ log, state }: Revisions, first: number): Generator<string, void> {
+/** The keys that were deleted from a change on. The end of a lease and the delete of a range do not name them. */
+export function* deletedSince({ log, state }: Revisions, first: number): Generator<string, void> {
   for (let change = first; change < log.next; change++) {
     if (log.isDeletion(change)) yield byteString(state.entries.versions.key(log.before(change)));
   }
