@@ -20,8 +20,11 @@ const retryMs = 200;
 const progressMs = 1000;
 /** All watches of a full socket may have to catch up. More reads would overload the client of the store, which serves all other calls, too. */
 const maxPastReads = 32;
-/** A range that has become too wide stays for at least this many revisions, or until a progress report, which counts as this many. */
-const minWideRevisions = 1000;
+/**
+ * After a watch has left, the feed narrows its range once it has received as many changes as it has watches, and at least this many.
+ * A progress report counts as this many changes.
+ */
+const minWideChanges = 1000;
 
 interface Needs {
   /** The smallest range that contains all watches. */
@@ -48,8 +51,8 @@ export class Feed {
   #subscription: Subscription | undefined;
   /** What the watches need together. It may be too much if watches have left since it was determined. */
   #needs: Needs | undefined;
-  /** The revisions that were reported since the first of these watches left; undefined if none has. */
-  #wideRevisions: number | undefined;
+  /** The changes that were received since a watch left; undefined if none has left since the range was narrowed. */
+  #wideChanges: number | undefined;
 
   constructor(backing: Backing) {
     this.#backing = backing;
@@ -82,7 +85,7 @@ export class Feed {
 
   leave(follower: Follower): void {
     this.#followers.delete(follower);
-    this.#wideRevisions ??= 0;
+    this.#wideChanges ??= 0;
   }
 
   close(): void {
@@ -158,14 +161,14 @@ export class Feed {
       this.#followers.tell(changes);
       this.backlogs.fit(changes);
     } else if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
-    if (this.#wideRevisions === undefined) return;
-    this.#wideRevisions += changes.changes.length > 0 ? 1 : minWideRevisions;
-    if (this.#wideRevisions >= Math.max(minWideRevisions, this.#followers.size)) this.#narrow();
+    if (this.#wideChanges === undefined) return;
+    this.#wideChanges += changes.changes.length || minWideChanges;
+    if (this.#wideChanges >= Math.max(minWideChanges, this.#followers.size)) this.#narrow();
   }
 
   /** Stops requesting what only former watches needed. It examines every watch, so the more there are, the less often it is called. */
   #narrow(): void {
-    this.#wideRevisions = undefined;
+    this.#wideChanges = undefined;
     this.#needs = this.#followers.all().reduce(withFollower, undefined);
     if (!areSame(this.#needs, this.#subscription)) this.#endSubscription();
   }
