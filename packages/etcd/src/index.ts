@@ -140,7 +140,7 @@ export class EtcdServer implements AsyncDisposable {
     if (metrics)
       pages.set("/metrics", async () => ({ status: 200, body: await metrics(await stateOf(backing), calls) }));
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
-    const server = new EtcdServer(served, pages, [history, feed, access], backing.waiters);
+    const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing.waiters);
     await server.listen(options);
     if (internals !== undefined) void history.apply(internals);
     history.beginCompacting(store);

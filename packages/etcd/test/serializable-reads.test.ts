@@ -120,6 +120,24 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
   });
 });
 
+test("reads see the put again when the majority is back, although nobody has written since", async () => {
+  const back = Promise.withResolvers<void>();
+  const { range: answer } = store;
+  const signals: (AbortSignal | undefined)[] = [];
+  using _ = vi.spyOn(store, "range").mockImplementation(async (request, options) => {
+    if (options?.deadlineMs === Infinity) await (signals.push(options.signal), back.promise);
+    return answer(request, options);
+  });
+  cluster.read = "fails";
+  expect([await range(), await range(1000)]).toEqual([1, 1]);
+  cluster.read = "bypasses";
+  back.resolve();
+  expect(await range()).toBe(2);
+  client.close();
+  await server.close();
+  expect(signals).toMatchObject([{ aborted: true }]);
+});
+
 test("a compaction is answered only after the replica has caught up", async () => {
   using reading = vi.spyOn(store, "range");
   await client.call("/etcdserverpb.KV/Compact", [CompactionRequest, CompactionResponse], { revision: 2 });

@@ -2,6 +2,7 @@
  * A member of etcd answers a write only after it has applied it, so its serializable reads miss nothing that it has answered. Here the
  * leader answers, and the node's own replica may be behind. So a serializable read first lets that replica catch up.
  */
+import type { QueryOptions } from "@synod/client";
 import { forwarded } from "@synod/client/internal";
 import { codes, etcdError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
@@ -15,9 +16,12 @@ export class SerializableReads {
   readonly #store: EtcdStore;
   readonly #answered: () => number;
   readonly #internals: StoreInternals | undefined;
-  /** The revision in the last answer of a replica, and the highest one for which a read has found no majority. */
+  /** The revision in the last answer of a replica. */
   #reached = 0;
+  /** Until a majority answers again, reads do not wait for the revisions up to this one. */
   #givenUp = 0;
+  #isAwaitingMajority = false;
+  readonly #closing = new AbortController();
 
   /** @param answered the highest revision that the server has answered */
   constructor(store: EtcdStore, answered: () => number, internals?: StoreInternals) {
@@ -43,7 +47,7 @@ export class SerializableReads {
       reply = await ask(staleMs);
     } catch (failure) {
       const isBehind = grpcErrorOf(failure).message === etcdError("futureRevision").message;
-      if (isBehind && (await this.#canGet(named))) return ask();
+      if (isBehind && (await this.#canGet(this.#answered()))) return ask();
       throw failure;
     }
     this.#reached = reply.revision;
@@ -53,6 +57,10 @@ export class SerializableReads {
   /** Lets the replica apply a write that has no revision of its own, such as a compaction. */
   async catchUp(): Promise<void> {
     await this.#reachesMajority();
+  }
+
+  close(): void {
+    this.#closing.abort();
   }
 
   /** Undefined if the replica is so far behind that the read must be linearizable. */
@@ -70,13 +78,24 @@ export class SerializableReads {
     return (await canGet) && !(await this.#has(revision, call)) ? undefined : serializable.staleMs;
   }
 
-  /** Whether a majority answers. If not, later reads do not wait for this revision again. */
+  /** Whether a majority can give a revision. It is not asked if an earlier read has already waited in vain. */
   async #canGet(revision: number): Promise<boolean> {
     if (revision <= this.#givenUp) return false;
     if (await this.#reachesMajority()) return true;
     // A named revision may not exist yet.
     this.#givenUp = Math.max(this.#givenUp, Math.min(revision, this.#answered()));
+    if (!this.#isAwaitingMajority) void this.#awaitMajority();
     return false;
+  }
+
+  async #awaitMajority(): Promise<void> {
+    this.#isAwaitingMajority = true;
+    // After any other error, the next read asks again, and reports that error if it remains.
+    const mayBeBack = await this.#reachesMajority({ deadlineMs: Infinity, signal: this.#closing.signal }).catch(
+      () => true,
+    );
+    this.#isAwaitingMajority = false;
+    if (mayBeBack) this.#givenUp = 0;
   }
 
   /**
@@ -97,9 +116,9 @@ export class SerializableReads {
   }
 
   /** The node's replica answers this linearizable read, unless it is far behind. So it then has every acknowledged write. */
-  async #reachesMajority(): Promise<boolean> {
+  async #reachesMajority(options: QueryOptions = { deadlineMs: majorityMs }): Promise<boolean> {
     try {
-      await this.#store.range(revisionOnly, forwarded({ deadlineMs: majorityMs }));
+      await this.#store.range(revisionOnly, forwarded(options));
       return true;
     } catch (failure) {
       const error = grpcErrorOf(failure);
