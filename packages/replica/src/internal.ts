@@ -14,3 +14,4 @@ export * from "./utf8.ts";
 export { WaitingReads } from "./waiting-reads.ts";
 export { headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
+export { unnamedWrites, unnamedWritesOf } from "./touches.ts";

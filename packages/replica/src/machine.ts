@@ -70,11 +70,6 @@ export interface StateMachine {
    * the replica need not ask `touches` about each command.
    */
   mayHaveWritten?(part: string, slot: number): boolean;
-  /**
-   * The parts that were written in the slot that was just applied, by commands for which `touches` can only report the whole state.
-   * If they are unknown, all waiting reads run again.
-   */
-  unnamedWrites?(slot: number): Iterable<string> | undefined;
   /** A checksum of the machine's code. If replicas differ, it tells whether their code is the likely cause. */
   readonly fingerprint?: number;
   /** Set if the machine cannot run the state that it has restored. The replica halts. */

@@ -15,7 +15,7 @@ import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
-import { touchesOf } from "./touches.ts";
+import { touchesOf, unnamedWritesOf } from "./touches.ts";
 import { maxRuns, WaitingReads, type WaitingRead } from "./waiting-reads.ts";
 import { messageOf } from "./error-message.ts";
 
@@ -337,7 +337,7 @@ export class Replica {
       if (part === undefined) hasUnnamed = true;
       else this.#waiting.find(part, due);
     });
-    if (hasUnnamed) this.#waiting.findEach(this.#machine.unnamedWrites?.(slot), due);
+    if (hasUnnamed) this.#waiting.findEach(unnamedWritesOf(this.#machine, slot), due);
     this.#slice.begin();
     for (const read of due) {
       this.#waiting.take(read);

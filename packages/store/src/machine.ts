@@ -1,5 +1,5 @@
 /** The key-value store as a state machine. */
-import { overwrittenPart, ownPart } from "@synod/replica/internal";
+import { overwrittenPart, ownPart, unnamedWrites } from "@synod/replica/internal";
 import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { newContents } from "./contents.ts";
@@ -66,7 +66,7 @@ export class KeyValueMachine implements StateMachine {
     return this.#store instanceof PlainStore || this.#store.mayHaveWritten(part, slot);
   }
 
-  unnamedWrites(slot: number): Iterable<string> | undefined {
+  [unnamedWrites](slot: number): Iterable<string> | undefined {
     return this.#store instanceof PlainStore || slot === this.#switchSlot ? undefined : this.#store.unnamedWrites(slot);
   }
 

@@ -8,7 +8,7 @@
  */
 import { isExhaustion, MachineError, messageOf, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
-import type { StateMachine, Touch } from "@synod/replica/internal";
+import { unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { markAfterMs, revisionTimes, type TimeMark } from "../revision-times.ts";
@@ -148,8 +148,8 @@ export class StoreWithMachines implements StateMachine {
     return this.store.mayHaveWritten(part, slot);
   }
 
-  unnamedWrites(slot: number): Iterable<string> | undefined {
-    return this.store.unnamedWrites(slot);
+  [unnamedWrites](slot: number): Iterable<string> | undefined {
+    return this.store[unnamedWrites](slot);
   }
 
   readonly due = (host?: DueHost): Iterable<DueCommand> => this.#due(host);

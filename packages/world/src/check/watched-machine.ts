@@ -1,5 +1,6 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
 import { isExhaustion, RefusalError, type Recent, type StateMachine } from "@synod/machines";
+import { unnamedWrites, unnamedWritesOf } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
@@ -81,8 +82,8 @@ export class WatchedMachine implements StateMachine {
     return this.#machine.migrations ?? 0;
   }
 
-  unnamedWrites(slot: number): Iterable<string> | undefined {
-    return this.#machine.unnamedWrites?.(slot);
+  [unnamedWrites](slot: number): Iterable<string> | undefined {
+    return unnamedWritesOf(this.#machine, slot);
   }
 
   /** The slots applied since the last call. */
