@@ -141,6 +141,17 @@ test.each([
   feed.close();
 });
 
+test("one revision with many changes is enough for the feed to narrow its range", async () => {
+  const { feed, asked, tellAll } = newStore();
+  const wide = follower("a", "z");
+  feed.join(wide);
+  feed.join(follower("b", "c"));
+  feed.leave(wide);
+  await tellAll(1, new Array<string>(1000).fill("x"));
+  expect(asked.slice(1)).toEqual([`"b" to "c" from 2`]);
+  feed.close();
+});
+
 test("a feed whose watches have all left does not subscribe again, and forgets their range", async () => {
   const { feed, asked } = newStore();
   const short = [follower("a"), follower("z")];

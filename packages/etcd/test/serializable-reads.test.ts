@@ -1,4 +1,5 @@
 /** As in etcd, a serializable read sees all that its server has answered, although the node's replica may be behind the leader's. */
+import { StoreError } from "@synod/client";
 import { forwarded } from "@synod/client/internal";
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -121,21 +122,36 @@ describe.each(Object.entries({ range, rangeStream }))("%s", (_, read) => {
 });
 
 test("reads see the put again when the majority is back, although nobody has written since", async () => {
-  const back = Promise.withResolvers<void>();
+  let back = Promise.withResolvers<void>();
   const { range: answer } = store;
   const signals: (AbortSignal | undefined)[] = [];
   using _ = vi.spyOn(store, "range").mockImplementation(async (request, options) => {
     if (options?.deadlineMs === Infinity) await (signals.push(options.signal), back.promise);
     return answer(request, options);
   });
-  cluster.read = "fails";
-  expect([await range(), await range(1000)]).toEqual([1, 1]);
-  cluster.read = "bypasses";
-  back.resolve();
-  expect(await range()).toBe(2);
+  for (let outages = 2; outages > 0; outages--) {
+    back = Promise.withResolvers();
+    cluster.read = "fails";
+    expect([await range(), await range(1000)]).toEqual([1, 1]);
+    cluster.read = "bypasses";
+    back.resolve();
+    expect(await range()).toBe(2);
+  }
   client.close();
   await server.close();
-  expect(signals).toMatchObject([{ aborted: true }]);
+  expect(signals).toMatchObject([{ aborted: true }, { aborted: true }]);
+});
+
+test("without a majority, a read of a future revision waits only once", async () => {
+  const { range: answer } = store;
+  using reading = vi
+    .spyOn(store, "range")
+    .mockImplementation((request, options) =>
+      request.revision ? Promise.reject(new StoreError("futureRevision")) : answer(request, options),
+    );
+  cluster.read = "fails";
+  await expect(range(1000)).rejects.toThrow("future revision");
+  expect(reading.mock.calls.filter(([, options]) => options?.deadlineMs === 1000)).toHaveLength(1);
 });
 
 test("a compaction is answered only after the replica has caught up", async () => {

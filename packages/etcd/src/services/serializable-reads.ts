@@ -90,7 +90,7 @@ export class SerializableReads {
 
   async #awaitMajority(): Promise<void> {
     this.#isAwaitingMajority = true;
-    // After any other error, the next read asks again, and reports that error if it remains.
+    // After an error such as overload, the next read asks again, and reports the error if it remains.
     const mayBeBack = await this.#reachesMajority({ deadlineMs: Infinity, signal: this.#closing.signal }).catch(
       () => true,
     );
