@@ -2,11 +2,12 @@
  * Tests reads that accept older answers: which replica is asked, and what happens if it is silent.
  */
 import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol";
-import { encodeGet, readValue } from "@synod/machines";
+import { encodeGet, queriesOf, readValue } from "@synod/machines";
 import { describe, expect, test } from "vitest";
 import { forwarded } from "../src/base/forwarded.ts";
 import type { Connection, QueryOptions } from "../src/index.ts";
 import { StoreClient } from "../src/key-value/store.ts";
+import { Queries } from "../src/session/queries.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 interface Asked {
@@ -139,6 +140,25 @@ test("a server's read goes to its replica, but to the leader on the leader's nod
   cluster.wait(10_000);
   readAndAnswer();
   expect(asked).toHaveLength(2);
+});
+
+test("a server's reads take no other query to its replica, because only the leader knows when a lease ends", () => {
+  const { cluster, asked, get } = newCluster(2);
+  for (const options of [forwarded({}), {}, forwarded({}), {}]) void get(options);
+  expect(cluster.turn()).toMatchObject([{ message: { kind: "Read" } }]);
+  expect(asked.map(({ message }) => queriesOf(message.query).length)).toEqual([2]);
+});
+
+test.for([true, false])("reads of each kind get their turn; room for stale ones: %s", (hasStaleRoom) => {
+  const ignore = (): void => undefined;
+  const queries = new Queries({ wake: ignore, hurry: ignore });
+  const ages = hasStaleRoom ? [undefined, 0, 500] : [undefined, 0];
+  const sent = [...ages, ...ages].map(() => {
+    for (const options of [{}, forwarded({}), { staleMs: 500 }])
+      queries.submit((query) => encodeGet(query, "k"), readValue, ignore, ignore, options);
+    return queries.take(0, true, hasStaleRoom)?.staleMs;
+  });
+  expect(sent).toEqual([...ages, ...ages]);
 });
 
 test("if the protocol does not support older answers, the read is linearizable", () => {

@@ -35,21 +35,24 @@ const patientStaleMs = 5000;
 
 export class Queries {
   readonly #linearizable: Intake;
+  /** Linearizable reads for the client's replica. Others must not join them, because only the leader knows when a lease ends. */
+  readonly #forwarded: Intake;
   readonly #stale: Intake;
   readonly #patient: Intake;
   readonly intakes: readonly Intake[];
-  /** The two intakes, beginning with the one that is sent first. */
-  #order: readonly [Intake, Intake];
+  /** The intakes that take turns. The one that has sent last is at the end. */
+  #order: readonly Intake[];
   readonly waiting: Waiting = { open: 0 };
   /** Whether no query waits to be sent. */
   isEmpty = true;
 
   constructor(options: IntakeRules) {
     this.#linearizable = new Intake(QueryWriter, options, this.waiting);
+    this.#forwarded = new Intake(QueryWriter, options, this.waiting);
     this.#stale = new Intake(QueryWriter, options, this.waiting);
     this.#patient = new Intake(QueryWriter, { ...options, mostCalls: patientTogether }, this.waiting);
-    this.intakes = [this.#linearizable, this.#stale, this.#patient];
-    this.#order = [this.#linearizable, this.#stale];
+    this.#order = [this.#linearizable, this.#forwarded, this.#stale];
+    this.intakes = [...this.#order, this.#patient];
   }
 
   /** Whether a query that was not sent passes its deadline before the next rare tick. */
@@ -69,30 +72,30 @@ export class Queries {
     const staleMs = options?.staleMs || Number.isNaN(options?.staleMs) ? amountOf("staleMs", options?.staleMs) : 0;
     const isPatient = options?.isPatient === true;
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
-    const intake = staleMs < 1 ? this.#linearizable : this.#stale;
+    const intake = staleMs >= 1 ? this.#stale : isForwarded(options) ? this.#forwarded : this.#linearizable;
     const batch = intake.submit(encode, decode, resolve, reject, options);
-    if (staleMs < 1 && !isForwarded(options)) return;
+    if (intake === this.#linearizable) return;
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
   }
 
   /** The next batch to send, if any. Without room for linearizable and for stale reads, only long polls are sent. */
   take(now: number, hasRoom: boolean, hasStaleRoom = hasRoom): Batch | undefined {
-    if (!hasRoom || !hasStaleRoom) {
-      const intake = hasRoom ? this.#linearizable : hasStaleRoom ? this.#stale : undefined;
-      return intake?.take(now) ?? this.#takePatient(now);
+    for (const intake of this.#order) {
+      const batch = (intake === this.#stale ? hasStaleRoom : hasRoom) ? intake.take(now) : undefined;
+      if (batch === undefined) continue;
+      if (intake !== this.#order.at(-1)) this.#order = [...this.#order.filter((each) => each !== intake), intake];
+      return batch;
     }
-    const [first, second] = this.#order;
-    this.#order = [second, first];
-    const batch = first.take(now) ?? second.take(now) ?? this.#takePatient(now);
-    this.isEmpty = batch === undefined;
+    const batch = this.#takePatient(now);
+    if (hasRoom && hasStaleRoom) this.isEmpty = batch === undefined;
     return batch;
   }
 
   /** Repeats the queries of a read that still wait, because the replica had no room or time for their answers. */
   askAgain(read: Batch, now: number): void {
     this.isEmpty = false;
-    const intake = read.isPatient ? this.#patient : (read.staleMs ?? 0) > 0 ? this.#stale : this.#linearizable;
-    intake.askAgain(read, now);
+    const intake = read.staleMs === undefined ? this.#linearizable : read.staleMs > 0 ? this.#stale : this.#forwarded;
+    (read.isPatient ? this.#patient : intake).askAgain(read, now);
   }
 
   /** Fails queries that passed their deadline before they were sent. */
