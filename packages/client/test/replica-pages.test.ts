@@ -48,10 +48,10 @@ function listed() {
     );
   };
   const query = (bytes: Uint8Array) => (state.isLocalTrusted ? local.answerNow(bytes) : undefined);
-  async function list(): Promise<readonly string[]> {
+  async function list(revision = 0): Promise<readonly string[]> {
     const seen: string[] = [];
     const reading = passRange(
-      { key: Buffer.from("a"), end: Buffer.from("z") },
+      { key: Buffer.from("a"), end: Buffer.from("z"), revision },
       replicaPages({ query, follow: () => () => undefined }, ask),
       {
         begin: () => void seen.splice(0),
@@ -143,6 +143,14 @@ test("a replica that is behind does not answer", async () => {
   put("e", "2");
   expect(await list()).toEqual(["a2", "b1", "c1", "d1", "e2"]);
   expect(state.askedPages).toBe(3);
+});
+
+test("a compacted revision is refused, although the replica lacks only the compaction", async () => {
+  const { state, put, apply, list } = listed();
+  put("a", "2");
+  state.isLocalUp = false;
+  apply((command) => encodeCompact(command, 7));
+  await expect(list(6)).rejects.toMatchObject({ reason: "compacted" });
 });
 
 test("if the replica fails during a list, the session reads the rest", async () => {

@@ -37,7 +37,9 @@ function* readOwnPage(
   ask: ReadPage<EncodedPage>,
   taker: PageTaker | undefined,
 ): Routine<EncodedPage> {
-  const minRevision = request.isContinued === true ? 0 : (yield* ask(onlyRevision, true)).revision;
+  // A compaction adds no revision, so only the session can tell whether the requested one still exists.
+  const question = request.revision ? { ...onlyRevision, revision: request.revision } : onlyRevision;
+  const minRevision = request.isContinued === true ? 0 : (yield* ask(question, true)).revision;
   if (request.isContinued !== true && taker?.mustPause?.() === true) yield* resultOf(taker.pause());
   const page = queryNow(replica, encodeRange, request, readEncodedPage);
   return page !== undefined && page.revision >= minRevision ? page : yield* ask(request, true);
