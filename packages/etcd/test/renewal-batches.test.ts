@@ -47,6 +47,17 @@ test("the first renewal of a stream, and those of a loop, pass renewals that wai
   expect(started).toEqual(["first", "second", "third", "timer"]);
 });
 
+test("a renewal does not pass an earlier one of its stream", async () => {
+  const { clock, started, one } = await streams();
+  const slow = one("a");
+  clock.mockReturnValue(1000);
+  const waiting = one("b");
+  await slow;
+  await Promise.all([waiting, one("c")]);
+  void one("loop");
+  expect(started).toEqual(["a", "b", "c", "loop"]);
+});
+
 test("a renewal that fails does not fail its batch", async () => {
   const { clock, one, two, three } = await streams();
   clock.mockReturnValue(1000);

@@ -173,3 +173,15 @@ test("RangeStream sends a range in parts, of which the last has the header and t
     expect(await client.send("/etcdserverpb.KV/RangeStream", request)).toMatchObject({ status: "12" });
   }
 });
+
+test("the answer for a missing lease has no lower revision than the renewal before it", async () => {
+  await post("lease/grant", { ID: 70_001, TTL: 60 });
+  // The server does not learn of this revision until the renewal.
+  const { revision } = await server.store.transact({ success: [{ kind: "put", key: "unseen", value: "" }] });
+  const stream = client.open("/etcdserverpb.Lease/LeaseKeepAlive");
+  stream.end(Buffer.concat([70_001n, 70_002n].map((ID) => encodeFrame(LeaseKeepAliveRequest, { ID }))));
+  expect(await allMessagesOf(stream, LeaseKeepAliveResponse)).toMatchObject([
+    { TTL: 60, header: { revision } },
+    { TTL: 0, header: { revision } },
+  ]);
+});

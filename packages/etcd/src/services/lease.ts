@@ -102,9 +102,15 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
             // A missing lease does not end the stream, because the stream renews other leases, too.
             throwUnlessGone(failure);
           }
-          return { header: backing.header(lease?.revision ?? before), ID: id, TTL: lease?.ttlSeconds ?? 0 };
+          return { id, lease, before };
         };
-        return answerInOrder(requests, batches.forStream(renew), send, maxRenewals);
+        let revision = 0;
+        const answer = ({ id, lease, before }: Awaited<ReturnType<typeof renew>>) => {
+          // The answer for a missing lease must not fall behind the earlier ones of its stream.
+          revision = lease === undefined ? Math.max(revision, before) : (lease.revision ?? before);
+          return send({ header: backing.header(revision), ID: id, TTL: lease?.ttlSeconds ?? 0 });
+        };
+        return answerInOrder(requests, batches.forStream(renew), answer, maxRenewals);
       },
     ),
   ];

@@ -17,13 +17,15 @@ export class RenewalBatches {
 
   /**
    * Delays the renewals of one stream that come from a timer of the client. The first one and those of a loop start at once, because
-   * a caller waits for them.
+   * a caller waits for them. None passes an earlier one of its stream, because the revisions of the answers would decrease.
    */
   forStream<Request, Answer>(renew: Renew<Request, Answer>): Renew<Request, Answer> {
     let answeredAtMs: number | undefined;
+    let isWaiting = false;
     return async (request) => {
-      if (answeredAtMs !== undefined && performance.now() - answeredAtMs > loopMs)
-        await (this.#nextBatch ??= this.#collect());
+      isWaiting ||= answeredAtMs !== undefined && performance.now() - answeredAtMs > loopMs;
+      if (isWaiting) await (this.#nextBatch ??= this.#collect());
+      isWaiting = false;
       const answer = await renew(request);
       answeredAtMs = performance.now();
       return answer;
