@@ -1,4 +1,5 @@
-import { StoreError, type HistoryPage } from "@synod/machines";
+import { encodeTransaction, newStore as newMachine, Replica, StoreError, type HistoryPage } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Changes } from "../src/key-value/changes.ts";
 import type { Session } from "../src/session/session.ts";
@@ -57,4 +58,23 @@ test("progress does not go back when a replica that is behind answers", async ()
     queries.at(-1)?.answer({ changes: [], next: { slot: 11, index: 0 }, revision });
     expect((await told).value).toEqual({ revision: 10, changes: [] });
   }
+});
+
+test("a revision of several pages comes once and whole, although a replica that lacks it answers in between", async () => {
+  const [current, behind] = [1, 2].map((node) => new Replica({ machine: newMachine(), node })) as [Replica, Replica];
+  const value = new Uint8Array(300_000);
+  const success = [1, 2, 3].map((key) => ({ kind: "put", key: Uint8Array.of(key), value }) as const);
+  const command = new ByteWriter();
+  encodeTransaction(command, { compare: [], success, failure: [] });
+  current.machine.apply(new ByteReader(command.view()), new ByteWriter(), 1);
+  const replicas = [current, behind, current];
+  const submitQuery: Session["submitQuery"] = (encode, decode, resolve) => {
+    const query = new ByteWriter();
+    encode(query);
+    resolve(decode(new ByteReader(replicas.shift()?.answerNow(query.view()) ?? new Uint8Array())));
+  };
+  const wanted = { key: Uint8Array.of(1), end: Uint8Array.of(4), from: 2 };
+  const watch = new Changes(wanted, { ...newStore().parts, session: { submitQuery } });
+  const told = await watch[Symbol.asyncIterator]().next();
+  expect([told.value?.changes.map(({ record }) => record.key[0]), replicas.length]).toEqual([[1, 2, 3], 0]);
 });
