@@ -55,3 +55,13 @@ test("a token has the roles that another node granted before the login", async (
   const own = (await post(first, "auth/authenticate", user)).token;
   expect((await post(late, "kv/range", key, own)).error).toBeUndefined();
 });
+
+test("a snapshot has a role that another node has just added", async () => {
+  const { token = "" } = await post(late, "auth/authenticate", root);
+  await post(first, "auth/role/add", { name: "newest-role" }, token);
+  const request = { method: "POST", headers: { authorization: token }, body: "{}" };
+  const answer = await fetch(`http://127.0.0.1:${late.port}/v3/maintenance/snapshot`, request);
+  const lines = (await answer.text()).trim().split("\n");
+  const file = Buffer.concat(lines.map((line) => Buffer.from(JSON.parse(line).result.blob, "base64")));
+  expect(file.includes("newest-role")).toBe(true);
+});
