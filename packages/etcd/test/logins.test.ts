@@ -45,6 +45,19 @@ test("a user that is deleted while it waits for a lock does not get it", async (
   expect([(await waiting).error, await server.store.count("guarded/")]).toEqual([invalidToken, 0]);
 });
 
+test("a user that is deleted while it waits to observe a leader is not told of one", async () => {
+  const name = base64("hidden");
+  const user = await newUser("observer");
+  await asRoot("auth/user/grant", { user: user.name, role: "root" });
+  const watches = vi.spyOn(server.store, "changes");
+  onTestFinished(() => watches.mockRestore());
+  const observing = post(server, "election/observe", { name }, await login(server, user));
+  await expect.poll(() => watches.mock.calls.length, { interval: 5 }).toBe(1);
+  await asRoot("auth/user/delete", { name: user.name });
+  await asRoot("kv/put", { key: base64("hidden/1") });
+  expect(JSON.stringify(await observing)).toContain(invalidToken);
+});
+
 test("a renewal does not use the client of the writes, and needs the permission for the keys of its lease", async () => {
   await asRoot("lease/grant", { ID: 501, TTL: 60 });
   await asRoot("kv/put", { key: base64("leased"), lease: 501 });

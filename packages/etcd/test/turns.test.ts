@@ -203,3 +203,22 @@ test("an observer continues after a compaction, and is told each proclamation on
   }
   expect(told.match(/"value":"[^"]+"/g)).toEqual(["one", "two"].map((value) => `"value":"${base64(value)}"`));
 });
+
+test("an observer that waits for a leader is told its first value, also if the next one follows at once", async () => {
+  const name = base64("awaited");
+  const { store } = server;
+  const range = store.range.bind(store);
+  // The observer finds no leader, and continues only after both writes.
+  const reads = vi.spyOn(store, "range").mockImplementationOnce(async (...asked) => {
+    const empty = await range(...asked);
+    const { leader } = await post(server, "election/campaign", { name, value: base64("one") });
+    await post(server, "election/proclaim", { leader, value: base64("two") });
+    return empty;
+  });
+  onTestFinished(() => reads.mockRestore());
+  const request = { method: "POST", body: JSON.stringify({ name }) };
+  const { body } = await fetch(`http://127.0.0.1:${server.port}/v3/election/observe`, request);
+  let told = "";
+  for await (const part of body ?? []) if ((told += Buffer.from(part).toString()).includes(base64("two"))) break;
+  expect(told.match(/"value":"[^"]+"/g)).toEqual(["one", "two"].map((value) => `"value":"${base64(value)}"`));
+});

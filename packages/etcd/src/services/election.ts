@@ -1,4 +1,5 @@
 /** etcd's Election service: one of the candidates for a name is the leader, until its lease ends or it resigns. */
+import type { LeaseQueue } from "@synod/client/internal";
 import { abortSignalOf } from "../close-signal.ts";
 import { codes, GrpcError } from "../errors.ts";
 import {
@@ -75,18 +76,30 @@ export function electionMethods(backing: Backing): readonly Method[] {
     signal: AbortSignal,
   ) {
     const queue = queueOf(await backing.storeFor(call), name);
-    const { records, revision } = await queue.list({ limit: 1 }, optionsOf(call));
-    const [leader] = records;
-    const after = { from: revision + 1, signal };
-    if (leader === undefined) return queue.nextChange({ only: "put", ...after });
+    const found = await leaderOf(queue, call, signal);
+    if (found === undefined) return;
+    const { leader, revision } = found;
+    // The user may have lost its permission while it waited.
+    (await backing.access.of(call)).requireRead({ key: leader.key });
     await tell(leader, revision);
-    for await (const { changes, revision: now } of queue.changes({ key: leader.key, ...after })) {
+    for await (const { changes, revision: now } of queue.changes({ key: leader.key, from: revision + 1, signal })) {
       for (const { kind, record } of changes) {
         if (kind === "delete") return;
         await tell(record, now);
       }
     }
   }
+}
+
+/** The present leader, or else the next candidate. Undefined if the changes of the queue end first. */
+async function leaderOf(queue: LeaseQueue, call: Call, signal: AbortSignal) {
+  const { records, revision } = await queue.list({ limit: 1 }, optionsOf(call));
+  if (records[0] !== undefined) return { leader: records[0], revision };
+  // A second list would miss what the candidate has proclaimed until then.
+  for await (const { changes, revision: now } of queue.changes({ only: "put", from: revision + 1, signal })) {
+    if (changes[0] !== undefined) return { leader: changes[0].record, revision: now };
+  }
+  return undefined;
 }
 
 function notLeader(): GrpcError {
