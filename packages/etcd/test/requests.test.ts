@@ -1,6 +1,8 @@
 /** Requests at the edges of etcd's protocol. The expected results are those of etcd 3.7. */
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { Access } from "../src/auth/access.ts";
+import { addRole } from "../src/auth/accounts.ts";
 import { DeleteRangeRequest, RangeRequest, RangeResponse, RangeStreamResponse } from "../src/messages/kv.ts";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../src/messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -184,4 +186,15 @@ test("the answer for a missing lease has no lower revision than the renewal befo
     { TTL: 60, header: { revision } },
     { TTL: 0, header: { revision } },
   ]);
+});
+
+test("a change that makes the accounts too large does not fail those that are written with it", async () => {
+  const access = new Access(server.store);
+  const names = ["a", "b", "x".repeat(2_000_000), "c", "d"];
+  const outcomes = await Promise.allSettled(names.map((name) => access.change((now) => addRole(now, name))));
+  const errors = outcomes.map((each) => (each.status === "rejected" ? each.reason.message : ""));
+  const { roles } = await access.refresh();
+  access.close();
+  expect(errors).toEqual(["", "", "etcdserver: request is too large", "", ""]);
+  expect(Object.keys(roles)).toEqual(["a", "b", "c", "d"]);
 });

@@ -87,19 +87,25 @@ export class KnownAccounts {
 
   async #writeWaiting(): Promise<void> {
     this.#isWriting = true;
-    while (this.#waiting.length > 0) {
-      const group = this.#waiting.splice(0, maxGroup);
-      try {
-        const refusals = await this.#write(group);
-        for (const each of group) {
-          if (refusals.has(each)) each.reject(refusals.get(each));
-          else each.resolve();
-        }
-      } catch (failure) {
-        for (const { reject } of group) reject(failure);
-      }
-    }
+    while (this.#waiting.length > 0) await this.#settle(this.#waiting.splice(0, maxGroup));
     this.#isWriting = false;
+  }
+
+  /** A group that makes the accounts too large is halved, so that only the changes that do not fit are refused. */
+  async #settle(group: readonly WaitingChange[]): Promise<void> {
+    try {
+      const refusals = await this.#write(group);
+      for (const each of group) {
+        if (refusals.has(each)) each.reject(refusals.get(each));
+        else each.resolve();
+      }
+    } catch (failure) {
+      const isTooLarge = failure instanceof GrpcError && failure.message === etcdError("requestTooLarge").message;
+      if (isTooLarge && group.length > 1) {
+        await this.#settle(group.slice(0, group.length >> 1));
+        await this.#settle(group.slice(group.length >> 1));
+      } else for (const { reject } of group) reject(failure);
+    }
   }
 
   /** Resolves with the errors of the changes that were refused. */
