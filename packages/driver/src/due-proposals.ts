@@ -7,6 +7,9 @@ import type { Replica } from "@synod/machines";
 
 /** How many ticks pass between two checks. A thread may leave out some ticks, so the clock measures them. */
 const everyTicks = 25;
+/** The store lists only a part of many leases that end together. So after a proposal of this size, it is checked more often. */
+const largeBytes = 16 * 1024;
+const busyTicks = 2;
 /** If this many ticks pass without a sign of a leader, none of them count. A leader without a majority steps down sooner. */
 const silentTicks = 100;
 
@@ -25,6 +28,7 @@ export class DueProposals {
   readonly #proposing: Proposing;
   /** When it checks next, on the clock. */
   #checksAt = 0;
+  #isBusyUntil = 0;
   #checks = 0;
   /** The ticks in which a leader has worked, up to the time of its last sign. */
   #countedTicks = 0;
@@ -53,7 +57,6 @@ export class DueProposals {
     if (hearsLeader === true && this.#ballot === 0) return;
     const now = clock();
     if (now < this.#checksAt) return;
-    this.#checksAt = now + everyTicks;
     this.#checks += 1;
     // A renewal must not be dated earlier than it was applied, so the count is brought up to date.
     if (hearsLeader !== true) this.#countedTicks = now;
@@ -63,6 +66,8 @@ export class DueProposals {
     if (this.#ballot > this.#checkedBallot && this.#checkedBallot > 0) this.#replica.elected(nowMs);
     this.#checkedBallot = this.#ballot;
     const command = this.#replica.due(nowMs, members?.());
+    if (command !== undefined && command.length >= largeBytes) this.#isBusyUntil = now + everyTicks;
+    this.#checksAt = now + (now < this.#isBusyUntil ? busyTicks : everyTicks);
     if (command !== undefined) propose({ kind: "Request", sequence: this.#checks, command });
   };
 

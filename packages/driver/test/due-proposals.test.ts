@@ -1,28 +1,50 @@
 /** The time of a lease of 10 s, as a replica counts it through outages and elections. */
-import { encodeGrant, encodeOpen, encodeRenew, jsonMachine, newStore, Replica, RequestWriter } from "@synod/machines";
-import type { ByteWriter } from "@synod/wire";
+import {
+  encodeGrant,
+  encodeLeases,
+  encodeOpen,
+  encodeRenew,
+  jsonMachine,
+  newStore,
+  readLeases,
+  Replica,
+  RequestWriter,
+} from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { DueProposals } from "../src/index.ts";
 
-function leased() {
-  const replica = new Replica({ machine: newStore(), node: 1 });
+function leased(count = 1n) {
+  const machine = newStore();
+  const replica = new Replica({ machine, node: 1 });
   const sender = { client: 56, replyTo: 1 };
-  let [ticks, sequence, isDue] = [0, 0, false];
+  let [ticks, sequence] = [0, 0];
+  const proposed: Uint8Array[] = [];
   const proposals = new DueProposals(replica, {
     clock: () => ticks,
     hearsLeader: true,
-    propose: () => void (isDue = true),
+    propose: ({ command }) => {
+      proposed.push(command);
+      apply(command);
+    },
   });
   const apply = (value: Uint8Array): void => replica.apply(replica.appliedSlot + 1, value, () => undefined);
   const run = (write: (command: ByteWriter) => void): void => {
     const request = new RequestWriter();
-    request.begin({ ...sender, session: 1, sequence: (sequence += 1), acknowledged: 1 });
+    request.begin({ ...sender, session: 1, sequence: (sequence += 1), acknowledged: sequence });
     request.add(write);
     apply(request.take());
   };
   apply(encodeOpen(sender, 1));
-  run((command) => encodeGrant(command, 5n, 10));
+  for (let id = 5n; id < 5n + count; id++) run((command) => encodeGrant(command, id, 10));
   return {
+    proposed,
+    ask(write: (query: ByteWriter) => void): ByteReader {
+      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      write(query);
+      machine.query(new ByteReader(query.view()), reply);
+      return new ByteReader(reply.view());
+    },
     renew: () => run((command) => encodeRenew(command, 5n)),
     /** Lets seconds pass, with the heartbeats of a ballot or without a leader. Returns whether the lease has ended. */
     pass(seconds: number, ballot?: number): boolean {
@@ -30,7 +52,7 @@ function leased() {
         if (ballot !== undefined) proposals.heard({ kind: "Heartbeat", ballot });
         proposals.tick();
       }
-      return isDue;
+      return proposed.length > 0;
     },
   };
 }
@@ -57,6 +79,12 @@ test("a renewal between two heartbeats gets its full time", () => {
   renew();
   pass(0.25);
   expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);
+});
+
+test("thousands of leases end in several proposals, which follow each other soon", () => {
+  const { pass, ask, proposed } = leased(4500n);
+  expect([pass(10, 1), pass(0.3, 1)]).toEqual([false, true]);
+  expect([proposed.length, readLeases(ask(encodeLeases))]).toEqual([5, []]);
 });
 
 test("a command that is due before the first election is proposed with the first heartbeat", () => {

@@ -56,3 +56,31 @@ test("a check does not look at leases that are neither renewed nor near their en
   expect(looks).toBe(0);
   expect(times.check({ nowMs: 61_000, members: [] })).toHaveLength(2);
 });
+
+function grant(times: LeaseTimes<TimedLease>, count: number, ttlSeconds: number): TimedLease[] {
+  const leases = Array.from({ length: count }, () => newLease(ttlSeconds));
+  for (const lease of leases) times.renewed(lease);
+  return leases;
+}
+
+test("a check ends 1,000 leases, or as many as were granted since the last one", () => {
+  const times = new LeaseTimes();
+  grant(times, 3000, 1);
+  times.check({ nowMs: 0, members: [] });
+  expect(times.check({ nowMs: 1000, members: [] })).toHaveLength(1000);
+  grant(times, 2000, 1);
+  expect(times.check({ nowMs: 1250, members: [] })).toHaveLength(2000);
+});
+
+test("many renewed leases move to their new second in several checks, and delay no other", () => {
+  const times = new LeaseTimes();
+  const [renewed, ending] = [grant(times, 15_000, 5), grant(times, 1, 5)];
+  times.check({ nowMs: 0, members: [] });
+  for (const lease of renewed) times.renewed(lease);
+  times.check({ nowMs: 3000, members: [] });
+  const areMoved = [5000, 5250].map((nowMs) => {
+    expect(times.check({ nowMs, members: [] })).toEqual(ending);
+    return renewed.every(({ second }) => second === 8);
+  });
+  expect(areMoved).toEqual([false, true]);
+});

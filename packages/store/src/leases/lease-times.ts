@@ -15,6 +15,13 @@ export interface TimedLease {
   isExtended: boolean;
 }
 
+/**
+ * After an election or a restart, all leases of one length have the same end, and one step for all of them could cause the next
+ * election. So a check ends only this many, and moves only this many to a later second.
+ */
+const maxEnded = 1000;
+const maxMoved = 10_000;
+
 export class LeaseTimes<Lease extends TimedLease> {
   /** The leases that were granted or renewed since the last check. */
   readonly #renewed = new Set<Lease>();
@@ -38,7 +45,7 @@ export class LeaseTimes<Lease extends TimedLease> {
     return this.#renewed.has(lease) ? undefined : this.#nowMs - (lease.endsAtMs - 1000 * lease.ttlSeconds);
   }
 
-  /** Returns the leases whose time is over. */
+  /** Returns the leases whose time is over; if there are many, those of the earliest seconds. */
   check({ nowMs, elections = 0 }: DueHost): readonly Lease[] {
     this.#nowMs = nowMs;
     if (elections !== this.#elections) this.#extendAll();
@@ -47,12 +54,20 @@ export class LeaseTimes<Lease extends TimedLease> {
       this.#restart(lease, false);
       if (lease.second === 0) this.#schedule(lease);
     }
+    // Leases must be able to end as fast as they are granted.
+    const max = Math.max(maxEnded, this.#renewed.size);
     this.#renewed.clear();
+    return this.#findOver(nowMs, max);
+  }
+
+  #findOver(nowMs: number, max: number): readonly Lease[] {
     const over: Lease[] = [];
+    let moved = 0;
     for (let second = this.#firstSecond; second <= secondOf(nowMs); second++) {
       for (const lease of this.#bySecond.get(second) ?? []) {
         if (lease.endsAtMs <= nowMs) over.push(lease);
-        else if (secondOf(lease.endsAtMs) > second) this.#schedule(lease);
+        else if (secondOf(lease.endsAtMs) > second && moved++ < maxMoved) this.#schedule(lease);
+        if (over.length === max) return over;
       }
       if (second === this.#firstSecond && !this.#bySecond.has(second)) this.#firstSecond += 1;
     }
