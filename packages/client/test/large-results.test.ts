@@ -1,5 +1,6 @@
 /** Results above the size of an answer, and readers that a compaction overtakes. */
-import { newKeyValueMachine } from "@synod/machines";
+import { encodeGrant, newKeyValueMachine, newStore } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { realTime } from "../src/base/time.ts";
 import {
@@ -159,4 +160,14 @@ test("a watch that takes over from a running one reads the changes that are stil
   await expect(firstOf({ ...range, from: 3 })).rejects.toMatchObject({ reason: "compacted" });
   expect(await firstOf(continued({ ...range, from: 3 }))).toBe(3);
   await running.return(undefined);
+});
+
+test("all leases are listed, also above the size of an answer", async () => {
+  const [store, count] = [newStore(), 530_000];
+  const [grant, reply] = [new ByteWriter(), new ByteWriter()];
+  encodeGrant(grant, 0n, 60);
+  for (let done = 0; done < count; done++) store.apply(new ByteReader(grant.view()), reply, 1);
+  using client = new KeyValueClient(connectToOneNode(realTime, store).connection);
+  const ids = await client.leases();
+  expect([ids.length, ids.every((id, index) => id === BigInt(index + 1))]).toEqual([count, true]);
 });

@@ -9,7 +9,7 @@ export { storeFormat } from "./store.ts";
 export { storeMachine } from "./machine.ts";
 export { asCopy } from "./format/data.ts";
 export { readEntriesAs, readKeysAs, replyKind } from "./format/key-value.ts";
-export { encodeLeaseKeys } from "./format/lease-keys.ts";
+export { encodeLaterLeases, encodeLeaseKeys } from "./format/lease-pages.ts";
 export type { EncodedRecords, RecordInReply } from "./format/encoded-records.ts";
 export { readEncodedPage, viewRangePage, type PageOf } from "./format/replies.ts";
 export { readerOrderOf, SortedRecords, type CompareRecords } from "./format/sorted-records.ts";

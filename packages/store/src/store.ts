@@ -232,6 +232,8 @@ export class Store implements KeyWrites {
         return this.#leases.pageKeys(query, reply);
       case queryKind.leases:
         return this.#leases.list(query, reply);
+      case queryKind.laterLeases:
+        return this.#leases.pageIds(query, reply);
       case queryKind.status:
         query.end("status");
         return writeStatus(reply, this.#status());

@@ -364,3 +364,19 @@ test("a sorted page is a part of the whole sorted range, in which equal versions
     }
   }
 });
+
+test("a snapshot has the leases of its first moment, in several parts", () => {
+  const machine = calls.newStore();
+  const run = (write: Write, at = machine) => at.apply(new ByteReader(written(write)), new ByteWriter(), 1);
+  for (let id = 12_000n; id > 0n; id--) run((c) => calls.encodeGrant(c, id, 10));
+  run((c) => calls.encodeRenew(c, 3n));
+  run((c) => calls.encodeRevoke(c, 4n));
+  const snapshot = machine.snapshot();
+  run((c) => calls.encodeRevoke(c, 1n));
+  const parts = [...snapshot];
+  expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(150_000);
+  const copy = new Store();
+  copy.machine.restore(parts);
+  run((c) => calls.encodeExpire(c, 3n, 12_001), copy.machine);
+  expect(copy.query(calls.encodeLeases, calls.readLeases).slice(0, 3)).toEqual([1n, 2n, 5n]);
+});

@@ -5,8 +5,6 @@ import {
   encodeCompact,
   encodeGrant,
   encodeHistory,
-  encodeLease,
-  encodeLeases,
   encodeRange,
   encodeRenew,
   encodeRetain,
@@ -14,9 +12,7 @@ import {
   encodeTransaction,
   mayWrite,
   readLease,
-  readLeases,
   readHistory,
-  readKeys,
   readRangePage,
   readStoreRevision,
   requireSingleWrites,
@@ -28,7 +24,6 @@ import {
   type TransactionReply,
 } from "@synod/machines";
 import {
-  encodeLeaseKeys,
   encodePagedTransaction,
   readPagedReply,
   readEncodedPage,
@@ -47,6 +42,7 @@ import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts"
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
 import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { isForwarded, minRevisionOf, pageTakerOf } from "../base/forwarded.ts";
+import { describeLease, listLeases } from "./lease-reads.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
 import { onlyRevision, readAtOnce, replicaPages, transactAtOnce } from "./replica-pages.ts";
 import { passRange, readRange, type EncodedPage, type ReadPage } from "./whole-range.ts";
@@ -313,26 +309,13 @@ export class StoreClient {
   async lease(id: bigint, asked: QueryOptions & { readonly keys?: boolean } = {}): Promise<LeaseRecord> {
     requireKnown("lease", asked, { keys: true, ...storeOptions });
     const { keys = false, ...options } = asked;
-    try {
-      return withJson(await this.#query((query) => encodeLease(query, id, keys), readLease, options));
-    } catch (failure) {
-      const hasTooManyKeys = keys && failure instanceof CommandRefused && failure.outcome === "unanswered";
-      if (!hasTooManyKeys) throw failure;
-    }
-    const lease = await this.lease(id, options);
-    let page = await this.#query((query) => encodeLeaseKeys(query, id, undefined), readKeys, options);
-    let all = page.keys;
-    while (page.more) {
-      page = await this.#query((query) => encodeLeaseKeys(query, id, all.at(-1)), readKeys, options);
-      all = all.concat(page.keys);
-    }
-    return withJson({ ...lease, keys: all });
+    return withJson(await describeLease(id, keys, (encode, decode) => this.#query(encode, decode, options)));
   }
 
   /** The numbers of all leases. */
   async leases(options?: QueryOptions): Promise<readonly bigint[]> {
     requireKnown("leases", options, storeOptions);
-    return withJson(await this.#query(encodeLeases, readLeases, options));
+    return withJson(await listLeases((encode, decode) => this.#query(encode, decode, options)));
   }
 
   /** Only a transaction can compare a lock and write in one step. For other commands, the client compares the lock just before. */

@@ -68,6 +68,7 @@ export const queryKind = {
   status: 23,
   accounts: 24,
   leaseKeys: 29,
+  laterLeases: 35,
 } as const;
 export const replyKind = {
   ok: 0,

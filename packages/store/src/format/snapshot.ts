@@ -62,13 +62,18 @@ export function revisedParts(contents: Contents, nextPart: NextPart): IterableIt
   const { revisions } = contents;
   const { state } = revisions;
   const captured = state.capture();
-  // The revisions and leases at the start of the snapshot are written now, because the store goes on changing.
+  // The revisions and leases at the start of the snapshot are copied now, because the store goes on changing.
   const start = new ByteWriter();
   writeStart(contents, start);
+  const leases = revisions.leases.records.copy();
   const versions = new Versions(revisions, captured);
-  const parts = withSpareWriter((writer) => {
+  const parts = withSpareWriter(function* (writer) {
     writer.raw(start.view());
-    return versionParts(writer, captured, versions, nextPart);
+    for (const records of leases) {
+      writer.raw(records);
+      if (writer.length >= partBytes) yield* nextPart(writer);
+    }
+    return yield* versionParts(writer, captured, versions, nextPart);
   });
   return partsOf(parts, () => state.release(captured));
 }
@@ -112,12 +117,6 @@ function writeStart(contents: Contents, writer: ByteWriter): void {
     writer.integer(number);
   if (contents.isCurrent) writeSettings(contents, writer);
   writer.u32(leases.size);
-  for (const { id, ttlSeconds, renewal } of leases.all()) {
-    writer.u32(Number(id & 0xffffffffn));
-    writer.u32(Number(id >> 32n));
-    writer.integer(ttlSeconds);
-    writer.integer(renewal);
-  }
 }
 
 function writeSettings({ revisions: { quota, history }, accounts, imported }: Contents, writer: ByteWriter): void {

@@ -14,6 +14,8 @@ import { expiryOf, type Lease } from "./leases.ts";
 const leaseExists = new StoreError("leaseExists");
 const noLease = new StoreError("noLease");
 
+const maxPageIds = 32_768;
+
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
 export class LeaseCalls {
   readonly #revisions: Revisions;
@@ -100,10 +102,21 @@ export class LeaseCalls {
 
   list(query: ByteReader, reply: ByteWriter): void {
     query.end("leases");
-    const all = this.#revisions.leases.all();
+    this.#writeIds(0n, Infinity, reply);
+  }
+
+  /** Answers with the next leases of a store that has too many for one answer. */
+  pageIds(query: ByteReader, reply: ByteWriter): void {
+    const after = readNumber(query, "lease");
+    query.end("later leases");
+    this.#writeIds(after, maxPageIds, reply);
+  }
+
+  #writeIds(after: bigint, max: number, reply: ByteWriter): void {
     reply.u8(replyKind.leases);
-    reply.u32(all.length);
-    for (const { id } of all) writeNumber(reply, id, "lease");
+    const countAt = reply.reserve(4);
+    const count = this.#revisions.leases.records.visit(after, max, (id) => writeNumber(reply, id, "lease"));
+    reply.setU32(countAt, count);
   }
 
   #lease(id: bigint): Lease {
@@ -119,7 +132,7 @@ export class LeaseCalls {
   }
 
   #entriesOf({ entries }: Lease): readonly number[] {
-    return [...inKeyOrder(this.#revisions.state, entries)];
+    return [...(entries.size > 1 ? inKeyOrder(this.#revisions.state, entries) : entries)];
   }
 
   /** @param ageMs the time since the last renewal */

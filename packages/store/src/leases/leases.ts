@@ -1,4 +1,5 @@
 import { EntrySet } from "./entry-set.ts";
+import { LeaseRecords } from "./lease-records.ts";
 import { LeaseTimes, type TimedLease } from "./lease-times.ts";
 
 /**
@@ -16,6 +17,7 @@ export interface Lease extends TimedLease {
 
 export class Leases {
   readonly times = new LeaseTimes<Lease>();
+  readonly records = new LeaseRecords();
   readonly #byId = new Map<bigint, Lease>();
   /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
   readonly #waiting = new Map<bigint, EntrySet>();
@@ -35,11 +37,6 @@ export class Leases {
     return this.#byId.values();
   }
 
-  /** All leases, in the order of their numbers. */
-  all(): readonly Lease[] {
-    return [...this.#byId.values()].sort((one, other) => (one.id < other.id ? -1 : 1));
-  }
-
   /** An id that no lease has ever had, unless a client has chosen it. A restore raises `renewals` for this reason. */
   get freeId(): bigint {
     let id = BigInt(this.renewals + 1);
@@ -52,17 +49,20 @@ export class Leases {
     const entries = this.#waiting.get(id) ?? new EntrySet();
     const lease = { id, ttlSeconds, renewal, entries, endsAtMs: 0, second: 0, isExtended: false };
     this.#byId.set(id, lease);
+    this.records.set(id, ttlSeconds, renewal);
     this.#waiting.delete(id);
     this.times.renewed(lease);
   }
 
   renew(lease: Lease): void {
     lease.renewal = this.renewals += 1;
+    this.records.set(lease.id, lease.ttlSeconds, lease.renewal);
     this.times.renewed(lease);
   }
 
   delete(lease: Lease): void {
     this.#byId.delete(lease.id);
+    this.records.delete(lease.id);
     this.times.delete(lease);
   }
 
