@@ -10,7 +10,8 @@ import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";
 import { encodedPagesOf } from "./encoded-keys.ts";
 import { KeyEntries } from "./key-entries.ts";
-import { leasesOf, readable, refusalOf, type ReadableStore } from "./read-store.ts";
+import { readLeaseEntries } from "./lease-entries.ts";
+import { readable, refusalOf, type ReadableStore } from "./read-store.ts";
 import {
   authKey,
   buckets,
@@ -19,7 +20,6 @@ import {
   numberBytes,
   otherBuckets,
   revisionBytes,
-  StoredLease,
   StoredRole,
   StoredUser,
   writeRevision,
@@ -44,16 +44,11 @@ export function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: Cal
 }
 
 export async function snapshotOf(source: ReadableStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
-  const { store } = source;
   const { entries, count, leases, revision } = await readKeys(source, options);
-  const held = await leasesOf(store, new Set([...leases, ...(await store.leases(options))]), options);
   const file = await boltFile(
     new Map<string, Entries>([
       [buckets.keys, entries],
-      [
-        buckets.leases,
-        entriesOf(held.map(({ id, ttlSeconds: TTL }) => [numberBytes(id), encode(StoredLease, { ID: id, TTL })])),
-      ],
+      [buckets.leases, await readLeaseEntries(source.store, leases, options)],
       [buckets.meta, metaOf(revision)],
       ...accountBuckets(accounts),
       ...otherBuckets.map((name) => [name, entriesOf([])] as const),
