@@ -59,21 +59,28 @@ export class DueProposals {
     if (now < this.#checksAt) return;
     this.#checks += 1;
     // A renewal must not be dated earlier than it was applied, so the count is brought up to date.
-    if (hearsLeader !== true) this.#countedTicks = now;
-    else if (this.#replica.appliedSlot !== this.#appliedSlot) this.#count(now);
+    if (hearsLeader !== true || this.#replica.appliedSlot !== this.#appliedSlot) this.#count(now);
     this.#appliedSlot = this.#replica.appliedSlot;
     const nowMs = this.#countedTicks * tickMilliseconds;
     if (this.#ballot > this.#checkedBallot && this.#checkedBallot > 0) this.#replica.elected(nowMs);
     this.#checkedBallot = this.#ballot;
-    const command = this.#replica.due(nowMs, members?.());
+    const command = this.#replica.due(nowMs, members?.(), this.#countedMs);
     if (command !== undefined && command.length >= largeBytes) this.#isBusyUntil = now + everyTicks;
     this.#checksAt = now + (now < this.#isBusyUntil ? busyTicks : everyTicks);
     if (command !== undefined) propose({ kind: "Request", sequence: this.#checks, command });
   };
 
   #count(now: number): void {
-    const ticks = now - (this.#signAt ?? now);
-    if (ticks < silentTicks) this.#countedTicks += ticks;
+    this.#countedTicks = this.#countedAt(now);
     this.#signAt = now;
+  }
+
+  readonly #countedMs = (): number => this.#countedAt(this.#proposing.clock()) * tickMilliseconds;
+
+  /** What the count becomes with a sign of a leader at this time. */
+  #countedAt(now: number): number {
+    if (this.#proposing.hearsLeader !== true) return now;
+    const ticks = now - (this.#signAt ?? now);
+    return this.#countedTicks + (ticks < silentTicks ? ticks : 0);
   }
 }

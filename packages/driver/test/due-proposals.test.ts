@@ -1,11 +1,13 @@
 /** The time of a lease of 10 s, as a replica counts it through outages and elections. */
 import {
   encodeGrant,
+  encodeLease,
   encodeLeases,
   encodeOpen,
   encodeRenew,
   jsonMachine,
   newStore,
+  readLease,
   readLeases,
   Replica,
   RequestWriter,
@@ -79,6 +81,16 @@ test("a renewal between two heartbeats gets its full time", () => {
   renew();
   pass(0.25);
   expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);
+});
+
+test("the remaining time of a lease also passes between two checks, but not without a leader", () => {
+  const { pass, ask } = leased();
+  const remainingAfter = (seconds: number, ballot?: number): number => {
+    pass(seconds, ballot);
+    return readLease(ask((query) => encodeLease(query, 5n, false))).remainingSeconds;
+  };
+  expect([remainingAfter(1, 1), remainingAfter(0.1, 1), remainingAfter(0.1, 1)]).toEqual([9, 8.9, 8.8]);
+  expect(remainingAfter(60)).toBeGreaterThanOrEqual(8.8);
 });
 
 test("thousands of leases end in several proposals, which follow each other soon", () => {

@@ -24,6 +24,8 @@ export type NodeFacts = Readonly<Record<string, unknown>>;
 export interface DueHost {
   /** The time of the replica's count, in milliseconds. */
   readonly nowMs: number;
+  /** Reads that time between two checks. */
+  readonly clock?: (() => number) | undefined;
   /** The number of elections that the replica has seen. */
   readonly elections?: number;
   /** The facts of each member; undefined for a member that has not greeted this node yet. */

@@ -169,14 +169,14 @@ export class Replica {
    * The commands that are due, as a log entry for the leader to propose; undefined if there are none.
    *
    * @param nowMs a clock in milliseconds that never goes back
-   * @param members see `DueHost`
+   * @param members see `DueHost`, also for `clock`
    */
-  due(nowMs: number, members: DueHost["members"] = []): Uint8Array | undefined {
+  due(nowMs: number, members: DueHost["members"] = [], clock?: DueHost["clock"]): Uint8Array | undefined {
     const machine = this.#machine;
     if (machine.due === undefined || this.#halted !== undefined) return undefined;
     const { due: seen } = this.#recent;
     try {
-      const listed = machine.due({ nowMs, members, elections: seen.elections });
+      const listed = machine.due({ nowMs, clock, members, elections: seen.elections });
       const writes = seen.take(listed, nowMs).map(({ write }) => write);
       return writes.length === 0 ? undefined : encodeDue(addressOf("learner", this.#node), writes);
     } catch (failure) {

@@ -146,7 +146,7 @@ export interface LeaseRecord {
   readonly ttlSeconds: number;
   /**
    * The remaining time if the lease is not renewed, as the answering replica has measured it. The lease may last
-   * longer, but never ends earlier.
+   * longer. It can end earlier only if another replica than the leader's has answered, or if the leader changes.
    */
   readonly remainingSeconds: number;
   /** Its keys in the order of their bytes, if they were requested. */

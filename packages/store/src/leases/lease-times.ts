@@ -29,6 +29,7 @@ export class LeaseTimes<Lease extends TimedLease> {
   /** No lease waits for an earlier second. */
   #firstSecond = Infinity;
   #nowMs = 0;
+  #clock: DueHost["clock"];
   #elections = 0;
 
   renewed(lease: Lease): void {
@@ -40,14 +41,16 @@ export class LeaseTimes<Lease extends TimedLease> {
     this.#unschedule(lease);
   }
 
-  /** The time since the lease's last renewal, as of the last check; undefined if no check has seen that renewal. */
+  /** The time since the lease's last renewal; undefined if no check has seen that renewal. */
   ageMs(lease: Lease): number | undefined {
-    return this.#renewed.has(lease) ? undefined : this.#nowMs - (lease.endsAtMs - 1000 * lease.ttlSeconds);
+    if (this.#renewed.has(lease)) return undefined;
+    return (this.#clock?.() ?? this.#nowMs) - (lease.endsAtMs - 1000 * lease.ttlSeconds);
   }
 
   /** Returns the leases whose time is over; if there are many, those of the earliest seconds. */
-  check({ nowMs, elections = 0 }: DueHost): readonly Lease[] {
+  check({ nowMs, clock, elections = 0 }: DueHost): readonly Lease[] {
     this.#nowMs = nowMs;
+    this.#clock = clock;
     if (elections !== this.#elections) this.#extendAll();
     this.#elections = elections;
     for (const lease of this.#renewed) {

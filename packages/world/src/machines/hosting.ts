@@ -150,11 +150,12 @@ class InformedReplica extends Replica {
     this.#known = known;
   }
 
-  override due(nowMs: number): Uint8Array | undefined {
+  override due(nowMs: number, _members?: unknown, clock?: () => number): Uint8Array | undefined {
     const { members, greetings } = this.#known;
     return super.due(
       nowMs,
       members.map((node) => greetings.get(node)),
+      clock,
     );
   }
 }
