@@ -21,7 +21,7 @@ const tallies = defineMachine(import.meta, {
 });
 
 /** @param queryMs the time that each query takes */
-function newReplica(queryMs = 0) {
+function newReplica(queryMs = 0, isRunning = true) {
   const replica = new Replica({
     machine: new StoreWithMachines(newStore(), [tallies]),
     node: 1,
@@ -43,10 +43,12 @@ function newReplica(queryMs = 0) {
   };
   replica.apply(1, encodeOpen({ client, replyTo: 1 }, 1), respond);
   command(encodeBegin);
-  command((writer) => encodeActivate(writer, "tallies", 0, 1));
+  const activate = () => command((writer) => encodeActivate(writer, "tallies", 0, 1));
+  if (isRunning) activate();
   runs = 0;
   return {
     answers,
+    activate,
     add: (input: string) =>
       command((writer) => encodeMachineCommand(writer, { machine: "tallies", name: "add", input })),
     /** Returns the answer, unless the read waits. */
@@ -94,4 +96,13 @@ test("a write that wakes many slow subscribers runs only some queries, and the o
   const changed = { answer: 1 };
   expect(woken.map(({ outcome }) => outcome)).toEqual([changed, changed, undefined, undefined, undefined]);
   expect(ask("a", woken.at(-1))?.outcome).toEqual(changed);
+});
+
+test("a subscriber waits at a replica that has not begun to run the machine yet", () => {
+  const seen = newReplica().ask("a");
+  const { ask, activate, add, answers } = newReplica(0, false);
+  expect(ask("a", seen)).toBeUndefined();
+  activate();
+  add("a");
+  expect(answers.map(({ outcome }) => outcome)).toEqual([{ answer: 1 }]);
 });

@@ -117,8 +117,8 @@ export class StoreWithMachines implements StateMachine {
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
     switch (command.source[command.offset]) {
       case callKind.command: {
-        const [machine, name] = this.#addressed(command);
-        return void machine.command(name, inputOf(command), reply);
+        const [machine, name] = readAddress(command);
+        return void this.#running(machine).command(name, inputOf(command), reply);
       }
       case callKind.time:
         return this.#passTime(command, slot ?? 0);
@@ -308,15 +308,16 @@ export class StoreWithMachines implements StateMachine {
   }
 
   #query(query: ByteReader, reply: ByteWriter, recent: Recent | undefined): void {
-    const [machine, name, part] = this.#addressed(query);
+    const [machineName, name] = readAddress(query);
     const [minSlot, mayWait, known] = [query.integer("slot"), query.flag("may wait"), query.u32("checksum")];
     const slot = recent?.slot ?? 0;
     reply.integer(Math.max(slot, minSlot));
     const at = reply.reserve(4) + 4;
     const key = mayWait ? keyOfQuery(name, query) : undefined;
     let checksum = known;
-    // A replica that is behind the subscriber must not answer with an older state.
-    if (slot >= minSlot && (key === undefined || machine.checksums.get(key) !== known)) {
+    // A replica that is behind the subscriber must not answer with an older state. It may not even run the machine yet.
+    const machine = slot >= minSlot ? this.#running(machineName) : undefined;
+    if (machine !== undefined && (key === undefined || machine.checksums.get(key) !== known)) {
       // One write may wake thousands of subscribers. The later ones get their known answer at once, and ask again.
       if (mayWait && recent?.isLate?.() === true) return reply.setU32(at - 4, known);
       machine.query(name, inputOf(query), reply);
@@ -328,7 +329,7 @@ export class StoreWithMachines implements StateMachine {
     reply.setU32(at - 4, checksum);
     if (!mayWait || checksum !== known) return;
     reply.truncate(at);
-    recent?.wait(part, true);
+    recent?.wait(partOf(machineName), true);
   }
 
   #version(query: ByteReader, reply: ByteWriter, recent: Recent | undefined): void {
@@ -341,13 +342,6 @@ export class StoreWithMachines implements StateMachine {
     reply.u32(version);
     writeValue(reply, obstacle);
     if (mayWait && obstacle?.isFinal === false) recent?.wait(partOf(name), true);
-  }
-
-  /** Reads the beginning of a command or query. */
-  #addressed(call: ByteReader): readonly [machine: RunningMachine, name: string, part: string] {
-    call.u8("kind");
-    const machine = call.text("machine");
-    return [this.#running(machine), utf8Text(call.text("name")), partOf(machine)];
   }
 
   #running(name: string): RunningMachine {
@@ -375,6 +369,12 @@ export function splitSnapshot(parts: Iterable<Uint8Array>): {
     states.set(reader.text("name of a machine"), MachineState.read(reader));
   }
   return { time, states, store: hasMachines ? reader.rest() : after(first, reader.rest()) };
+}
+
+/** Reads the beginning of a command or query. */
+function readAddress(call: ByteReader): readonly [machine: string, name: string] {
+  call.u8("kind");
+  return [call.text("machine"), utf8Text(call.text("name"))];
 }
 
 function inputOf(call: ByteReader): unknown {
