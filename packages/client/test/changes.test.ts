@@ -78,3 +78,13 @@ test("a revision of several pages comes once and whole, although a replica that 
   const told = await watch[Symbol.asyncIterator]().next();
   expect([told.value?.changes.map(({ record }) => record.key[0]), replicas.length]).toEqual([[1, 2, 3], 0]);
 });
+
+test.for([11, undefined])("a replica that is behind causes no progress before the start, from %s", async (from) => {
+  const { queries, parts } = newStore();
+  const told = new Changes({ key: Uint8Array.of(97), from, progressMs: 0 }, parts)[Symbol.asyncIterator]().next();
+  for (const revision of [6, 10]) {
+    await settled();
+    queries.at(-1)?.answer({ changes: [], next: { slot: 11, index: 0 }, revision });
+  }
+  expect((await told).value).toEqual({ revision: 10, changes: [] });
+});

@@ -130,7 +130,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
     if (pushes !== undefined) signal.addEventListener("abort", endWait);
     try {
       const revision = yield* currentRevision(signal);
-      let place: ChangePlace = { slot: from === 0 ? revision + 1 : from, index: 0 };
+      const start = from === 0 ? revision + 1 : from;
+      let place: ChangePlace = { slot: start, index: 0 };
       /** The last revision, with the changes of it that have arrived so far. */
       let last: { readonly revision: number; readonly changes: KeyChange[] } | undefined;
       let toldAt = now();
@@ -165,7 +166,9 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
         if (isUrgent) this.#wantsProgress = false;
         toldAt = now();
         highest = Math.max(highest, page.revision);
-        yield { revision: highest, changes: [] };
+        // A reader that resumed after an earlier revision would get changes twice. Only a linearizable read may report one.
+        if (isUrgent || highest + 1 >= start) yield { revision: highest, changes: [] };
+        else this.#wantsProgress = true;
       }
     } catch (failure) {
       if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
