@@ -380,3 +380,9 @@ test("a snapshot has the leases of its first moment, in several parts", () => {
   run((c) => calls.encodeExpire(c, 3n, 12_001), copy.machine);
   expect(copy.query(calls.encodeLeases, calls.readLeases).slice(0, 3)).toEqual([1n, 2n, 5n]);
 });
+
+test("a store that lacks a revision keeps a watch's place within it", () => {
+  const from = { slot: 2, index: 5 };
+  const page = new Store().query((query) => calls.encodeHistory(query, { key: bytes("a"), from }), calls.readHistory);
+  expect(page).toEqual({ changes: [], next: from, revision: 1 });
+});

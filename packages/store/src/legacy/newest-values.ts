@@ -88,7 +88,7 @@ function writeNewest(
     count += 1;
   }
   reply.setU32(countAt, count);
-  writePlace(revisions, next, Math.max(from.slot, current + 1), reply);
+  writePlace(revisions, next, { slot: Math.max(from.slot, current + 1), index: 0 }, reply);
   return last.size === 0 && next === log.next ? "none" : "some";
 }
 

@@ -153,7 +153,8 @@ export function writeHistory(
   }
   recent.spend?.(examined);
   reply.setU32(countAt, count);
-  writePlace(revisions, next, Math.max(from.slot, current + 1), reply);
+  // A replica that is behind keeps the place, because another one may have returned a part of that revision.
+  writePlace(revisions, next, from.slot > current ? from : { slot: current + 1, index: 0 }, reply);
   reply.integer(current);
   revisions.holds.add(next < log.next ? log.revision(next) : current + 1);
   if (count === 0 && next >= log.next && (flags & flag.mayWait) !== 0) {
@@ -162,10 +163,10 @@ export function writeHistory(
 }
 
 /** Writes the place of the change with this number, or `end` if there is no such change yet. */
-export function writePlace({ log }: Revisions, change: number, end: number, reply: ByteWriter): void {
-  const revision = change < log.next ? log.revision(change) : end;
+export function writePlace({ log }: Revisions, change: number, end: ChangePlace, reply: ByteWriter): void {
+  const revision = change < log.next ? log.revision(change) : end.slot;
   reply.integer(revision);
-  reply.u32(change < log.next ? change - log.after(revision - 1) : 0);
+  reply.u32(change < log.next ? change - log.after(revision - 1) : end.index);
 }
 
 function writeChange(
