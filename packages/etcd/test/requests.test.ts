@@ -1,4 +1,5 @@
 /** Requests at the edges of etcd's protocol. The expected results are those of etcd 3.7. */
+import { Overloaded } from "@synod/client";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Access } from "../src/auth/access.ts";
@@ -198,3 +199,15 @@ test("a change that makes the accounts too large does not fail those that are wr
   expect(errors).toEqual(["", "", "etcdserver: request is too large", "", ""]);
   expect(Object.keys(roles)).toEqual(["a", "b", "c", "d"]);
 });
+
+test.for(["kv/compaction", "auth/role/add"])(
+  "%s succeeds although the read after its write is refused",
+  async (path) => {
+    await post("kv/put", { key: btoa("a") });
+    const { revision } = await server.store.range({ key });
+    using range = vi.spyOn(server.store, "range");
+    range.mockRejectedValue(new Overloaded({ message: "too many reads wait", mayTakeEffect: false }));
+    const request = path === "kv/compaction" ? { revision } : { name: "overloaded" };
+    expect(await post(path, request)).toEqual({ header: expect.objectContaining({ revision: String(revision) }) });
+  },
+);

@@ -67,7 +67,8 @@ export function authMethods(backing: Backing): readonly Method[] {
         access.callerIn(accounts, call).requireAccountChanges();
         return change(accounts);
       });
-      return { header: await backing.headerNow(call) };
+      // A failed read must not hide that the change succeeded.
+      return { header: await backing.headerNow(call).catch(() => backing.header(backing.knownRevision)) };
     });
   const asAdministrator = async (call: Call): Promise<Accounts> => {
     const { accounts, caller } = await newest(call);
