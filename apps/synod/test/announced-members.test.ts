@@ -1,4 +1,4 @@
-import type { RemoteCluster } from "@synod/client";
+import { ChangeRefused, type RemoteCluster } from "@synod/client";
 import type { MemberView } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import { expect, test } from "vitest";
@@ -76,4 +76,13 @@ test("each change stores the addresses before its answer, unless a member remove
   await expect(members.update(memberOf(2), urlsOf(5))).rejects.toThrow("it has stored them");
   await expect(members.add(urlsOf(4), false)).rejects.toThrow("it has stored them");
   await expect(members.remove(memberOf(2))).rejects.toThrow("it has stored them");
+});
+
+test("a removal is not reported as refused after the member has left the list", async () => {
+  const members = membersWith(
+    () => Promise.reject(new ChangeRefused({ reason: "another change is under way" })),
+    [1, 2],
+  );
+  await expect(members.remove(memberOf(3))).rejects.toThrow("etcdserver: request timed out");
+  expect(await keysOf(members)).toEqual(["1", "2"]);
 });

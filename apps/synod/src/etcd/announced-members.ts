@@ -106,7 +106,10 @@ export class AnnouncedMembers implements Membership {
     const result = await this.#log.withdraw(member, changing);
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
     // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
-    if (newest !== undefined && !voters.includes(newest)) await this.#cluster.remove(newest, changing);
+    if (newest !== undefined && !voters.includes(newest)) {
+      // The member is withdrawn already, and other errors would tell the caller that nothing has changed.
+      await this.#cluster.remove(newest, changing).catch(() => Promise.reject(etcdError("timeout")));
+    }
     // A member that has removed itself closes its connections soon, so it must answer at once.
     if (member.id !== this.#ownId) await this.#storeAddresses();
   }
