@@ -126,9 +126,9 @@ export class LeaseQueue {
       if (last === undefined) return;
       const after = { from: revision + 1, signal };
       // Most clients watch only the entry before their own, so that a change wakes few of them.
-      if (isWaiting?.(last) === true) await this.nextChange({ key: last.key, ...after });
+      if (isWaiting?.(last) === true) await this.#nextChange({ key: last.key, ...after });
       else if (records.length < size) return;
-      else await this.nextChange({ ...(size === 1 && { key: last.key }), only: "delete", ...after });
+      else await this.#nextChange({ ...(size === 1 && { key: last.key }), only: "delete", ...after });
     }
   }
 
@@ -167,7 +167,7 @@ export class LeaseQueue {
   }
 
   /** Resolves when there may have been a change. */
-  async nextChange(watched: Watched): Promise<void> {
+  async #nextChange(watched: Watched): Promise<void> {
     for await (const { changes } of this.changes(watched)) if (changes.length > 0) return;
   }
 
