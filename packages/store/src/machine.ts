@@ -89,10 +89,13 @@ export class KeyValueMachine implements StateMachine {
    */
   passOverRevisions(slot: number, skippedSlots: number): void {
     if (this.#store instanceof PlainStore) return;
-    const { revisions } = this.#store.contents;
+    const { revisions, accounts } = this.#store.contents;
     const stepFrom = (number: number): number => (skippedSlots > 0 && number < slot ? slot - number : skippedSlots);
     revisions.passOver(stepFrom(revisions.current));
     revisions.leases.renewals += stepFrom(revisions.leases.renewals);
+    // A running server for etcd's clients ignores accounts with a lower version than its own. 0 means that there are none.
+    if (accounts.version > 0)
+      this.#store.contents.accounts = { ...accounts, version: accounts.version + stepFrom(accounts.version) };
   }
 }
 

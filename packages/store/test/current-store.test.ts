@@ -386,3 +386,13 @@ test("a store that lacks a revision keeps a watch's place within it", () => {
   const page = new Store().query((query) => calls.encodeHistory(query, { key: bytes("a"), from }), calls.readHistory);
   expect(page).toEqual({ changes: [], next: from, revision: 1 });
 });
+
+test("restored accounts have a higher version than any that the original may have reached", () => {
+  const store = new Store();
+  store.apply((c) => calls.encodeWriteAccounts(c, { version: 0, bytes: bytes("a") }), calls.readAccountsWritten);
+  store.machine.passOverRevisions(1e15, 1e15 - 1);
+  expect(store.query((query) => calls.encodeAccounts(query, 100), calls.readAccounts)).toMatchObject({
+    version: 1e15,
+    bytes: bytes("a"),
+  });
+});
