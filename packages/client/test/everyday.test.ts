@@ -226,3 +226,29 @@ test("an answer still equals a plain object with bytes and bigints, and can be c
   const plain = { key, value, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
   assert.deepEqual([record, structuredClone(record), await client.getBytes("a")], [plain, plain, value]);
 });
+
+type Write = (client: KeyValueClient, key: Uint8Array, value: Uint8Array) => Promise<unknown>;
+
+test.each<[string, Write]>([
+  ["put", (client, key, value) => client.put(key, value)],
+  ["put with ttlMs", (client, key, value) => client.put(key, value, { ttlMs: 60_000 })],
+  ["append", (client, key, value) => client.append(key, value)],
+  ["cas", (client, key, value) => client.cas(key, undefined, value)],
+  [
+    "transact",
+    (client, key, value) =>
+      client.transact({
+        compare: [{ key: "name", target: "value", is: "equal", operand: key }],
+        success: [{ kind: "put", key, value }],
+      }),
+  ],
+])("%s keeps its bytes if it is repeated for the store of an earlier release", async (_, write) => {
+  using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection);
+  await client.put("name", "a");
+  const [key, value] = [Buffer.from("a"), Buffer.alloc(600_000, "1")];
+  const written = write(client, key, value);
+  key.fill("b");
+  value.fill("2");
+  await written;
+  expect([(await client.get("a"))?.at(0), (await client.get("b"))?.at(0)]).toEqual(["1", undefined]);
+});

@@ -59,8 +59,10 @@ export class KeyValueClient extends CoordinationClient {
     }
     if (options?.ttlMs !== undefined || options?.lease !== undefined) return this.#putExpiring(key, value, options);
     if (options?.lock !== undefined) return putLocked(this, key, value, options);
-    if (mayBeTooLarge(key, value))
-      return this.#writeLarge(key, (command) => encodePut(command, key, value), readOk, options);
+    if (mayBeTooLarge(key, value)) {
+      const own = [copyOf(key), copyOf(value)] as const;
+      return this.#writeLarge(key, (command) => encodePut(command, ...own), readOk, options);
+    }
     return this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
   }
 
@@ -105,8 +107,9 @@ export class KeyValueClient extends CoordinationClient {
   /** Appends to a value, or stores it if the key does not exist. Resolves with the new length in bytes. */
   async append(key: string | Uint8Array, value: string | Uint8Array, options?: WriteOptions): Promise<number> {
     requireKnown("append", options, storeOptions);
-    if (options?.lock !== undefined) return appendLocked(this.#updates, copyOf(key), copyOf(value), options);
-    return this.#writeLarge(key, (command) => encodeAppend(command, key, value), readInteger, options);
+    const own = [copyOf(key), copyOf(value)] as const;
+    if (options?.lock !== undefined) return appendLocked(this.#updates, ...own, options);
+    return this.#writeLarge(key, (command) => encodeAppend(command, ...own), readInteger, options);
   }
 
   /** Removes a key. Resolves with whether it existed. */
@@ -167,9 +170,7 @@ export class KeyValueClient extends CoordinationClient {
     const own = [copyOf(key), copyOf(expected), copyOf(value)] as const;
     if (options?.lock !== undefined) return casLocked(this, ...own, options);
     try {
-      return (
-        (await this.#writeLarge(key, (command) => encodeCas(command, key, expected, value), readInteger, options)) === 1
-      );
+      return (await this.#writeLarge(key, (command) => encodeCas(command, ...own), readInteger, options)) === 1;
     } catch (failure) {
       const areTooLargeTogether = failure instanceof LimitError && failure.limit === "valueBytes";
       if (!areTooLargeTogether || !this.#connection.hasRevisions) throw failure;

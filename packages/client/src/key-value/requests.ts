@@ -100,7 +100,7 @@ function comparisonOf(request: ComparisonRequest): Comparison {
   const { target, is, operand } = request;
   const { key, end } = keyRangeOf(request);
   if (target !== "value") return { key, end, target, is, operand: numberOf(operand) };
-  const bytes = typeof operand === "string" ? largeValueData(sound("operand", operand), "operand") : operand;
+  const bytes = typeof operand === "string" ? largeValueData(sound("operand", operand), "operand") : copyOf(operand);
   return { key, end, target, is, operand: bytes };
 }
 
@@ -122,7 +122,7 @@ function operationOf(request: OperationRequest): Operation {
     case "put": {
       // Every put of an etcd client comes here, and a spread would cost more than all the checks.
       const { lease, previous, keepValue, keepLease } = request;
-      const value = keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", request.value));
+      const value = keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", copyOf(request.value)));
       return { kind: "put", key: bytesOf("key", request.key), value, lease, previous, keepValue, keepLease };
     }
     case "delete":
