@@ -63,13 +63,26 @@ function grant(times: LeaseTimes<TimedLease>, count: number, ttlSeconds: number)
   return leases;
 }
 
-test("a check ends 1,000 leases, or as many as were granted since the last one", () => {
+test("a check ends 1,000 leases, or twice as many as were granted since the last one", () => {
   const times = new LeaseTimes();
   grant(times, 3000, 1);
   times.check({ nowMs: 0, members: [] });
-  expect(times.check({ nowMs: 1000, members: [] })).toHaveLength(1000);
-  grant(times, 2000, 1);
-  expect(times.check({ nowMs: 1250, members: [] })).toHaveLength(2000);
+  const over = times.check({ nowMs: 1000, members: [] });
+  expect(over).toHaveLength(1000);
+  for (const lease of over) times.delete(lease);
+  grant(times, 800, 1);
+  expect(times.check({ nowMs: 1250, members: [] })).toHaveLength(1600);
+});
+
+test("while leases are granted, up to 10,000 ends that are not applied yet do not delay further ones", () => {
+  const times = new LeaseTimes();
+  grant(times, 15_000, 1);
+  times.check({ nowMs: 0, members: [] });
+  const listed = [0, 0, 100, 100, 5000, 100].map((count, index) => {
+    grant(times, count, 1);
+    return times.check({ nowMs: 1000 + 20 * index, members: [] }).length;
+  });
+  expect(listed).toEqual([1000, 1000, 1200, 1400, 11_400, 10_200]);
 });
 
 test("many renewed leases move to their new second in several checks, and delay no other", () => {

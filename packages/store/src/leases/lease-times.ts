@@ -21,6 +21,8 @@ export interface TimedLease {
  */
 const maxEnded = 1000;
 const maxMoved = 10_000;
+/** Each check lists the ends that are not applied yet again, so it makes room for only this many. */
+const maxUnderWay = 10_000;
 
 export class LeaseTimes<Lease extends TimedLease> {
   /** The leases that were granted or renewed since the last check. */
@@ -28,6 +30,8 @@ export class LeaseTimes<Lease extends TimedLease> {
   readonly #bySecond = new Map<number, Set<Lease>>();
   /** No lease waits for an earlier second. */
   #firstSecond = Infinity;
+  /** The result of the last check. */
+  #over: readonly Lease[] = [];
   #nowMs = 0;
   #clock: DueHost["clock"];
   #elections = 0;
@@ -53,14 +57,18 @@ export class LeaseTimes<Lease extends TimedLease> {
     this.#clock = clock;
     if (elections !== this.#elections) this.#extendAll();
     this.#elections = elections;
+    let granted = 0;
     for (const lease of this.#renewed) {
       this.#restart(lease, false);
-      if (lease.second === 0) this.#schedule(lease);
+      if (lease.second !== 0) continue;
+      this.#schedule(lease);
+      granted += 1;
     }
-    // Leases must be able to end as fast as they are granted.
-    const max = Math.max(maxEnded, this.#renewed.size);
     this.#renewed.clear();
-    return this.#findOver(nowMs, max);
+    // Leases must be able to end faster than they are granted, also if a proposal takes several checks to be applied.
+    const underWay = this.#over.filter((lease) => this.#bySecond.get(lease.second)?.has(lease)).length;
+    this.#over = this.#findOver(nowMs, Math.max(maxEnded, Math.min(underWay, maxUnderWay) + 2 * granted));
+    return this.#over;
   }
 
   #findOver(nowMs: number, max: number): readonly Lease[] {
