@@ -184,3 +184,16 @@ test("a stale read does not wait behind linearizable reads that get no answer", 
   cluster.turn();
   expect(asked).toHaveLength(1);
 });
+
+test("a server's read that is asked again waits for room, and stays apart from other queries", () => {
+  const ignore = (): void => undefined;
+  const queries = new Queries({ wake: ignore, hurry: ignore });
+  const get = (options: QueryOptions): void =>
+    queries.submit((query) => encodeGet(query, "k"), readValue, ignore, ignore, options);
+  get(forwarded({}));
+  const read = queries.take(0, true);
+  if (read !== undefined) queries.askAgain(read, 0);
+  get({});
+  expect([queries.take(0, false), queries.isEmpty]).toEqual([undefined, false]);
+  expect([queries.take(0, true), queries.take(0, true)]).toMatchObject([{ staleMs: undefined }, { staleMs: 0 }]);
+});

@@ -13,7 +13,7 @@ import {
   RequestWriter,
 } from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { DueProposals } from "../src/index.ts";
 
 function leased(count = 1n) {
@@ -122,4 +122,18 @@ test("a machine whose `due` throws halts its replica, and not the thread", () =>
   const replica = new Replica({ machine: Object.assign(machine, { due }), node: 1 });
   new DueProposals(replica, { clock: () => 0, propose: () => expect.unreachable() }).tick();
   expect(replica.halted?.message).toMatch(/^due of the state machine late\/1 failed: no list; this replica has halted/);
+});
+
+test.for([
+  { sizeBytes: 100, checks: 4 },
+  { sizeBytes: 20_000, checks: 16 },
+])("a proposal of $sizeBytes bytes leads to $checks checks in a second", ({ sizeBytes, checks }) => {
+  const machine = jsonMachine({ name: "once/1", initial: () => 0, apply: () => 0 });
+  const write = (command: ByteWriter): void => command.raw(new Uint8Array(sizeBytes));
+  const due = vi.fn(() => [{ name: "once", afterMs: 0, write }]);
+  const replica = new Replica({ machine: Object.assign(machine, { due }), node: 1 });
+  let ticks = 0;
+  const proposals = new DueProposals(replica, { clock: () => ticks, propose: () => undefined });
+  for (; ticks < 100; ticks++) proposals.tick();
+  expect(due).toHaveBeenCalledTimes(checks);
 });

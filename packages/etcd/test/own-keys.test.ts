@@ -8,6 +8,7 @@ import { HashKVRequest, HashKVResponse, Nothing, SnapshotResponse } from "../src
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { encodedPagesOf } from "../src/snapshot/encoded-keys.ts";
+import { readLeaseEntries } from "../src/snapshot/lease-entries.ts";
 import { readable } from "../src/snapshot/read-store.ts";
 import { snapshotOf } from "../src/snapshot/take-snapshot.ts";
 import { startBesideReplica } from "./beside-replica.ts";
@@ -101,4 +102,17 @@ test("the memory of a long list is freed after it was sent", async () => {
   const range = { key: Buffer.from("a"), range_end: Buffer.from("b") };
   expect(await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], range)).toMatchObject({ count: 2 });
   await expect.poll(() => freed.mock.calls.length).toBeGreaterThan(0);
+});
+
+test("a snapshot also has the leases without keys, and etcd's negative ids come last", async () => {
+  const { store } = await startBesideReplica();
+  const negative = BigInt.asUintN(64, -1n);
+  for (const id of [negative, 10n, 9n]) await store.grantLease({ id, ttlSeconds: 100 });
+  const entries = await readLeaseEntries(store, new Set([negative, 10n]));
+  const stored = Array.from({ length: entries.count }, (_, index) => {
+    const bytes = Buffer.alloc(entries.keyBytes(index) + entries.valueBytes(index));
+    entries.write(index, bytes, 0);
+    return bytes.readBigInt64BE();
+  });
+  expect(stored).toEqual([9n, 10n, -1n]);
 });

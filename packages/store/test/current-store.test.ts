@@ -396,3 +396,9 @@ test("restored accounts have a higher version than any that the original may hav
     bytes: bytes("a"),
   });
 });
+
+test("a restored store without accounts still has none", () => {
+  const store = new Store();
+  store.machine.passOverRevisions(1e15, 1e15 - 1);
+  expect(store.query((query) => calls.encodeAccounts(query, undefined), calls.readAccounts).version).toBe(0);
+});
