@@ -120,7 +120,7 @@ function operationOf(request: OperationRequest): Operation {
   requireKnown("an operation of transact", request, known);
   switch (request.kind) {
     case "put": {
-      // Every put of an etcd client comes here, and a spread would cost more than all the checks.
+      // A spread would cost more than all the checks.
       const { lease, previous, keepValue, keepLease } = request;
       const value = keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", copyOf(request.value)));
       return { kind: "put", key: bytesOf("key", request.key), value, lease, previous, keepValue, keepLease };
