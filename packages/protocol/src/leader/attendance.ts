@@ -4,7 +4,7 @@
  */
 import type { Timing } from "../limits.ts";
 import { isPhase2Quorum, noAcceptors, withAcceptor, type AcceptorSet } from "../quorum.ts";
-import { membersAmong, type Membership } from "../reconfiguration/memberships.ts";
+import type { Membership } from "../reconfiguration/memberships.ts";
 import type { Slot } from "../replication/messages.ts";
 
 export class Attendance {
@@ -45,8 +45,13 @@ export class Attendance {
   }
 
   /** The members whose acceptors answered in the last two election times. */
-  among(membership: Membership): AcceptorSet {
-    return membersAmong(membership, this.#heard) | membersAmong(membership, this.#heardBefore);
+  among({ members }: Membership): AcceptorSet {
+    let set = noAcceptors;
+    for (let index = 0; index < members.length; index++) {
+      const node = members[index] ?? 0;
+      if (this.#heard.has(node) || this.#heardBefore.has(node)) set = withAcceptor(set, index + 1);
+    }
+    return set;
   }
 
   /** Whether a phase 2 quorum has answered recently. */
