@@ -198,3 +198,10 @@ test("the prompt shows a binary key in one line, and offers no next command that
     expect.stringContaining("(1 key, and more; the last one cannot be typed"),
   ]);
 });
+
+test("a list of leases that fails for another reason than its size is not repeated in pages", async () => {
+  const { connection } = connectToOneNode();
+  using client = new KeyValueClient(connection);
+  vi.spyOn(connection.session, "query").mockRejectedValueOnce(new Error("no answer"));
+  await expect(client.leases()).rejects.toThrow("no answer");
+});

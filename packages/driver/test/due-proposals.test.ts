@@ -137,3 +137,14 @@ test.for([
   for (; ticks < 100; ticks++) proposals.tick();
   expect(due).toHaveBeenCalledTimes(checks);
 });
+
+test("all time counts for a host that does not report heartbeats", () => {
+  const machine = jsonMachine({ name: "late/1", initial: () => 0, apply: () => 0 });
+  const due = () => [{ name: "end", afterMs: 5000, write: (command: ByteWriter) => command.u8(1) }];
+  const replica = new Replica({ machine: Object.assign(machine, { due }), node: 1 });
+  const proposedAt: number[] = [];
+  let ticks = 0;
+  const proposals = new DueProposals(replica, { clock: () => ticks, propose: () => void proposedAt.push(ticks) });
+  for (; ticks <= 500; ticks += 250) proposals.tick();
+  expect(proposedAt).toEqual([500]);
+});
