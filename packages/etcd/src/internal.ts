@@ -8,3 +8,4 @@ export type { CallCounts, MethodCounts } from "./server/call-counts.ts";
 export { requestBytesLimit } from "./services/kv.ts";
 export { etcdVersion } from "./services/maintenance.ts";
 export type { MemberState } from "./services/member-state.ts";
+export { exportSnapshot } from "./snapshot/take-snapshot.ts";

@@ -1,6 +1,6 @@
 /** Tests a node that has not heard yet of the changes of accounts that another node has acknowledged. */
 import { internalsOf } from "@synod/client/internal";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { clusterSource, EtcdServer } from "../src/index.ts";
 import { enableLogins, post, root } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
@@ -56,12 +56,48 @@ test("a token has the roles that another node granted before the login", async (
   expect((await post(late, "kv/range", key, own)).error).toBeUndefined();
 });
 
-test("a snapshot has a role that another node has just added", async () => {
-  const { token = "" } = await post(late, "auth/authenticate", root);
-  await post(first, "auth/role/add", { name: "newest-role" }, token);
+async function snapshotFor(token: string): Promise<Buffer> {
   const request = { method: "POST", headers: { authorization: token }, body: "{}" };
   const answer = await fetch(`http://127.0.0.1:${late.port}/v3/maintenance/snapshot`, request);
   const lines = (await answer.text()).trim().split("\n");
-  const file = Buffer.concat(lines.map((line) => Buffer.from(JSON.parse(line).result.blob, "base64")));
-  expect(file.includes("newest-role")).toBe(true);
+  return Buffer.concat(lines.map((line) => Buffer.from(JSON.parse(line).result.blob, "base64")));
+}
+
+test("a snapshot has a role that another node has just added", async () => {
+  const { token = "" } = await post(late, "auth/authenticate", root);
+  await post(first, "auth/role/add", { name: "newest-role" }, token);
+  expect((await snapshotFor(token)).includes("newest-role")).toBe(true);
+});
+
+/** Until the test ends, this work is done whenever a snapshot begins to read the keys. */
+function beforeKeys(work: () => Promise<unknown>): void {
+  const internals = internalsOf(first.store) ?? expect.unreachable();
+  const pages = internals.convertedPages.bind(internals);
+  const spy = vi.spyOn(internals, "convertedPages").mockImplementation(async function* (...given) {
+    await work();
+    yield* pages(...given);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+test("a snapshot has the keys and the roles of one moment", async () => {
+  const { token = "" } = await post(late, "auth/authenticate", root);
+  const names = ["earlier-key", "middle-role", "later-key"] as const;
+  beforeKeys(async () => {
+    await first.store.put(names[0], "");
+    await post(first, "auth/role/add", { name: names[1] }, token);
+    await first.store.put(names[2], "");
+  });
+  const file = await snapshotFor(token);
+  const found = names.filter((name) => file.includes(name));
+  expect(found).toEqual(names.slice(0, found.length));
+});
+
+test("a snapshot succeeds although each revision is compacted at once", async () => {
+  const { token = "" } = await post(late, "auth/authenticate", root);
+  beforeKeys(async () => {
+    await first.store.put("busy-key", "");
+    await first.store.compact((await first.store.revision()) - 1);
+  });
+  expect((await snapshotFor(token)).includes("busy-key")).toBe(true);
 });

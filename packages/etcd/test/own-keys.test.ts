@@ -74,7 +74,7 @@ test("a snapshot has the same bytes as one that is made of decoded records", asy
   await store.transact({ success: [{ kind: "delete", key: "a" }] });
   // As if the lease had ended while the keys were read.
   vi.spyOn(store, "leases").mockResolvedValue([]);
-  const expected = await snapshotOf({ store, internals: undefined }, noAccounts);
+  const expected = await snapshotOf({ store, internals: undefined }, async () => ({ accounts: noAccounts }));
   const stream = client.open("/etcdserverpb.Maintenance/Snapshot");
   stream.end(encodeFrame(Nothing, {}));
   const blobs: Uint8Array[] = [];

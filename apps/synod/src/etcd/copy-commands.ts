@@ -7,11 +7,17 @@ import {
   exportToEtcd,
   NoBoltFile,
   storedAccounts,
-  takeSnapshot,
   type EtcdAddress,
   type EtcdStore,
 } from "@synod/etcd";
-import { followEtcd, ImportRefused, importSnapshot, type Followed, type FollowProgress } from "@synod/etcd/internal";
+import {
+  exportSnapshot,
+  followEtcd,
+  ImportRefused,
+  importSnapshot,
+  type Followed,
+  type FollowProgress,
+} from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node";
 import { errorCode, errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
@@ -183,7 +189,7 @@ const exportEtcd = Effect.fnUntraced(
     const show = yield* openLine("connecting");
     if (endpoints === undefined) {
       const written = yield* attempt(async () => {
-        const { keys, revision, parts } = await takeSnapshot(client, await storedAccounts(client));
+        const { keys, revision, parts } = await exportSnapshot(client);
         return { keys, revision, ...(await writeBackup(resolve(where), streamed(parts))) };
       });
       const { path, sizeBytes, keys, revision } = written;

@@ -66,6 +66,11 @@ export class Access {
     return this.#known.refresh();
   }
 
+  /** Like `refresh`, with the revision that the store had at the same moment. */
+  withRevision(): ReturnType<KnownAccounts["withRevision"]> {
+    return this.#known.withRevision();
+  }
+
   /** Changes the accounts. If another change is made at the same time, this one is repeated on top of it. */
   change(change: Change): Promise<void> {
     return this.#known.change(change);

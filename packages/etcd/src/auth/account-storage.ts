@@ -14,9 +14,14 @@ export interface StoredAccounts {
   readonly isLegacy: boolean;
 }
 
+export interface ReadAccounts extends StoredAccounts {
+  /** The revision of the store when they were read. */
+  readonly revision: number;
+}
+
 export interface AccountStorage {
   /** A linearizable read. */
-  read(): Promise<StoredAccounts>;
+  read(): Promise<ReadAccounts>;
   /** Compare-and-swap. Resolves with undefined if the accounts have changed since `seen`. */
   write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined>;
   /** The changes after `seen`, until the signal fires. */
@@ -31,8 +36,9 @@ export class InternalAccounts implements AccountStorage {
     this.#internals = internals;
   }
 
-  async read(): Promise<StoredAccounts> {
-    return storedOf(await this.#internals.accounts().catch(explained));
+  async read(): Promise<ReadAccounts> {
+    const read = await this.#internals.accounts().catch(explained);
+    return { ...storedOf(read), revision: read.revision };
   }
 
   async write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined> {

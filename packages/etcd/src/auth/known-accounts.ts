@@ -1,7 +1,7 @@
 /** A node's copy of the accounts, which follows their changes. So most calls are checked without reading the store. */
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { asked } from "../services/asking.ts";
-import type { AccountStorage, StoredAccounts } from "./account-storage.ts";
+import type { AccountStorage, ReadAccounts, StoredAccounts } from "./account-storage.ts";
 import { decodeAccounts, encodeAccounts } from "./accounts-format.ts";
 import { noAccounts, type Accounts } from "./accounts.ts";
 import { withSecret } from "./tokens.ts";
@@ -73,6 +73,14 @@ export class KnownAccounts {
     return this.accounts;
   }
 
+  /** Like `refresh`, with the revision that the store had at the same moment. */
+  async withRevision(): Promise<{ readonly accounts: Accounts; readonly revision: number }> {
+    const { bytes, isLegacy, revision } = await this.#read();
+    // This node's copy may already be newer. It counts only if the stored accounts are lost or unreadable.
+    const read = bytes === undefined && !isLegacy ? noAccounts : bytes && decodeAccounts(bytes);
+    return { accounts: read ?? this.accounts, revision };
+  }
+
   /**
    * Changes the newest accounts. The function runs again if another node changes them at the same time. Changes that
    * wait are written together (group commit).
@@ -133,7 +141,7 @@ export class KnownAccounts {
     throw etcdError("tooManyRequests");
   }
 
-  async #read(): Promise<StoredAccounts> {
+  async #read(): Promise<ReadAccounts> {
     const stored = await asked(this.#storage.read());
     this.#take(stored);
     return stored;

@@ -1,5 +1,5 @@
 /** An earlier store has the accounts under the empty key, which clients of etcd cannot name. */
-import type { AccountStorage, StoredAccounts } from "../auth/account-storage.ts";
+import type { AccountStorage, ReadAccounts, StoredAccounts } from "../auth/account-storage.ts";
 import type { EtcdStore } from "../store.ts";
 
 const key = new Uint8Array(0);
@@ -12,9 +12,9 @@ export class AccountsKey implements AccountStorage {
     this.#store = store;
   }
 
-  async read(): Promise<StoredAccounts> {
+  async read(): Promise<ReadAccounts> {
     const { records, revision } = await this.#store.range({ key });
-    return { bytes: records[0]?.value, version: revision, isLegacy: true };
+    return { bytes: records[0]?.value, version: revision, revision, isLegacy: true };
   }
 
   async write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined> {

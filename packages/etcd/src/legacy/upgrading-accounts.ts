@@ -9,6 +9,7 @@ import {
   InternalAccounts,
   type AccountInternals,
   type AccountStorage,
+  type ReadAccounts,
   type StoredAccounts,
 } from "../auth/account-storage.ts";
 import type { EtcdStore } from "../store.ts";
@@ -37,7 +38,7 @@ class UpgradingAccounts implements AccountStorage {
     this.#current = new InternalAccounts(internals);
   }
 
-  async read(): Promise<StoredAccounts> {
+  async read(): Promise<ReadAccounts> {
     if (await this.#hasSwitched()) return this.#current.read();
     const stored = await this.#earlier.read();
     return (await this.#hasSwitched()) ? this.#current.read() : stored;

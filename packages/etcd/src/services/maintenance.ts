@@ -90,10 +90,8 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     }),
     stream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
       await backing.access.requireAdministration(call);
-      // The keys include every acknowledged write, and this node's copy of the accounts may be older.
-      const accounts = await backing.access.refresh();
       const { revision, sizeBytes, parts } = await asked(
-        snapshotOf(backing, accounts, { signal: abortSignalOf(call.signal) }),
+        snapshotOf(backing, () => backing.access.withRevision(), { signal: abortSignalOf(call.signal) }),
       );
       let left = sizeBytes;
       for (const blob of parts) {

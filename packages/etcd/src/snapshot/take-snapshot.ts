@@ -2,6 +2,7 @@
  * Writes a store as a snapshot with which an etcd can start. It contains the keys at one revision, with leases and
  * accounts. Earlier revisions are missing, as if they were compacted.
  */
+import { Access } from "../auth/access.ts";
 import type { Accounts } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
 import { encode } from "../protobuf/encode.ts";
@@ -39,12 +40,25 @@ export interface Snapshot {
   readonly parts: Iterable<Buffer>;
 }
 
+/** Gives the accounts, and the revision of the keys that belong to them; without one, the present keys do. */
+type AccountSource = () => Promise<{ readonly accounts: Accounts; readonly revision?: number }>;
+
 export function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
-  return snapshotOf(readable(store), accounts, options);
+  return snapshotOf(readable(store), async () => ({ accounts }), options);
 }
 
-export async function snapshotOf(source: ReadableStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
-  const { entries, count, leases, revision } = await readKeys(source, options);
+/** A snapshot with the store's own accounts. */
+export function exportSnapshot(store: EtcdStore): Promise<Snapshot> {
+  const access = new Access(store);
+  return snapshotOf(readable(store), () => access.withRevision()).finally(() => access.close());
+}
+
+export async function snapshotOf(
+  source: ReadableStore,
+  readAccounts: AccountSource,
+  options?: CallOptions,
+): Promise<Snapshot> {
+  const { entries, count, leases, revision, accounts } = await readState(source, readAccounts, options);
   const file = await boltFile(
     new Map<string, Entries>([
       [buckets.keys, entries],
@@ -57,23 +71,26 @@ export async function snapshotOf(source: ReadableStore, accounts: Accounts, opti
   return { revision, keys: count, ...withChecksum(file) };
 }
 
-async function readKeys(store: ReadableStore, options?: CallOptions) {
+async function readState(store: ReadableStore, readAccounts: AccountSource, options?: CallOptions) {
   for (let readings = 1; ; readings++) {
+    const { accounts, revision } = await readAccounts();
+    // A busy store without history loses each revision before it is read. Its snapshot gets slightly later keys.
+    const at = readings < maxReadings ? revision : undefined;
     try {
-      return await readKeysOnce(store, options);
+      return { ...(await readKeys(store, options, at)), accounts };
     } catch (failure) {
       if (refusalOf(failure) !== "compacted" || readings === maxReadings) throw failure;
     }
   }
 }
 
-async function readKeysOnce(store: ReadableStore, options?: CallOptions) {
+async function readKeys(store: ReadableStore, options?: CallOptions, at?: number) {
   const keys = new KeyEntries();
   const leases = new Set<bigint>();
   // A new store has revision 1 without any change.
   let [revision, lastChange] = [1, 1];
   let lastKey: Uint8Array = new Uint8Array(0);
-  for await (const page of encodedPagesOf(store, options)) {
+  for await (const page of encodedPagesOf(store, options, at)) {
     revision = page.revision;
     keys.add(page.keys);
     for (const lease of page.keys.leases) leases.add(lease);
