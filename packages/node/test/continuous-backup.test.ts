@@ -210,3 +210,9 @@ test("a time that the backup passes twice gives a warning with both revisions", 
   const warning = ambiguityOf({ logs, snapshots: snapshotAt(0) }, 1.5 * dayMs);
   expect(warning).toContain("revision 20 is dated after this time, and revision 25 before it");
 });
+
+test("a clock that was set back after a snapshot does not hide the revisions of the log", () => {
+  const logs = [{ name: "", first: 1, last: pointOf(10), since: 1 }];
+  const snapshots = [{ ...pointOf(5), atMs: 365 * dayMs, folder: "", isComplete: true }];
+  expect(spansOf({ logs, snapshots })).toMatchObject([{ from: { revision: 5 }, to: { slot: 10, revision: 10 } }]);
+});

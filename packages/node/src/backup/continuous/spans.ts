@@ -16,7 +16,8 @@ export function spansOf({ snapshots, logs }: Catalog): readonly Span[] {
     if (!isComplete || slot <= (spans.at(-1)?.to.slot ?? -1)) continue;
     const from = { slot, revision, atMs };
     const last = logsAfter(logs, slot).at(-1)?.last ?? from;
-    spans.push({ from, to: last.atMs < atMs ? { ...from, slot: last.slot } : last });
+    const to = { slot: last.slot, revision: Math.max(revision, last.revision), atMs: Math.max(atMs, last.atMs) };
+    spans.push({ from, to });
   }
   return spans;
 }
