@@ -34,8 +34,6 @@ test(
     const filesOf = (pattern: string): string[] => globSync(join(target, "*", pattern)).sort();
     await client.put("city", "Vienna");
     const before = await world.backedUp();
-    // The first snapshot may name this revision without containing it. The next writes must not share its log file.
-    await vi.waitUntil(() => filesOf(`log/*/*-r${before}-*.log`).length > 0, patiently);
     const beforeMs = Date.now();
     await vi.waitUntil(() => Date.now() > beforeMs);
     // These share a slot.

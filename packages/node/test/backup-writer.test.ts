@@ -1,5 +1,6 @@
 /** Tests the writer of the continuous backup with a log that the test controls. */
 import { LogTail } from "@synod/machines/internal";
+import { FileSnapshots, nodeFiles } from "@synod/storage";
 import { cpSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
@@ -18,6 +19,7 @@ function leaderOf(folder: string) {
     tail: async (after: number) => ({
       leader: 1,
       slot,
+      revision: slot,
       snapshotSlot: 0,
       snapshotBytes: 0,
       records: log.read(after, 0),
@@ -77,6 +79,30 @@ test("a new writer calls no backup current that it has not read or that has no s
   expect(writer.status.behindSeconds).toBeUndefined();
   clock.mockReturnValue(nowMs + 6000);
   expect(writer.status.behindSeconds).toBe(6);
+});
+
+test("a snapshot counts only when the log has the writes that were applied while it was made", async () => {
+  const { archive, source, apply } = leaderOf(newFolder());
+  const clock = vi.spyOn(Date, "now");
+  onTestFinished(() => clock.mockRestore());
+  vi.spyOn(source.snapshots, "makeSnapshot").mockImplementationOnce(async () => {
+    const snapshots = new FileSnapshots(source.snapshots.folder, nodeFiles());
+    const file = snapshots.begin(1);
+    file.append(Uint8Array.of(1));
+    file.commit(() => undefined);
+    snapshots.close();
+    apply();
+    // The next file of the log is due.
+    clock.mockReturnValue(Date.now() + 1000);
+  });
+  const write = archive.write.bind(archive);
+  const logged = Promise.withResolvers<number | undefined>();
+  vi.spyOn(archive, "write").mockImplementation(async (name, ...rest) => {
+    if (name.startsWith("snapshots/")) logged.resolve((await archive.newestLog())?.last.revision);
+    return write(name, ...rest);
+  });
+  apply();
+  expect(await logged.promise).toBe(2);
 });
 
 const yearMs = 365 * 86_400_000;

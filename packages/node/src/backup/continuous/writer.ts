@@ -294,6 +294,8 @@ export class BackupWriter {
       const report = await tail(Infinity, 0);
       if (report === undefined) return;
       const point = { slot: file.info.slot, revision: report.revision, atMs: Date.now() };
+      // The point includes the writes that were applied while the snapshot was made, and only the log has those.
+      if (report.slot > point.slot && !(await this.#waitForLog(position, report.slot, stop))) return;
       await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, stop).catch(async (failure) => {
         // Otherwise repeated attempts would fill the target.
         if (!stop.aborted) await Promise.allSettled([position.archive.removeSnapshot(snapshotFolder(point))]);
@@ -306,6 +308,15 @@ export class BackupWriter {
     } finally {
       file.close();
     }
+  }
+
+  /** Returns false if the log stops before the slot. A full target must not keep this loop from removing old files. */
+  async #waitForLog(position: Position, slot: number, stop: AbortSignal): Promise<boolean> {
+    while (Math.max(position.newest?.last.slot ?? 0, position.unloggedSlot) < slot) {
+      if (stop.aborted || this.#position !== position || this.#failures.has("back up its log")) return false;
+      await setTimeout(pollMs);
+    }
+    return true;
   }
 
   /** Also notices if somebody has emptied the target. */
