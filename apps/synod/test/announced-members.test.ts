@@ -1,4 +1,4 @@
-import { ChangeRefused, type RemoteCluster } from "@synod/client";
+import { ChangeRefused, Overloaded, type RemoteCluster } from "@synod/client";
 import type { MemberView } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import { expect, test } from "vitest";
@@ -14,11 +14,12 @@ function membersWith(
   voters = nodes,
   storeAddresses = async () => undefined,
   add?: (node: number) => Promise<unknown>,
+  failingCalls: object = {},
 ): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
   const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
-  const cluster = { clientOf: () => log, add, remove } as unknown as RemoteCluster;
+  const cluster = { clientOf: () => ({ ...log, ...failingCalls }), add, remove } as unknown as RemoteCluster;
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
   const report = () => ({ status: { membership: 0, members: voters.join(), delivered: 1 } });
   const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });
@@ -85,4 +86,22 @@ test("a removal is not reported as refused after the member has left the list", 
   );
   await expect(members.remove(memberOf(3))).rejects.toThrow("etcdserver: request timed out");
   expect(await keysOf(members)).toEqual(["1", "2"]);
+});
+
+test("a promotion is not reported as refused after the learner has got its vote", async () => {
+  const refuse = () => Promise.reject(new ChangeRefused({ reason: "another change is under way" }));
+  const add = (node: number) => members.remove(memberOf(node)).catch(() => undefined);
+  const members: AnnouncedMembers = membersWith(refuse, [1, 2], undefined, add);
+  await expect(members.promote(memberOf(3))).rejects.toThrow("etcdserver: request timed out");
+});
+
+test.each<[string, string, (members: AnnouncedMembers) => Promise<unknown>]>([
+  ["promote", "announced", (members) => members.promote(memberOf(3))],
+  ["remove", "withdraw", (members) => members.remove(memberOf(2))],
+  ["add", "withdraw", (members) => Promise.all([4, 5].map((node) => members.add(urlsOf(node), true)))],
+])("%s reports an unknown outcome if its later call %s is not sent", async (_, call, change) => {
+  const done = async () => undefined;
+  const overloaded = () => Promise.reject(new Overloaded({ message: "overloaded", mayTakeEffect: false }));
+  const members = membersWith(done, nodes, done, done, { [call]: overloaded });
+  await expect(change(members)).rejects.toThrow("etcdserver: request timed out");
 });

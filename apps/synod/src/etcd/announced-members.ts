@@ -62,7 +62,7 @@ export class AnnouncedMembers implements Membership {
     // Other nodes may have announced learners meanwhile. The first ones stay.
     const earlier = needsPromotion ? (await this.#learners()).filter(({ key }) => Number(key) < id) : undefined;
     if (earlier !== undefined && earlier.length >= this.#maxLearners) {
-      await this.#log.withdraw({ ...this.#ofCluster, id }, changing);
+      await this.#log.withdraw({ ...this.#ofCluster, id }, changing).catch(unknownOutcome);
       throw etcdError("tooManyLearners");
     }
     await this.#storeAddresses();
@@ -84,9 +84,9 @@ export class AnnouncedMembers implements Membership {
     if (applied === 0 || applied < readyPart * slotOf("commitPoint", roles)) throw etcdError("learnerNotReady");
     await this.#cluster.add(node, changing);
     // A removal at the same time may have found no node to remove yet.
-    const announced = await this.#log.announced(this.#ofCluster, changing);
+    const announced = await this.#log.announced(this.#ofCluster, changing).catch(unknownOutcome);
     if (announced.some(({ id }) => id === Number(key))) return;
-    await this.#cluster.remove(node, changing);
+    await this.#cluster.remove(node, changing).catch(unknownOutcome);
     throw etcdError("memberNotFound");
   }
 
@@ -103,12 +103,11 @@ export class AnnouncedMembers implements Membership {
       await this.#log.update({ ...member, needsPromotion: false }, changing);
       await this.#cluster.remove(node, changing);
     }
-    const result = await this.#log.withdraw(member, changing);
+    const result = await this.#log.withdraw(member, changing).catch(unknownOutcome);
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
     // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
     if (newest !== undefined && !voters.includes(newest)) {
-      // The member is withdrawn already, and other errors would tell the caller that nothing has changed.
-      await this.#cluster.remove(newest, changing).catch(() => Promise.reject(etcdError("timeout")));
+      await this.#cluster.remove(newest, changing).catch(unknownOutcome);
     }
     // A member that has removed itself closes its connections soon, so it must answer at once.
     if (member.id !== this.#ownId) await this.#storeAddresses();
@@ -117,4 +116,9 @@ export class AnnouncedMembers implements Membership {
   async #learners(): Promise<readonly SeenMember[]> {
     return (await this.members(true)).filter(({ isLearner }) => isLearner);
   }
+}
+
+/** For a step that fails after an earlier one may have taken effect. Other errors tell the caller that nothing has changed. */
+function unknownOutcome(): never {
+  throw etcdError("timeout");
 }
