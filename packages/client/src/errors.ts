@@ -162,7 +162,10 @@ export class ChangesMissed extends Data.TaggedError("ChangesMissed")<{
   }
 }
 
-/** A client cannot learn whether its group has passed a barrier: its key has expired, and that part of the history is compacted. */
+/**
+ * A client cannot learn whether its group has passed a barrier. Its key has expired, and either that part of the history is
+ * compacted, or its session expired before its arrival was confirmed.
+ */
 export class BarrierMissed extends Data.TaggedError("BarrierMissed")<{
   readonly key: string;
 }> {

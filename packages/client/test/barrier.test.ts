@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { BarrierMissed, Cancelled, KeyValueClient } from "../src/index.ts";
+import { BarrierMissed, Cancelled, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -68,4 +68,24 @@ test("a client that cannot learn any more whether its group has passed is told s
   comeBack();
   const failure = await failureOf(Promise.race([away, after(5 * ttlMs).then(() => "still waiting")]));
   expect(failure).toEqual(new BarrierMissed({ key: "start" }));
+});
+
+test.each([
+  ["still exists", 0],
+  ["has ended", new BarrierMissed({ key: "start" })],
+])("a client whose session expires as it arrives is counted once, if its lease %s", async (lease, expected) => {
+  using store = newStore();
+  const transact = store.transact.bind(store);
+  const { promise: lostAnswer, reject: expire } = Promise.withResolvers<never>();
+  vi.spyOn(store, "transact").mockImplementationOnce((...given) => transact(...given).then(() => lostAnswer));
+  let outcome: unknown = "still waiting";
+  const note = (result: unknown): void => void (outcome = result);
+  store.barrier("start", { size: 2, ttlMs }).then(note, note);
+  await after(ttlMs);
+  expect(await answerTo(store.barrier("start", { size: 2, ttlMs }))).toBe(1);
+  await after(ttlMs);
+  if (lease === "has ended") for (const id of await answerTo(store.leases())) await answerTo(store.revokeLease(id));
+  expire(new SessionExpired());
+  await after(ttlMs);
+  expect(outcome).toEqual(expected);
 });

@@ -31,11 +31,12 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   const { size, holder, signal } = options;
   const untilThere = lasting(signal);
   const prefix = prefixOf("barrier", name);
+  const missed = (): Error => new BarrierMissed({ key: name });
   admit(untilThere);
   for (;;) {
     let key: LeasedKey | undefined;
     try {
-      key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options);
+      key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options, missed);
       await openIfFull(place.store, key, size, untilThere);
       const number = await numberOf(place.store, name, key, untilThere);
       if (number !== undefined) return number;

@@ -47,36 +47,52 @@ export class LeasedKey implements Held {
     this.#tenure = new Tenure({ key, time, isClosed, ...terms, confirm });
   }
 
-  /** Creates a key that begins with `prefix`, with a lease of its own. */
+  /**
+   * Creates a key that begins with `prefix`, with a lease of its own.
+   *
+   * @param missed the error if a key may have existed and expired before the client learned of it; by default another is created
+   */
   static async create(
     place: LeasedStore,
     prefix: string,
     value: Data,
     { ttlMs: given, signal }: Pick<LockOptions, "ttlMs" | "signal">,
+    missed?: () => Error,
   ): Promise<LeasedKey> {
     const ttlMs = ttlOf(given);
     const { store, time } = place;
     const untilThere = lasting(signal);
     const queue = new LeaseQueue(store, encodeKey(prefix));
+    let lease: bigint | undefined;
+    let since = 0;
+    let mayHaveJoined = false;
     for (;;) {
-      let since = time.now();
       try {
-        const { id: lease } = await store.grantLease({ ttlSeconds: Math.ceil(ttlMs / 1000) }, untilThere);
-        const id = lease.toString(16);
-        try {
-          // After an outage, the key would count as lost before it exists.
-          if (time.now() - since > ttlMs / 2) {
-            since = time.now();
-            await store.renewLease(lease, untilThere);
-          }
-          const entry = await queue.join({ lease, id, value: encodeValue(value) }, untilThere);
-          return new LeasedKey(place, { key: prefix + id, queue, entry, lease }, { ttlMs, since });
-        } catch (failure) {
-          store.revokeLease(lease).catch(leaveToExpire);
-          throw failure;
+        if (lease === undefined) {
+          since = time.now();
+          lease = (await store.grantLease({ ttlSeconds: Math.ceil(ttlMs / 1000) }, untilThere)).id;
         }
+        // After an outage, the key would count as lost before it exists.
+        const now = time.now();
+        if (now - since > ttlMs / 2) {
+          await store.renewLease(lease, untilThere);
+          since = now;
+        }
+        const id = lease.toString(16);
+        const entry = await queue
+          .join({ lease, id, value: encodeValue(value) }, untilThere)
+          .catch((failure: unknown) => {
+            mayHaveJoined ||= failure instanceof SessionExpired;
+            throw failure;
+          });
+        return new LeasedKey(place, { key: prefix + id, queue, entry, lease }, { ttlMs, since });
       } catch (failure) {
-        if (!(failure instanceof SessionExpired)) falseIfExpired(failure);
+        // With the same lease, the next attempt finds the key if this one has created it.
+        if (failure instanceof SessionExpired) continue;
+        if (lease !== undefined) store.revokeLease(lease).catch(leaveToExpire);
+        falseIfExpired(failure);
+        if (mayHaveJoined && missed !== undefined) throw missed();
+        lease = undefined;
       }
     }
   }
