@@ -132,8 +132,12 @@ export class Leadership {
   /** Whether a new change of members may begin: no change is under way, and no unfinished slot can contain one. */
   get mayChange(): boolean {
     const isInForce = this.commitPoint + 1 >= this.memberships.latest.from;
-    const isKnown = this.#agenda.hasRecovered && !this.reads.isHeld;
-    return this.#changing === undefined && isInForce && isKnown;
+    return this.#changing === undefined && isInForce && this.#knowsMembers;
+  }
+
+  /** False while an unfinished slot may contain a change of members. */
+  get #knowsMembers(): boolean {
+    return this.#agenda.hasRecovered && !this.reads.isHeld;
   }
 
   /** Every request that waits for an answer. */
@@ -251,8 +255,9 @@ export class Leadership {
     else this.#begin(new Changing(change, next), client, sequence);
   }
 
-  /** A node that is removed while it joins must not become a member afterwards. Returns false if that is proposed already. */
+  /** A node that is removed while it joins must not become a member afterwards. Returns false if that may be proposed already. */
   #keepOut(node: number, out: Output): boolean {
+    if (node > this.memberships.latest.membership.highest && !this.#knowsMembers) return false;
     if (node === 0 || this.#changing?.change.add !== node) return true;
     if (this.#changing.joiner === 0) return false;
     this.#refuseChange("the node was removed while it joined", out);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { changed, changeRefusals, encodeMembership, flexible, isMembershipValue, limits } from "../../src/index.ts";
 import { membershipOf, Memberships, unchanged } from "../../src/index.ts";
 import { Acceptor, configurationOf, Proposer, type Message } from "../../src/multi/index.ts";
+import { electedProposer } from "./leading.ts";
 import { acknowledge, admin, answerRoll, configuration, leader, reconfigure } from "./reconfiguring.ts";
 import { replacing, to, vote, windowSlots } from "./reconfiguring.ts";
 import { accept, acceptor, client, flush, heartbeat, learner, promised, proposer, sentKind, step } from "./stage.ts";
@@ -40,6 +41,23 @@ test("the removal of a node must wait if its joining is proposed", () => {
   expect(sentKind(told, "ChangeRefused").map(({ reason }) => changeRefusals[reason])).toEqual([
     "another change is under way",
   ]);
+});
+
+test("the removal of a node must wait if an earlier leader has proposed its joining", () => {
+  const accepted = sentKind(turnOfAccepts(replacing()), "Accept").slice(0, 1);
+  const { role } = electedProposer(configuration, 2);
+  for (const node of [1, 2]) step(role, acceptor(node), { ...promised(2, 1), accepted });
+  // The first request comes before this leader proposes the joining again, and the second one after that.
+  const told = [1, 2].map((sequence) => reconfigure(role, 0, 4, sequence));
+  for (const slot of [1, 2, 3]) vote(role, slot, [1, 2], 2);
+  flush(role);
+  expect(role.status().members).toBe("1,2,4");
+  for (const did of told) {
+    expect(sentKind(did, "Reconfigured")).toEqual([]);
+    expect(sentKind(did, "ChangeRefused").map(({ reason }) => changeRefusals[reason])).toEqual([
+      "another change is under way",
+    ]);
+  }
 });
 
 test("a change is refused if the joining node never answers, or never catches up", () => {
