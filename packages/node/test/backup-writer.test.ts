@@ -81,7 +81,8 @@ test("a new writer calls no backup current that it has not read or that has no s
   expect(writer.status.behindSeconds).toBe(6);
 });
 
-test("a snapshot counts only when the log has the writes that were applied while it was made", async () => {
+/** A leader that applies slot 2 while it makes a snapshot of slot 1. */
+function busyLeader(meanwhile: () => unknown = () => undefined) {
   const { archive, source, apply } = leaderOf(newFolder());
   const clock = vi.spyOn(Date, "now");
   onTestFinished(() => clock.mockRestore());
@@ -92,9 +93,15 @@ test("a snapshot counts only when the log has the writes that were applied while
     file.commit(() => undefined);
     snapshots.close();
     apply();
+    meanwhile();
     // The next file of the log is due.
     clock.mockReturnValue(Date.now() + 1000);
   });
+  return { archive, source, apply };
+}
+
+test("a snapshot counts only when the log has the writes that were applied while it was made", async () => {
+  const { archive, apply } = busyLeader();
   const write = archive.write.bind(archive);
   const logged = Promise.withResolvers<number | undefined>();
   vi.spyOn(archive, "write").mockImplementation(async (name, ...rest) => {
@@ -103,6 +110,27 @@ test("a snapshot counts only when the log has the writes that were applied while
   });
   apply();
   expect(await logged.promise).toBe(2);
+});
+
+test("a snapshot is copied although the log after it cannot be written", async () => {
+  const { archive, apply } = busyLeader(() => {
+    const write = archive.write.bind(archive);
+    vi.spyOn(archive, "write").mockImplementation((name, ...rest) =>
+      name.startsWith("log/") ? Promise.reject(new Error("too slow")) : write(name, ...rest),
+    );
+  });
+  apply();
+  await expect.poll(() => archive.newestSnapshot()).toMatchObject({ slot: 1 });
+});
+
+test("a snapshot is copied although the cluster has lost its leader and the log has a gap", async () => {
+  const { archive, source, apply } = busyLeader(() => {
+    const records = { first: 9, last: { slot: 9, revision: 9, atMs: 1 }, bytes: Uint8Array.of() };
+    const report = { leader: 0, slot: 9, revision: 9, snapshotSlot: 1, snapshotBytes: 1, records };
+    vi.spyOn(source, "tail").mockResolvedValue(report);
+  });
+  apply();
+  await expect.poll(() => archive.newestSnapshot()).toMatchObject({ slot: 1 });
 });
 
 const yearMs = 365 * 86_400_000;

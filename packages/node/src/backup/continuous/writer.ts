@@ -295,7 +295,8 @@ export class BackupWriter {
       if (report === undefined) return;
       const point = { slot: file.info.slot, revision: report.revision, atMs: Date.now() };
       // The point includes the writes that were applied while the snapshot was made, and only the log has those.
-      if (report.slot > point.slot && !(await this.#waitForLog(position, report.slot, stop))) return;
+      if (report.slot > point.slot) await this.#waitForLog(position, report.slot, stop);
+      if (stop.aborted) return;
       await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, stop).catch(async (failure) => {
         // Otherwise repeated attempts would fill the target.
         if (!stop.aborted) await Promise.allSettled([position.archive.removeSnapshot(snapshotFolder(point))]);
@@ -310,13 +311,12 @@ export class BackupWriter {
     }
   }
 
-  /** Returns false if the log stops before the slot. A full target must not keep this loop from removing old files. */
-  async #waitForLog(position: Position, slot: number, stop: AbortSignal): Promise<boolean> {
+  /** Gives up if the log may never reach the slot, because the snapshot may then be all that can be restored. */
+  async #waitForLog(position: Position, slot: number, stop: AbortSignal): Promise<void> {
     while (Math.max(position.newest?.last.slot ?? 0, position.unloggedSlot) < slot) {
-      if (stop.aborted || this.#position !== position || this.#failures.has("back up its log")) return false;
+      if (stop.aborted || !this.#leads || this.#position !== position || this.#failures.has("back up its log")) return;
       await setTimeout(pollMs);
     }
-    return true;
   }
 
   /** Also notices if somebody has emptied the target. */
