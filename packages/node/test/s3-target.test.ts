@@ -48,6 +48,16 @@ test("a read is repeated after a timeout, but not after a second one", async () 
   await expect(target.read("file")).rejects.toThrow("has not answered within 30 s");
 });
 
+test("a list continues after the 1,000 entries of one answer", async () => {
+  const names = Array.from({ length: 1000 }, (_, index) => `folder${index}`);
+  const folders = names.map((name) => `<CommonPrefixes><Prefix>one/${name}/</Prefix></CommonPrefixes>`).join("");
+  const more = "<IsTruncated>true</IsTruncated><NextContinuationToken>a+b/c=</NextContinuationToken>";
+  const rest: Answer = (response) =>
+    (response.req.url?.includes("continuation-token=a%2Bb%2Fc%3D") ? lists("one/last") : fails(400))(response);
+  const target = await bucket("one", gives(`<ListBucketResult>${more}${folders}</ListBucketResult>`), rest);
+  expect(await target.list("")).toEqual([...names, "last"]);
+});
+
 test("errors name the prefix if it has characters with which servers fail", async () => {
   const target = await bucket(`bob's "a"`, fails(403), lists("bob's &#34;a&#34;/file"));
   await expect(target.list("")).rejects.toThrow(/403.*use only letters/);
