@@ -105,3 +105,9 @@ test.each<[string, string, (members: AnnouncedMembers) => Promise<unknown>]>([
   const members = membersWith(done, nodes, done, done, { [call]: overloaded });
   await expect(change(members)).rejects.toThrow("etcdserver: request timed out");
 });
+
+test("the removal of a learner reports that nothing has changed if its first call is not sent", async () => {
+  const overloaded = new Overloaded({ message: "overloaded", mayTakeEffect: false });
+  const members = membersWith(undefined, [1, 2], undefined, undefined, { withdraw: () => Promise.reject(overloaded) });
+  await expect(members.remove(memberOf(3))).rejects.toBe(overloaded);
+});

@@ -98,12 +98,13 @@ export class AnnouncedMembers implements Membership {
     if (2 * running.length <= remaining.length) throw etcdError("notEnoughStarted");
     const member = { ...this.#ofCluster, id: Number(key) };
     const newest = this.#known.find(({ id }) => id === member.id)?.nodes.at(-1);
+    const isVoter = voters.includes(node);
     // This comes first, because the leader may still refuse it. If only the withdrawal fails, the member heals and votes again.
-    if (voters.includes(node)) {
+    if (isVoter) {
       await this.#log.update({ ...member, needsPromotion: false }, changing);
       await this.#cluster.remove(node, changing);
     }
-    const result = await this.#log.withdraw(member, changing).catch(unknownOutcome);
+    const result = await this.#log.withdraw(member, changing).catch(isVoter ? unknownOutcome : undefined);
     if (result !== "done") throw etcdError(result === "last" ? "notEnoughStarted" : "memberNotFound");
     // The member may be joining or healing, and the caller may stop it as soon as it has the answer.
     if (newest !== undefined && !voters.includes(newest)) {
