@@ -12,7 +12,7 @@ import type { Preparation } from "../leader/preparation.ts";
 import type { Origin, RequestQueue } from "../leader/queue.ts";
 import { empty, type Clock } from "../output.ts";
 import { shortageOf, type Shortage } from "../quorum.ts";
-import { isMade } from "../reconfiguration/change.ts";
+import { isMade, type Change } from "../reconfiguration/change.ts";
 import { isFormer, isMembershipValue } from "../reconfiguration/memberships.ts";
 import type { Membership, Memberships, Period } from "../reconfiguration/memberships.ts";
 import type { ChangeRefusal } from "../reconfiguration/messages.ts";
@@ -28,7 +28,7 @@ import type { Grants } from "./lease.ts";
 import type { Heartbeat, HeartbeatAck, Message, Promised, Read, Reconfigure, Slot } from "./messages.ts";
 import { sendAgain, sendToOthers } from "./proposals.ts";
 import { ReadIndexes, wantsIndex } from "./read-indexes.ts";
-import { answer, PendingReads, type PendingRead } from "./reads.ts";
+import { answer, PendingReads, type PendingRead, type ReadOfMembers } from "./reads.ts";
 import { relieve, type Roster } from "./roster.ts";
 import { Succession } from "./succession.ts";
 import { Agenda, Window } from "./window.ts";
@@ -234,18 +234,25 @@ export class Leadership {
 
   /** Takes a request to change the members, or answers it at once. */
   reconfigure(client: Address, { sequence, add, remove }: Reconfigure, out: Output): void {
-    const change = { add, remove };
-    const { from, membership } = this.memberships.latest;
-    const isInForce = this.window.commitPoint + 1 >= from;
+    const { membership } = this.memberships.latest;
     if (add === remove && add > membership.highest && add <= this.#configuration.identities) {
       const message = this.#heartbeat(0);
       for (const role of ["acceptor", "proposer", "learner"] as const)
         out.send.push({ to: addressOf(role, add), message });
       return void out.send.push({ to: client, message: refusal(sequence, "it changes nothing") });
     }
+    // The number of a former member is never used again, so no later leader can have undone its removal.
+    this.#change({ client, sequence }, { add, remove }, add === 0 && isFormer(membership, remove), out);
+  }
+
+  /** @param isConfirmed whether it is certain that no later leader had undone the change when the request arrived */
+  #change({ client, sequence }: Origin, change: Change, isConfirmed: boolean, out: Output): void {
+    const { from, membership } = this.memberships.latest;
+    const isInForce = this.window.commitPoint + 1 >= from;
     if (this.#changing?.isSame(change) === true) return this.#changing.asks(client, sequence);
-    if (isMade(membership, change) && this.#keepOut(remove, out)) {
-      if (!isInForce) this.#begin(new Changing(change, undefined), client, sequence);
+    if (isMade(membership, change) && this.#keepOut(change.remove, out)) {
+      if (!isConfirmed) this.#confirm({ client, sequence }, change);
+      else if (!isInForce) this.#begin(new Changing(change, undefined), client, sequence);
       else if (!this.#handover.isOver) this.#handover.awaitedBy({ client, sequence });
       else out.send.push({ to: client, message: { kind: "Reconfigured", sequence, number: membership.number, from } });
       return;
@@ -253,6 +260,12 @@ export class Leadership {
     const next = this.mayChange ? this.#roster.changed(membership, change) : "another change is under way";
     if (typeof next === "string") out.send.push({ to: client, message: refusal(sequence, next) });
     else this.#begin(new Changing(change, next), client, sequence);
+  }
+
+  /** The request waits among the reads. If too many wait, it is dropped, and its client repeats it. */
+  #confirm({ client, sequence }: Origin, change: Change): void {
+    const read: ReadOfMembers = { kind: "Read", sequence, learner: this.#node, query: new Uint8Array(), change };
+    this.read(client, read);
   }
 
   /** A node that is removed while it joins must not become a member afterwards. Returns false if that may be proposed already. */
@@ -280,7 +293,9 @@ export class Leadership {
   }
 
   #answer(read: PendingRead, out: Output): void {
-    if (wantsIndex(read)) (this.#indexes ??= new ReadIndexes(this.#ballot, this.#node)).add(read);
+    const { client, read: asked } = read;
+    if ("change" in asked) this.#change({ client, sequence: asked.sequence }, asked.change, true, out);
+    else if (wantsIndex(read)) (this.#indexes ??= new ReadIndexes(this.#ballot, this.#node)).add(read);
     else answer(read, out);
   }
 

@@ -11,6 +11,7 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Clock } from "../output.ts";
 import { isPhase2Quorum, noAcceptors } from "../quorum.ts";
+import type { Change } from "../reconfiguration/change.ts";
 import { membersAmong, withMember, type Membership } from "../reconfiguration/memberships.ts";
 import type { Output } from "./delivery.ts";
 import type { Grants } from "./lease.ts";
@@ -19,7 +20,13 @@ import { wantsIndex, type IndexedRead } from "./read-indexes.ts";
 import { RoundTimes } from "./round-times.ts";
 import { clientsWait, waitingTicks } from "./stale-reads.ts";
 
+/** Asks whether a change of members is already made. It is never sent: the leader answers it itself. */
+export interface ReadOfMembers extends Read {
+  readonly change: Change;
+}
+
 export interface PendingRead extends IndexedRead {
+  readonly read: Read | ReadOfMembers;
   /** The heartbeat round whose answers confirm the read. */
   readonly round: number;
 }

@@ -28,7 +28,8 @@ test("a node that is removed while it catches up does not become a member", () =
   expect(sentKind(told, "ChangeRefused").map(({ sequence, reason }) => [sequence, changeRefusals[reason]])).toEqual([
     [1, "the node was removed while it joined"],
   ]);
-  expect(sentKind(told, "Reconfigured")).toMatchObject([{ sequence: 2 }]);
+  acknowledge(role, 1, 0, 2);
+  expect(sentKind(acknowledge(role, 2, 0, 2), "Reconfigured")).toMatchObject([{ sequence: 2 }]);
   acknowledge(role, 4);
   flush(role);
   for (const node of [1, 2, 4]) acknowledge(role, node, 0, 1000);
@@ -161,8 +162,11 @@ test("a repeated request for a change is answered, too, and another change is re
   for (const sequence of [4, 4]) expect(sentKind(reconfigure(role, 4, 3, sequence), "Reconfigured")).toEqual([]);
   step(role, acceptor(1), promised(1, 4, [], 3));
   const told = step(role, acceptor(2), promised(1, 4, [], 3));
-  expect(sentKind(told, "Reconfigured").map(({ sequence }) => sequence)).toEqual([1, 3, 4]);
-  expect(sentKind(reconfigure(role, 4, 3, 5), "Reconfigured")).toMatchObject([{ sequence: 5, from: 4 }]);
+  expect(sentKind(told, "Reconfigured").map(({ sequence }) => sequence)).toEqual([1, 3]);
+  reconfigure(role, 4, 3, 5);
+  acknowledge(role, 1, 3, 1000);
+  const confirmed = sentKind(acknowledge(role, 2, 3, 1000), "Reconfigured");
+  expect(confirmed).toMatchObject([4, 4, 5].map((sequence) => ({ sequence, from: 4 })));
 });
 
 test("a change is answered when a quorum of the new members durably knows that all earlier slots are chosen", () => {
