@@ -111,3 +111,16 @@ test("the removal of a learner reports that nothing has changed if its first cal
   const members = membersWith(undefined, [1, 2], undefined, undefined, { withdraw: () => Promise.reject(overloaded) });
   await expect(members.remove(memberOf(3))).rejects.toBe(overloaded);
 });
+
+test("a late answer to an earlier read does not bring a removed member back", async () => {
+  const listOf = (ids: number[]) => ids.map((id) => ({ id, nodes: [id] }));
+  const late = Promise.withResolvers<unknown>();
+  const answers = [late.promise, Promise.resolve(listOf([1, 3]))];
+  const announced = () => answers.shift() ?? Promise.reject(new Error("no node answers"));
+  const members = membersWith(undefined, nodes, undefined, undefined, { announced });
+  const earlier = keysOf(members);
+  expect(await keysOf(members)).toEqual(["1", "3"]);
+  late.resolve(listOf(nodes));
+  await earlier;
+  expect(await keysOf(members)).toEqual(["1", "3"]);
+});

@@ -21,6 +21,9 @@ export class AnnouncedMembers implements Membership {
   readonly #storeAddresses: () => Promise<void>;
   readonly #maxLearners: number;
   #known: readonly AnnouncedMember[];
+  /** The number of reads of the log that have begun, and which of them has returned `#known`. */
+  #reads = 0;
+  #knownRead = 0;
 
   constructor(
     cluster: RemoteCluster,
@@ -44,9 +47,8 @@ export class AnnouncedMembers implements Membership {
     const { roles } = await this.#status();
     const voters = membersOf(roles) ?? [];
     const highest = Math.max(...this.#known.flatMap(({ nodes }) => nodes));
-    if (isFresh || roles.some(({ node }) => node > highest))
-      this.#known = (await recently((options) => this.#log.announced(this.#ofCluster, options))) ?? this.#known;
-    return this.#known.map(({ id, name, peerUrls, clientUrls, needsPromotion, nodes }) => {
+    const announced = isFresh || roles.some(({ node }) => node > highest) ? await this.#read() : this.#known;
+    return announced.map(({ id, name, peerUrls, clientUrls, needsPromotion, nodes }) => {
       const voter = nodes.find((node) => voters.includes(node));
       const isLearner = needsPromotion && voter === undefined;
       return { key: String(id), node: voter ?? nodes.at(-1) ?? 0, name, peerUrls, clientUrls, isLearner };
@@ -112,6 +114,14 @@ export class AnnouncedMembers implements Membership {
     }
     // A member that has removed itself closes its connections soon, so it must answer at once.
     if (member.id !== this.#ownId) await this.#storeAddresses();
+  }
+
+  /** Different nodes may answer, so a later read may overtake this one. */
+  async #read(): Promise<readonly AnnouncedMember[]> {
+    const read = (this.#reads += 1);
+    const announced = await recently((options) => this.#log.announced(this.#ofCluster, options));
+    if (announced !== undefined && read > this.#knownRead) [this.#known, this.#knownRead] = [announced, read];
+    return announced ?? this.#known;
   }
 
   async #learners(): Promise<readonly SeenMember[]> {
