@@ -1,4 +1,5 @@
 import * as Effect from "effect/Effect";
+import { once } from "node:events";
 import { expect, test, vi } from "vitest";
 import {
   Cancelled,
@@ -159,4 +160,34 @@ test("after an outage in which no lease expires, there is one entry, and none af
   expect((await answerTo(store.entries("billing/"))).entries).toMatchObject([{ value: "second" }]);
   await answerTo(entry.release());
   expect(await answerTo(store.count("billing/"))).toBe(0);
+});
+
+test.each(["grantLease", "transact"] as const)("a release during %s for a new entry leaves no key", async (call) => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  const [revoke, arrival] = [store.revokeLease.bind(store), Promise.withResolvers<void>()];
+  // Reads may overtake commands that are under way.
+  vi.spyOn(store, "revokeLease").mockImplementation((...given) => arrival.promise.then(() => revoke(...given)));
+  const [send, sent] = [store[call].bind(store), Promise.withResolvers<void>()];
+  vi.spyOn(store, call).mockImplementationOnce(async (request: unknown) => {
+    await send(request as never);
+    sent.resolve();
+    await once(entry.signal, "abort");
+    throw new Cancelled({ reason: entry.signal.reason });
+  });
+  pass(3 * ttlMs);
+  await answerTo(sent.promise);
+  const left = entry.release().then(() => store.count("billing/"));
+  await after(ttlMs / 10);
+  arrival.resolve();
+  expect(await answerTo(left)).toBe(0);
+});
+
+test("the release of a lost entry does not fail while the cluster is down", async () => {
+  const { connection, closeNode } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  closeNode();
+  await after(2 * ttlMs);
+  await expect(answerTo(entry.release())).resolves.toBeUndefined();
 });

@@ -117,6 +117,15 @@ export class LeasedKey implements Held {
     if (this.#tenure.isLost) return void this.#store.revokeLease(this.#lease, lasting(undefined)).catch(leaveToExpire);
     // It does not wait for a renewal that is under way, because the client may be closed in this turn.
     this.#tenure.stop();
+    await this.#revoke();
+  }
+
+  /** Deletes a lost key and waits for the answer, which `release` does not. It is static because users get the instances. */
+  static revoke(lost: LeasedKey): Promise<void> {
+    return lost.#revoke();
+  }
+
+  async #revoke(): Promise<void> {
     const revoke = () => this.#store.revokeLease(this.#lease).catch(falseIfExpired);
     // The next command opens a new session.
     await revoke().catch((failure: unknown) =>

@@ -24,6 +24,8 @@ export class Registration implements AsyncDisposable {
   readonly #values: { readonly value: Data }[];
   #entry: Promise<LeasedKey>;
   #isEntering = false;
+  /** The entry that was lost last. Its key may still exist. */
+  #lost: LeasedKey | undefined;
 
   private constructor(store: LeasedStore, name: string, value: Data, { ttlMs, signal }: RegistrationOptions) {
     this.#store = store;
@@ -68,9 +70,10 @@ export class Registration implements AsyncDisposable {
   /** Deletes the entry. If this fails, call it again, or let the entry expire. */
   async release(): Promise<void> {
     this.#over.abort(new DOMException("the entry is released: to store a value again, call register", "AbortError"));
-    // An entry that was just being made again does not exist.
     const entry = await this.#entry.catch(leaveToExpire);
-    await entry?.release();
+    // Commands take effect in order, so this also waits for the deletion of a new key whose creation was just cancelled.
+    if (entry !== undefined) await entry.release();
+    else if (this.#lost !== undefined) await LeasedKey.revoke(this.#lost).catch(leaveToExpire);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -130,6 +133,7 @@ export class Registration implements AsyncDisposable {
 
   #enterAgain(lost: LeasedKey): void {
     if (this.#over.signal.aborted) return;
+    this.#lost = lost;
     this.#entry = this.#enterWhenThereIsRoom();
     this.#entry
       .catch((failure: unknown) => this.#over.abort(failure))
