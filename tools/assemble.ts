@@ -24,7 +24,7 @@ for (const one of packages) {
 
 // Bundle the modules that programs and threads load first. These packages are not bundled, because they look for their
 // own files, or share state with the rest of the process.
-const apart = ["piscina", "prom-client", "@opentelemetry/api", "etcd3", "s3mini"];
+const apart = ["piscina", "etcd3", "s3mini"];
 // A module whose name ends with `worker` or `-thread` counts as the script of a thread, and gets its own copy of each library.
 const starts = [
   "command/dist/main.js",
@@ -41,7 +41,8 @@ const make = async (folder: string, files: readonly string[], others: readonly s
 for (const start of starts) await make(dirname(start), [basename(start)], apart);
 
 // Bundle all exported modules together, so that a class is the same however it is imported.
-const manifest = readManifest(readFileSync(join(root, "package.json"), "utf8"));
+const manifestText = readFileSync(join(root, "package.json"), "utf8");
+const manifest = readManifest(manifestText);
 const imported = [...manifest.exports.values()].flatMap((targets) => targets.get("default") ?? []);
 await make(
   ".",
@@ -52,6 +53,10 @@ await make(
 for (const path of globSync("dist/**/*.{js,js.map}", { cwd: root })) {
   if (!made.has(join(root, path))) rmSync(join(root, path));
 }
+
+// For each import, Node parses the exports of the nearest package.json again. This one has none.
+const kept = ["name", "version", "type", "sideEffects"];
+writeFileSync(join(root, "dist", "package.json"), JSON.stringify(JSON.parse(manifestText), kept));
 
 // `synod bench --etcd` builds its load generator from these files.
 const load = "test-tools/bin/etcd-load";

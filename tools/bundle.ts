@@ -4,10 +4,17 @@
  */
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, posix, relative, sep } from "node:path";
-import { rolldown, type OutputChunk, type Plugin } from "rolldown";
+import { rolldown, type OutputChunk, type OutputOptions, type Plugin } from "rolldown";
 
 /** The folder for code that several of the files share or load later. */
 export const bundled = "bundled";
+
+/** One letter outside Latin-1 would make V8 store the whole file with two bytes per letter, in each thread. */
+export const outputOptions: OutputOptions = {
+  chunkFileNames: `${bundled}/[name].js`,
+  comments: { jsdoc: false },
+  minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+};
 
 const slashed = (path: string): string => path.split(sep).join(posix.sep);
 
@@ -57,7 +64,7 @@ export async function bundle(
     preserveEntrySignatures: "strict",
     plugins: [staysAt(folder), ...plugins],
   });
-  const { output } = await graph.generate({ chunkFileNames: `${bundled}/[name].js`, comments: { jsdoc: false } });
+  const { output } = await graph.generate(outputOptions);
   await graph.close();
   const chunks = output.filter((one): one is OutputChunk => one.type === "chunk");
   const licences = { fileName: `${bundled}/LICENSES`, code: licencesOf(chunks.flatMap(({ moduleIds }) => moduleIds)) };

@@ -23,6 +23,9 @@ const asBuilt = (path: string): string => join(folder, path.replace(/\.ts$/, ".j
 /** Vitest calls this once, before the first test. */
 export async function setup(): Promise<void> {
   const { rolldown } = await import("rolldown");
+  const { outputOptions } = await import("./bundle.ts");
+  // Without a type, Node would first parse a script as CommonJS.
+  replace(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   for (const path of scripts.values()) {
     const graph = await rolldown({
       input: join(root, path),
@@ -31,7 +34,7 @@ export async function setup(): Promise<void> {
       resolve: { conditionNames: ["@synod/source", "node", "import"] },
     });
     const dir = dirname(asBuilt(path));
-    const { output } = await graph.generate({ dir, entryFileNames: "[name].js", chunkFileNames: "bundled/[name].js" });
+    const { output } = await graph.generate({ ...outputOptions, dir });
     await graph.close();
     for (const file of output) replace(join(dir, file.fileName), file.type === "chunk" ? file.code : file.source);
   }

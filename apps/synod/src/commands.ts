@@ -45,12 +45,18 @@ const groups = [
   { names: ["torture"], open: async () => [(await import("@synod/test-tools/torture")).tortureCommand] },
 ];
 
-/** The program with the group of commands that contains the first word, or with all commands if none does. */
-export async function synodFor([first = ""]: readonly string[]) {
-  const named = groups.filter(({ names }) => names.includes(first));
-  const commands = await Promise.all((named.length === 0 ? groups : named).map(({ open }) => open()));
+/** The program with the commands that these words need. */
+export async function synodFor(words: readonly string[]) {
+  const commands = await Promise.all(groupsFor(words).map(({ open }) => open()));
   return Command.make("synod").pipe(
     Command.withDescription("A replicated key-value store: run a cluster, use it, and test it"),
     Command.withSubcommands(commands.flat()),
   );
+}
+
+/** The help text and the suggestions for an unknown command need all groups. */
+function groupsFor([first = "", ...rest]: readonly string[]): typeof groups {
+  if (first === "--version" && rest.length === 0) return [];
+  const named = groups.filter(({ names }) => names.includes(first));
+  return named.length === 0 ? groups : named;
 }
