@@ -84,7 +84,7 @@ const install = async ({ folder, trials, tarballs }: EmptyProject): Promise<read
 const typeCheck = async (folder: string, files: readonly string[]): Promise<readonly string[]> => {
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files }));
   const tsc = join(root, "node_modules", ".bin", "tsc");
-  const finished = await run(tsc, ["-p", "tsconfig.json", "--pretty", "false"], folder);
+  const finished = await run(tsc, ["-p", "tsconfig.json", "--pretty", "false", "--checkers", "1"], folder);
   if (finished.ok) return [];
   if (!finished.output.includes("error TS")) return [`tsc failed:\n${finished.output}`];
   return ownComplaints(finished.output);

@@ -38,9 +38,9 @@ export function withPlainMembers(code: string, suffix: string): string {
       edits.push([start, end, leftOperands.has(start) ? JSON.stringify(plain) : plain]);
     },
   }).visit(parseAst(code));
-  return edits
-    .sort(([one], [other]) => other - one)
-    .reduce((text, [start, end, plain]) => text.slice(0, start) + plain + text.slice(end), code);
+  edits.sort(([one], [other]) => one - other);
+  const parts = edits.map(([start, , plain], index) => code.slice(edits[index - 1]?.[1], start) + plain);
+  return parts.join("") + code.slice(edits.at(-1)?.[1]);
 }
 
 function privateNames({ body }: ESTree.ClassBody): ReadonlySet<string> {
