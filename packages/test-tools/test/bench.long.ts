@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect";
 import { describe, expect, test } from "vitest";
 import type { BenchReport } from "../src/bench/bench.ts";
 import { measure } from "../src/bench/goals/measure-goals.ts";
-import { run } from "../../../apps/synod/test/program.ts";
+import { linesOf, run } from "../../../apps/synod/test/program.ts";
 
 /** One protocol for each kind of service. */
 const loaded = await Promise.all(Array.from(protocols.values(), (load) => load()));
@@ -22,28 +22,31 @@ describe("bench", () => {
     expect(report.syncsPerSecond).toBeGreaterThan(0);
   });
 
-  test("flags without an effect are named, and do not appear in the report", async () => {
-    const ignored = ["--payload", "100000", "--keys", "9", "--kills", "1"];
-    const { stdout, stderr } = await run(["bench", "--operation", "command", "--seconds", "1", "--json", ...ignored]);
-    expect(stderr.trimEnd().split("\n")).toEqual([
-      "--payload has no effect with --operation command",
-      "--keys has no effect with --operation command",
-      "--kills has no effect without --networked",
-    ]);
-    expect(JSON.parse(stdout)).toMatchObject({ payloadBytes: 16 });
-  });
-
-  test.each(["get", "command"])("--operation %s", async (operation) => {
-    const asked = ["bench", "--operation", operation, "--clients", "8"];
-    const words = [...asked, "--seconds", "1", "--volatile", "--json"];
-    const { code, stdout } = await run(words);
-    expect(code).toBe(0);
-    expect(JSON.parse(stdout)).toMatchObject({
-      operation,
-      clients: 8,
-      operations: expect.toSatisfy((count) => count > 0),
-    });
-  });
+  test.each([
+    { operation: "get", ignored: [], notices: [] },
+    {
+      operation: "command",
+      ignored: ["--payload", "100000", "--keys", "9", "--kills", "1"],
+      notices: [
+        "--payload has no effect with --operation command",
+        "--keys has no effect with --operation command",
+        "--kills has no effect without --networked",
+      ],
+    },
+  ])(
+    "--operation $operation is measured, and names flags without an effect",
+    async ({ operation, ignored, notices }) => {
+      const asked = ["bench", "--operation", operation, "--clients", "8", ...ignored];
+      const { code, stdout, stderr } = await run([...asked, "--seconds", "1", "--volatile", "--json"]);
+      expect([code, linesOf(stderr)]).toEqual([0, notices]);
+      expect(JSON.parse(stdout)).toMatchObject({
+        operation,
+        clients: 8,
+        payloadBytes: 16,
+        operations: expect.toSatisfy((count) => count > 0),
+      });
+    },
+  );
 
   test("plain messages with a certain number of senders", async () => {
     const words = [
