@@ -45,8 +45,7 @@ export class Changing {
   /** The check of which new members answer; undefined before it begins. */
   #check: MemberCheck | undefined;
 
-  /** @param next the membership to propose; undefined when it is already chosen but not yet in force */
-  constructor(change: Change, next: Membership | undefined) {
+  constructor(change: Change, next: Membership) {
     this.change = change;
     this.#next = next;
   }

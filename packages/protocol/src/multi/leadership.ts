@@ -232,7 +232,7 @@ export class Leadership {
     return Math.max(this.window.commitPoint, this.#agenda.recoverThrough);
   }
 
-  /** Takes a request to change the members, or answers it at once. */
+  /** Takes a request to change the members. A change that is already made is confirmed like a read. */
   reconfigure(client: Address, { sequence, add, remove }: Reconfigure, out: Output): void {
     const { membership } = this.memberships.latest;
     if (add === remove && add > membership.highest && add <= this.#configuration.identities) {
@@ -252,8 +252,7 @@ export class Leadership {
     if (this.#changing?.isSame(change) === true) return this.#changing.asks(client, sequence);
     if (isMade(membership, change) && this.#keepOut(change.remove, out)) {
       if (!isConfirmed) this.#confirm({ client, sequence }, change);
-      else if (!isInForce) this.#begin(new Changing(change, undefined), client, sequence);
-      else if (!this.#handover.isOver) this.#handover.awaitedBy({ client, sequence });
+      else if (!isInForce || !this.#handover.isOver) this.#handover.awaitedBy({ client, sequence });
       else out.send.push({ to: client, message: { kind: "Reconfigured", sequence, number: membership.number, from } });
       return;
     }
@@ -264,6 +263,10 @@ export class Leadership {
 
   /** The request waits among the reads. If too many wait, it is dropped, and its client repeats it. */
   #confirm({ client, sequence }: Origin, change: Change): void {
+    // A copy that outlasted the answer could cancel a join that its client has requested since.
+    const isCopy = ({ client: asker, read }: PendingRead): boolean =>
+      asker === client && read.sequence === sequence && "change" in read;
+    if (this.reads.waiting.some(isCopy)) return;
     const read: ReadOfMembers = { kind: "Read", sequence, learner: this.#node, query: new Uint8Array(), change };
     this.read(client, read);
   }

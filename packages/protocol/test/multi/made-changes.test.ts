@@ -45,3 +45,28 @@ test("the removal of a former member needs no quorum, because its number is neve
   for (const node of [1, 2]) step(role, acceptor(node), promised(1, 4, [], 3));
   expect(sentKind(reconfigure(role, 0, 3, 2), "Reconfigured")).toMatchObject([{ sequence: 2 }]);
 });
+
+test("a change that is under way is still answered after a request for one that is already made", () => {
+  const role = replacing();
+  reconfigure(role, 2, 0, 77);
+  vote(role, 1, [1, 2]);
+  flush(role);
+  for (const node of [1, 2]) step(role, acceptor(node), promised(1, 4, [], 1));
+  flush(role);
+  for (const node of [1, 2]) expect(sentKind(acknowledge(role, node, 1, 1000), "Reconfigured")).toEqual([]);
+  for (const slot of [2, 3]) vote(role, slot, [1, 2]);
+  flush(role);
+  const told = [1, 2].flatMap((node) => sentKind(step(role, acceptor(node), promised(1, 4, [], 3)), "Reconfigured"));
+  expect(new Set(told.map(({ sequence }) => sequence))).toEqual(new Set([1, 77]));
+});
+
+test("the copy of an answered removal does not cancel a later join", () => {
+  const role = leader();
+  const answerRound = (round: number) => [1, 2].map((node) => acknowledge(role, node, 0, round));
+  answerRound(1);
+  for (const sequence of [1, 1]) reconfigure(role, 0, 4, sequence);
+  expect(answerRound(2).flatMap((did) => sentKind(did, "Reconfigured"))).toHaveLength(1);
+  flush(role);
+  reconfigure(role, 4, 0, 2);
+  expect(answerRound(3).flatMap((did) => sentKind(did, "ChangeRefused"))).toEqual([]);
+});
