@@ -82,7 +82,8 @@ test("a removed member is needed until a quorum of the new members has all earli
 
 test("an auxiliary stores no values, so it does not count as a member that has them", () => {
   const members = membershipOf([1, 2, 3, 4], majority(4), { auxiliaries: [4] });
-  const changing = new Changing({ add: 0, remove: 3 }, cheap.withoutMain(members, 3));
+  const next = cheap.withoutMain(members, 3) ?? expect.unreachable();
+  const changing = new Changing({ add: 0, remove: 3 }, next);
   changing.beginCheck(1, 2);
   const answer = { kind: "HeartbeatAck", ballot: 1, round: 1, chosenThrough: 2, missingThrough: 0 } as const;
   changing.hears(2, { ...answer, missingThrough: 1 });
