@@ -114,7 +114,7 @@ class Deployment {
     }, soon);
   }
 
-  /** Keeps up to two orders on their way to each instance, until the work is done and 30 more orders are acknowledged. */
+  /** Keeps two orders on their way to each instance, until the work is done and 30 more orders are acknowledged. */
   async underLoad(work: () => Promise<unknown>): Promise<void> {
     let goal = Infinity;
     const done = work().then(() => (goal = this.numbers.size + 30));
@@ -127,7 +127,7 @@ class Deployment {
         }
         return this.numbers.size >= goal;
       },
-      { timeout: 3 * soon.timeout, interval: 50 },
+      { timeout: 3 * soon.timeout, interval: 10 },
     );
     await Promise.all([done, load]);
     await Promise.all([...this.serving.values()].flatMap((open) => [...open]));
