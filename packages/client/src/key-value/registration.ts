@@ -71,9 +71,9 @@ export class Registration implements AsyncDisposable {
   async release(): Promise<void> {
     this.#over.abort(new DOMException("the entry is released: to store a value again, call register", "AbortError"));
     const entry = await this.#entry.catch(leaveToExpire);
+    if (entry !== undefined) return entry.release();
     // Commands take effect in order, so this also waits for the deletion of a new key whose creation was just cancelled.
-    if (entry !== undefined) await entry.release();
-    else if (this.#lost !== undefined) await LeasedKey.revoke(this.#lost).catch(leaveToExpire);
+    if (this.#lost !== undefined) await LeasedKey.revoke(this.#lost).catch(leaveToExpire);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
