@@ -89,3 +89,14 @@ test.each([
   await after(ttlMs);
   expect(outcome).toEqual(expected);
 });
+
+test("a client whose lease ends before its arrival arrives with a new one", async () => {
+  using store = newStore();
+  const grant = store.grantLease.bind(store);
+  vi.spyOn(store, "grantLease").mockImplementationOnce(async (...given) => {
+    const lease = await grant(...given);
+    await store.revokeLease(lease.id);
+    return lease;
+  });
+  expect(await answerTo(store.barrier("start", { size: 1, ttlMs }))).toBe(0);
+});

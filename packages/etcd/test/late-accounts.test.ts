@@ -83,12 +83,14 @@ function beforeKeys(work: () => Promise<unknown>): void {
 test("a snapshot has the keys and the roles of one moment", async () => {
   const { token = "" } = await post(late, "auth/authenticate", root);
   const names = ["earlier-key", "middle-role", "later-key"] as const;
+  await first.store.put("acknowledged-key", "");
   beforeKeys(async () => {
     await first.store.put(names[0], "");
     await post(first, "auth/role/add", { name: names[1] }, token);
     await first.store.put(names[2], "");
   });
   const file = await snapshotFor(token);
+  expect(file.includes("acknowledged-key")).toBe(true);
   const found = names.filter((name) => file.includes(name));
   expect(found).toEqual(names.slice(0, found.length));
 });

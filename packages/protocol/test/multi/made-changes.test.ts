@@ -70,3 +70,9 @@ test("the copy of an answered removal does not cancel a later join", () => {
   reconfigure(role, 4, 0, 2);
   expect(answerRound(3).flatMap((did) => sentKind(did, "ChangeRefused"))).toEqual([]);
 });
+
+test("a change that was just chosen is not reported as made before it is in force", () => {
+  const role = replacing();
+  vote(role, 1, [1, 2]);
+  expect(sentKind(reconfigure(role, 0, 3, 2), "Reconfigured")).toEqual([]);
+});
