@@ -115,13 +115,28 @@ func Connect(t *testing.T, endpoint string) *clientv3.Client {
 // the range that the system chooses from. Otherwise another socket could get one before its server starts.
 func freeAddresses(t *testing.T, count int) (addresses []string) {
 	for len(addresses) < count {
-		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000)))
+		address := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000))
+		err := reserve(t, address)
 		if errors.Is(err, syscall.EADDRINUSE) {
 			continue
 		}
 		require.NoError(t, err)
-		defer listener.Close()
-		addresses = append(addresses, listener.Addr().String())
+		addresses = append(addresses, address)
 	}
 	return addresses
+}
+
+// reserve holds the UDP port of the same number until the test ends, and checks that the TCP port is free. So a suite
+// that runs at the same time does not choose the address while its server is down.
+func reserve(t *testing.T, address string) error {
+	reservation, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return err
+	}
+	t.Cleanup(func() { reservation.Close() })
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return err
+	}
+	return listener.Close()
 }
