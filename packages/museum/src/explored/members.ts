@@ -90,7 +90,7 @@ const unused = [
     "PendingReads",
     "RemovalNotices",
   ],
-  ...["Sources", "Transfers", "AcceptorMemberships", "Memberships.#bytes", "Leadership.#changing"],
+  ...["Sources", "Transfers", "AcceptorMemberships", "Memberships.#bytes", "Members.changing", "Members.#leader"],
   ...["Handover.#isOver", "Handover.#askers", "LastingKnowledge.#through"],
   ...["Election.#leaderships", "Election.#lastLed", "Acceptor.#silentTicks"],
 ];

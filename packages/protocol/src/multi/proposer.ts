@@ -128,7 +128,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       if (this.#transfers?.transfer?.isSilent === true) return;
       this.#leadership.tick(out);
       const { shortage } = this.#leadership;
-      if (this.#leadership.isOver) this.#standDown(out);
+      if (this.#leadership.members.mustLeaderStop) this.#standDown(out);
       else if (shortage !== undefined) this.#standDown(out, shortage);
       else if (!this.#leadership.attendance.isVouchedFor) this.#standDown(out);
       return;
@@ -180,7 +180,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   status(): RoleStatus {
     const leading = this.#leadership;
-    const { latest, periods } = leading?.memberships ?? this.#known.memberships;
+    const { latest, periods } = leading?.members.memberships ?? this.#known.memberships;
     const { membership } = latest;
     const isNew = periods[0]?.membership.members.includes(this.#node) === false;
     return {
@@ -226,7 +226,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   #administer(from: Address, message: Reconfigure | Transfer, out: Output): void {
     if (this.#leadership === undefined) out.send.push({ to: from, message: this.#refusal(message.sequence) });
     else if (message.kind === "Transfer") this.#transfers?.asked(from, message, out);
-    else this.#leadership.reconfigure(from, message, out);
+    else this.#leadership.members.reconfigure(from, message, out);
   }
 
   /** The leader asks this node to lead, so no other node needs to be asked first. */
@@ -290,7 +290,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     if (promise.ballot !== this.#ballot) return;
     if (this.#preparation === undefined) {
       this.#transfers?.promised(from);
-      return this.#leadership?.promised(from, promise, out);
+      return this.#leadership?.members.promised(from, promise, out);
     }
     const { chosenThrough: before } = this.#preparation;
     if (isAlone(promise, before)) {
@@ -399,7 +399,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     // This proposer may have to finish slots that only it knows to be chosen, because later members may not know yet
     // that they are members.
     if (this.#leadership !== undefined) {
-      this.#learnMemberships(this.#leadership.memberships.bytes, this.#leadership.knownThrough);
+      const { memberships, knownThrough } = this.#leadership.members;
+      this.#learnMemberships(memberships.bytes, knownThrough);
     }
     this.#leadership = undefined;
     this.#preparation = undefined;

@@ -20,8 +20,7 @@ export interface Outgoing {
   readonly commitPoint: Slot;
   readonly answerTicks: number;
   readonly window: { readonly size: number };
-  /** Whether no change of members is under way. */
-  readonly mayChange: boolean;
+  readonly members: { readonly mayChange: boolean };
 }
 
 export class Transfer {
@@ -80,12 +79,12 @@ export class Transfer {
     return false;
   }
 
-  #hasAll({ commitPoint, window, mayChange }: Outgoing): boolean {
-    return window.size === 0 && mayChange && this.#known >= commitPoint;
+  #hasAll({ commitPoint, window, members }: Outgoing): boolean {
+    return window.size === 0 && members.mayChange && this.#known >= commitPoint;
   }
 
-  #whyNot({ mayChange }: Outgoing): ChangeRefusal {
-    return mayChange ? "the successor has not caught up in time" : "another change is under way";
+  #whyNot({ members }: Outgoing): ChangeRefusal {
+    return members.mayChange ? "the successor has not caught up in time" : "another change is under way";
   }
 
   #refuse(reason: ChangeRefusal, out: Output): void {

@@ -113,6 +113,6 @@ export class Transfers {
   }
 
   get #members(): Membership {
-    return this.#leadership.memberships.latest.membership;
+    return this.#leadership.members.memberships.latest.membership;
   }
 }
