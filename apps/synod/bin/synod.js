@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 import { readdirSync, statSync } from "node:fs";
-import { setFlagsFromString } from "node:v8";
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 if (major < 22 || (major === 22 && minor < 19)) {
@@ -8,12 +7,18 @@ if (major < 22 || (major === 22 && minor < 19)) {
   process.exit(1);
 }
 
-// Threads end here as a matter of course, and Node 24 now and then aborts when WebAssembly code of theirs is collected:
-// nodejs/node issue 64500.
-setFlagsFromString("--no-wasm-code-gc");
+function setV8Flags() {
+  const { setFlagsFromString } = process.getBuiltinModule("node:v8");
+  // Node 24 sometimes aborts if a thread ends while WebAssembly code is collected: nodejs/node issue 64500.
+  setFlagsFromString("--no-wasm-code-gc");
+  // New buffers count as growth of the heap. By default, V8 would collect all garbage after every 8 MB of large values.
+  setFlagsFromString("--heap-growing-percent=150");
+}
 
-// New buffers count as growth of the heap. By default, V8 would collect all garbage after every 8 MB of large values.
-setFlagsFromString("--heap-growing-percent=150");
+// After a change of its flags, V8 refuses the code cache of Node's own modules, and compiles them again. So the flags are
+// set when a thread has loaded these modules, or when a command without threads has run for a while.
+process.on("worker", (worker) => worker.once("online", setV8Flags));
+setTimeout(setV8Flags, 1500).unref();
 
 /**
  * The program. In a checkout `npm run assemble` has put it into few files, which start in a third of the time: they are it
