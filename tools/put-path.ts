@@ -8,7 +8,7 @@ import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { callsOf, countCalls } from "./counted-calls.ts";
 
 /** The limits for one put, and for one tick of three idle nodes. Lower them whenever the path gets shorter. */
-const most = { calls: 930, functions: 220, files: 52, callsOfIdleTick: 265 };
+const most = { calls: 918, functions: 218, files: 52, callsOfIdleTick: 265 };
 
 const puts = 200;
 const ticks = 500;

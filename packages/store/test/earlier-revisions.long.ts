@@ -3,7 +3,7 @@ import { LastWrites } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as calls from "../src/internal.ts";
-import { Versions } from "../src/memory/stored-entries.ts";
+import { Versions } from "../src/memory/versions.ts";
 import { Deletions } from "../src/revisions/deletions.ts";
 
 const keyOf = (number: number) => Buffer.from(`k${String(number).padStart(5, "0")}`);

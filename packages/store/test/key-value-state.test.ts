@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { absent, newKeyHash } from "../src/memory/key-table.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 import { SnapshotOrder, type Captured } from "../src/memory/snapshot-order.ts";
-import { newStamp, writeEntry } from "../src/memory/stored-entries.ts";
+import { newStamp, writeEntry } from "../src/memory/versions.ts";
 
 /** Compares the state with a plain `Map`, with ASCII texts. */
 class Twins {

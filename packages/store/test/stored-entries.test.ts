@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { newStamp, StoredEntries } from "../src/memory/stored-entries.ts";
+import { StoredEntries } from "../src/memory/stored-entries.ts";
+import { newStamp } from "../src/memory/versions.ts";
 
 test("a new entry takes nothing from the earlier contents of its memory", () => {
   const entries = new StoredEntries();

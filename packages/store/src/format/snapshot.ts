@@ -36,7 +36,7 @@ import {
   writeEntry,
   type Stamp,
   type VersionElsewhere,
-} from "../memory/stored-entries.ts";
+} from "../memory/versions.ts";
 
 /** Replaces the length of a key after the last entry. */
 const lastEntry = 0xffffffff;

@@ -23,10 +23,8 @@ export class Leases {
   readonly #waiting = new Map<bigint, EntrySet>();
   /** The number of the last renewal of any lease. */
   renewals = 0;
-
-  get size(): number {
-    return this.#byId.size;
-  }
+  /** The number of leases. Each put reads it. */
+  size = 0;
 
   get(id: bigint): Lease | undefined {
     return this.#byId.get(id);
@@ -49,6 +47,7 @@ export class Leases {
     const entries = this.#waiting.get(id) ?? new EntrySet();
     const lease = { id, ttlSeconds, renewal, entries, endsAtMs: 0, second: 0, isExtended: false };
     this.#byId.set(id, lease);
+    this.size = this.#byId.size;
     this.records.set(id, ttlSeconds, renewal);
     this.#waiting.delete(id);
     this.times.renewed(lease);
@@ -62,6 +61,7 @@ export class Leases {
 
   delete(lease: Lease): void {
     this.#byId.delete(lease.id);
+    this.size = this.#byId.size;
     this.records.delete(lease.id);
     this.times.delete(lease);
   }

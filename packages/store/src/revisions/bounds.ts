@@ -1,7 +1,7 @@
 /** The two ends of a range of keys. */
 import type { KeyRange } from "../format/types.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
-import type { Versions } from "../memory/stored-entries.ts";
+import type { Versions } from "../memory/versions.ts";
 
 /** A range: its first key, and the first key after it. `end` is undefined if the range has no end. */
 export interface Bounds {

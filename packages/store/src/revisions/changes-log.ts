@@ -10,7 +10,8 @@
  * A compaction forgets changes on all replicas alike. Each replica frees their memory later, when its readers are done.
  */
 import type { Chunks } from "../memory/arena.ts";
-import { isVersionAt, markAt, type StoredEntries, type VersionElsewhere } from "../memory/stored-entries.ts";
+import type { StoredEntries } from "../memory/stored-entries.ts";
+import { isVersionAt, markAt, type VersionElsewhere } from "../memory/versions.ts";
 import { Deletions } from "./deletions.ts";
 
 /** Means "no version" or "no entry". */

@@ -2,7 +2,7 @@
  * An index of the deletions in the log of changes, because the index of the present keys no longer has their keys. It consists of
  * sorted runs, in the order of the log. So a compaction drops whole runs, and does no work for each key.
  */
-import type { Versions } from "../memory/stored-entries.ts";
+import type { Versions } from "../memory/versions.ts";
 import { isVersionWithin, type Bounds } from "./bounds.ts";
 
 const runLength = 1024;

@@ -7,7 +7,8 @@ import { RefusalError, tooLargeToStore } from "@synod/replica/internal";
 import type { ImportBatch, ImportProgress } from "../format/administration.ts";
 import type { KeyChange } from "../format/types.ts";
 import { absent } from "../memory/key-table.ts";
-import { entryBytes, newStamp } from "../memory/stored-entries.ts";
+import { entryBytes } from "../memory/stored-entries.ts";
+import { newStamp } from "../memory/versions.ts";
 import type { Revisions } from "./revisions.ts";
 import { recordBytes } from "./transactions.ts";
 

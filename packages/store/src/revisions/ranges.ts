@@ -11,7 +11,7 @@ import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { PageQuery, PageRequest } from "../format/transactions.ts";
 import type { KeyRange } from "../format/types.ts";
-import { newStamp, type Stamp } from "../memory/stored-entries.ts";
+import { newStamp, type Stamp } from "../memory/versions.ts";
 
 /** A page of records ends when it has this many bytes. One more record still fits. */
 export const pageBytes = limits.answerBytes / 4;

@@ -19,7 +19,7 @@ import { Leases } from "../leases/leases.ts";
 import type { Recent } from "@synod/replica/internal";
 import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
-import { completeStamp, newStamp, type Stamp } from "../memory/stored-entries.ts";
+import { completeStamp, newStamp, type Stamp } from "../memory/versions.ts";
 
 export const defaultRetention: Retention = { changes: 100_000, sizeBytes: 32 * 1024 * 1024 };
 

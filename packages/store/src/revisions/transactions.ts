@@ -10,7 +10,8 @@ import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
 import { operationReply } from "../format/replies.ts";
 import type { Comparison, DeleteOperation, Operation, PutOperation, Transaction } from "../format/types.ts";
-import { entryBytes, newStamp } from "../memory/stored-entries.ts";
+import { entryBytes } from "../memory/stored-entries.ts";
+import { newStamp } from "../memory/versions.ts";
 import { requireSingleWrites } from "./transaction-writes.ts";
 
 /** A transaction with the list of operations to run, which the comparisons have chosen before anything changes. */
