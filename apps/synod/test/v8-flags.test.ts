@@ -11,7 +11,7 @@ const preload = `
   if (require("node:worker_threads").isMainThread) printTag();`;
 
 test.each([
-  ["before a thread ends", `await once(new Worker("", { eval: true }), "exit")`],
+  ["when a thread has started", `await once(new Worker("", { eval: true }), "exit")`],
   ["after a while without threads", "fireTimer()"],
 ])("the command loads with Node's code cache, and sets V8's flags %s", (_, action) => {
   const cwd = newFolder();

@@ -55,9 +55,6 @@ function newFolder(): string {
   return folder;
 }
 
-/** Opens the link. The port may be in use for a while, by an outgoing connection of another program. */
-const open = (link: NodeLink): Promise<void> => vi.waitFor(() => link.open(), { timeout: 60_000 });
-
 /** A port on which no program listens during the test, because an outgoing connection uses it. */
 async function silentPort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
@@ -101,10 +98,10 @@ test("a node finds a node that joined later through the others", async () => {
   const one = newLink(1, first, {}).link;
   const late = newLink(2, second, { 1: first }).link;
   const joining = newLink(3, third, { 1: first }).link;
-  await open(one);
-  await open(joining);
+  await one.open();
+  await joining.open();
   await expect.poll(() => joining.report().connectedNodes).toEqual([1]);
-  await open(late);
+  await late.open();
   await expect.poll(() => joining.report().connectedNodes).toEqual([1, 2]);
 });
 
@@ -113,7 +110,7 @@ test("a node that has moved is found at the address that others report", async (
   const one = newLink(1, first, {}).link;
   const moved = newLink(2, second, { 1: first }).link;
   const other = newLink(3, third, { 1: first, 2: await silentPort() }).link;
-  for (const link of [one, moved, other]) await open(link);
+  for (const link of [one, moved, other]) await link.open();
   await expect.poll(() => other.report().connectedNodes.toSorted()).toEqual([1, 2]);
 });
 
@@ -125,14 +122,14 @@ test("nodes that joined later find each other when they all start at once and th
     newLink(2, second, { 1: first }, { folder: folders[0] }).link,
     newLink(3, third, { 1: first }, { folder: folders[1] }).link,
   ];
-  for (const link of [one, ...before]) await open(link);
+  for (const link of [one, ...before]) await link.open();
   await expect.poll(() => before[1]?.report().connectedNodes.toSorted()).toEqual([1, 2]);
   for (const link of [one, ...before]) link.transport.close();
   const after = [
     newLink(2, second, { 1: first }, { folder: folders[0] }).link,
     newLink(3, third, { 1: first }, { folder: folders[1] }).link,
   ];
-  for (const link of after) await open(link);
+  for (const link of after) await link.open();
   await expect.poll(() => after[1]?.report().connectedNodes).toEqual([2]);
 });
 
@@ -141,14 +138,14 @@ test("a node that reports a wrong address stays connected, and is found again on
   const own = { folder: newFolder(), advertised: await silentPort() };
   const wrong = newLink(1, first, {}, own).link;
   const { link, notices } = newLink(2, second, { 1: first });
-  await open(wrong);
-  await open(link);
+  await wrong.open();
+  await link.open();
   const silence = `node 1 at 127.0.0.1:${own.advertised} cannot be reached`;
   await expect.poll(() => notices.join()).toContain(silence);
   expect(link.report().connectedNodes).toEqual([1]);
   wrong.transport.close();
   await expect.poll(() => link.report().connectedNodes).toEqual([]);
-  await open(newLink(1, first, {}, { folder: own.folder }).link);
+  await newLink(1, first, {}, { folder: own.folder }).link.open();
   await expect.poll(() => link.report().connectedNodes).toEqual([1]);
 });
 
@@ -156,7 +153,7 @@ test("a node that took the address of another one keeps its connections, and cal
   const [first = 0, second = 0] = await freePorts(2);
   const two = newLink(2, second, { 1: first });
   const four = newLink(4, first, { 1: first, 2: second });
-  for (const { link } of [four, two]) await open(link);
+  for (const { link } of [four, two]) await link.open();
   for (const { link } of [two, four]) await expect.poll(() => link.report().refused.elsewhere).toBeGreaterThan(1);
   await expect.poll(() => [two, four].map(({ link }) => link.report().connectedNodes)).toEqual([[4], [2]]);
   expect(two.notices).toContain(
@@ -176,7 +173,7 @@ test("nodes find out that they have applied different values, and stop if no maj
     newLink(1, first, {}, { applied: applied[0] }),
     newLink(2, second, { 1: first }, { applied: applied[1] }),
   ];
-  for (const { link } of both) await open(link);
+  for (const { link } of both) await link.open();
   const seen = (): readonly boolean[] =>
     both.map(({ link, notices }) => {
       link.exchangeDigests();
@@ -194,7 +191,7 @@ test("two members that agree continue when the replacement of the third one conn
     if (at < 3) applied.add(1, Uint8Array.of(at === 2 ? 1 : 0));
     return newLink(at + 1, port, places(at + 1), { applied });
   });
-  for (const { link } of all) await open(link);
+  for (const { link } of all) await link.open();
   const [first, second, third] = all;
   await expect.poll(() => first?.link.report().connectedNodes.length).toBe(3);
   const hasStopped = (each: typeof first) => each?.notices.some((notice) => notice.startsWith("differs"));
@@ -217,7 +214,7 @@ test("two members that agree continue when the replacement of the third one conn
 test("a client's request must be one whole command, because a leader joins it with those of others", async () => {
   const [port = 0] = await freePorts(1);
   const { link } = newLink(1, port, {});
-  await open(link);
+  await link.open();
   const client = addressOf("client", clientsOfProcess);
   const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
   const transport = new NetworkTransport({ endpoint: client, instance: "a client", tls: undefined, gate });

@@ -96,7 +96,8 @@ test("a client finds two nodes again that have swapped their addresses", async (
     const place = await node.listen({ host: "127.0.0.1", port });
     return { node, port: place.port, address: `127.0.0.1:${place.port}` };
   };
-  const [first, second] = [await start(1), await start(2)];
+  const [one, two] = await freePorts(2);
+  const [first, second] = [await start(1, one), await start(2, two)];
   const endpoints = [first.address, second.address];
   about.nodes = { 1: first.address, 2: second.address };
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });

@@ -1,5 +1,5 @@
 import { ChangesMissed, connect, jsonCodec, NotPermitted, type RemoteCluster } from "@synod/client";
-import { loadClientConfigPromise, loadNodeConfigPromise, type Node } from "@synod/node";
+import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/node";
 import { addClient, addNode, initCluster, type InitOptions, type NewCluster } from "@synod/node/init";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { newFolder } from "./folders.ts";
-import { changed, patient, soon, startNode } from "./patience.ts";
+import { changed, patient, soon } from "./patience.ts";
 
 /** A new cluster on this machine, not started. */
 async function init({ nodes = 3, ...options }: Partial<InitOptions> = {}): Promise<NewCluster> {
@@ -21,7 +21,7 @@ async function init({ nodes = 3, ...options }: Partial<InitOptions> = {}): Promi
 async function start(folder: string): Promise<Node> {
   const flags = { observe: "127.0.0.1:0" };
   const config = await loadNodeConfigPromise({ file: join(folder, "node.yaml"), environment: {}, flags });
-  const node = await startNode(config, { onNotice: () => undefined });
+  const node = await Node.start(config, { onNotice: () => undefined });
   onTestFinished(() => node.close());
   return node;
 }

@@ -1,6 +1,7 @@
 /** Atomic multicast between nodes of their own: its rows and messages go by the network. */
 import type { MulticastClient } from "@synod/client";
 import { WrongService } from "@synod/client";
+import { Node } from "@synod/node";
 import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -9,7 +10,7 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { metrics } from "../src/observe/metrics.ts";
-import { patient, soon, startNode } from "./patience.ts";
+import { patient, soon } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";
 
 /** Those on which this process has called others; the nodes are threads. */
@@ -95,7 +96,7 @@ test("a node that lost its data folder returns as a new member if its operator s
   await expect(world.start(2)).rejects.toThrow(
     "node 2 has lost its promises; if the folder is in another place, mount it here; if it is lost, start the node with --joining true",
   );
-  await using _back = await startNode({ ...config, joining: true }, { onNotice: () => undefined });
+  await using _back = await Node.start({ ...config, joining: true }, { onNotice: () => undefined });
   const states = async (): Promise<readonly unknown[]> =>
     (await cluster.status()).roles.map(({ report }) => report?.status.state);
   await expect.poll(states, soon).toEqual(["member", "member", "member"]);

@@ -1,5 +1,5 @@
 import { Cluster } from "@synod/cluster";
-import { loadClientConfigPromise, loadNodeConfigPromise, type NodeConfig } from "@synod/node";
+import { loadClientConfigPromise, loadNodeConfigPromise, Node, type NodeConfig } from "@synod/node";
 import {
   addClient,
   addNode,
@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { newFolder } from "./folders.ts";
-import { changed, patient, soon, startNode } from "./patience.ts";
+import { changed, patient, soon } from "./patience.ts";
 
 const run = <Result, Failure>(work: Effect.Effect<Result, Failure, Scope.Scope>): Promise<Result> =>
   Effect.runPromise(Effect.scoped(work));
@@ -170,7 +170,7 @@ test("a cluster that ran in one process continues as separate nodes, with all it
   for (const { folder } of nodes) {
     const config = await load(folder);
     expect(config.quorums).toEqual({ phase1: 3, phase2: 1 });
-    stack.use(await startNode(config, { onNotice: () => undefined }));
+    stack.use(await Node.start(config, { onNotice: () => undefined }));
   }
   await using remote = await reach(client);
   expect(await remote.client().get("greeting", patient)).toBe("hello");
@@ -197,7 +197,7 @@ test("nodes find each other when none of the first nodes is left", async () => {
   const { nodes, client } = await init({ from: data, hosts });
   expect(nodes.map(({ node }) => node)).toEqual([4, 5, 6]);
   await using stack = new AsyncDisposableStack();
-  for (const { folder } of nodes) stack.use(await startNode(await load(folder), { onNotice: () => undefined }));
+  for (const { folder } of nodes) stack.use(await Node.start(await load(folder), { onNotice: () => undefined }));
   await using remote = await reach(client);
   expect(await remote.client().get("greeting", patient)).toBe("hello");
 });

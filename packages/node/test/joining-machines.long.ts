@@ -1,6 +1,6 @@
 import { connect } from "@synod/client";
 import type { MachineDefinition } from "@synod/machines";
-import { loadClientConfigPromise, loadNodeConfigPromise, type Node } from "@synod/node";
+import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/node";
 import { addNode, initCluster } from "@synod/node/init";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -9,12 +9,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { account, upgraded } from "./accounts.ts";
 import { newFolder } from "./folders.ts";
 import { newest } from "./newest-account.ts";
-import { changed, patient, soon, startNode } from "./patience.ts";
+import { changed, patient, soon } from "./patience.ts";
 
 async function start(folder: string, machine: MachineDefinition): Promise<Node> {
   const flags = { observe: "127.0.0.1:0" };
   const config = await loadNodeConfigPromise({ file: join(folder, "node.yaml"), environment: {}, flags });
-  const node = await startNode(config, { machines: [machine], onNotice: () => undefined });
+  const node = await Node.start(config, { machines: [machine], onNotice: () => undefined });
   onTestFinished(() => node.close());
   return node;
 }

@@ -1,12 +1,12 @@
 import { membersOf } from "@synod/client/prompt";
-import { joinCluster, makeNodeFolder } from "@synod/node";
+import { joinCluster, makeNodeFolder, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { newFolder } from "./folders.ts";
-import { patient, startNode } from "./patience.ts";
+import { patient } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";
 
 const patiently = { timeout: 60_000, interval: 100 };
@@ -31,7 +31,7 @@ test("a leader hands over before it stops, and nodes log elections, snapshots an
   const place = { host: "127.0.0.1", port };
   const config = { ...first, node: 4, joining: true, listen: place, advertise: place, data: join(newFolder(), "data") };
   await Effect.runPromise(makeNodeFolder(config));
-  await using _fourth = await startNode(config, { onNotice: (notice) => world.notices.push(notice) });
+  await using _fourth = await Node.start(config, { onNotice: (notice) => world.notices.push(notice) });
   await cluster.replace(leader, 4);
   await vi.waitFor(
     () => expect(world.notices).toContain("node 4 has installed the snapshot of another node"),

@@ -1,25 +1,16 @@
 /** Functions that wait as long as a busy machine needs. */
 import type { ChangeMade } from "@synod/client";
-import { Node, type NodeConfig, type NodeOptions } from "@synod/node";
 import { vi } from "vitest";
 
 export const patient = { deadlineMs: Infinity };
 export const soon = { timeout: 60_000 };
 
-/** Tries it again as long as it fails for a reason that passes. */
-function insist<Result extends object>(work: () => Promise<Result>, passing: string): Promise<Result> {
-  const attempt = (): Promise<Result | undefined> =>
-    work().catch((failure: unknown) => {
-      if (String(failure).includes(passing)) return undefined;
+/** Repeats a change as long as the new members do not all answer in time. */
+export function changed(change: () => Promise<ChangeMade>): Promise<ChangeMade> {
+  const attempt = (): Promise<ChangeMade | undefined> =>
+    change().catch((failure: unknown) => {
+      if (String(failure).includes("too few of the new members")) return undefined;
       throw failure;
     });
   return vi.waitUntil(attempt, soon);
 }
-
-/** The port may be in use for a while, by an outgoing connection of another program. */
-export const startNode = (config: NodeConfig, options: NodeOptions): Promise<Node> =>
-  insist(() => Node.start(config, options), "EADDRINUSE");
-
-/** The new members may not all answer in time. */
-export const changed = (change: () => Promise<ChangeMade>): Promise<ChangeMade> =>
-  insist(change, "too few of the new members");

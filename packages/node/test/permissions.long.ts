@@ -1,6 +1,6 @@
 import { connect, NotPermitted, type ConnectOptions } from "@synod/client";
 import { internalsOf } from "@synod/client/internal";
-import { loadClientConfigPromise, loadNodeConfigPromise, type Node } from "@synod/node";
+import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/node";
 import { addClient, initCluster } from "@synod/node/init";
 import { encodeAccounts, encodeWriteAccounts } from "@synod/store/internal";
 import { freePorts, parsePlace } from "@synod/transports/network";
@@ -13,7 +13,7 @@ import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { newAuthority, newCertificate, renewCertificate } from "../src/certificates/authority.ts";
 import { readAuthority } from "../src/init/authority-folder.ts";
-import { patient, soon, startNode } from "./patience.ts";
+import { patient, soon } from "./patience.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
 
@@ -38,7 +38,7 @@ beforeAll(async () => {
     ),
   );
   nodes.push(
-    ...(await Promise.all(configs.map((config) => startNode(config, { onNotice: (notice) => notices.push(notice) })))),
+    ...(await Promise.all(configs.map((config) => Node.start(config, { onNotice: (notice) => notices.push(notice) })))),
   );
 });
 

@@ -3,14 +3,14 @@ import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { cpSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { makeNodeFolder, type Node, type NodeConfig } from "../src/index.ts";
+import { makeNodeFolder, Node, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { PeerHost } from "../src/peers/peer-host.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
 import { nodeAt } from "../src/recovery/former-nodes.ts";
 import { newFolder } from "./folders.ts";
-import { changed, patient, soon, startNode } from "./patience.ts";
+import { changed, patient, soon } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";
 
 async function recover(target: Target, from: readonly string[] = [], mayReplaceRunning = false) {
@@ -50,11 +50,11 @@ test("a single survivor serves at once and grows, and a node that joined later c
   const lost = await world.start(1);
   await vi.waitFor(() => expect(world.notices.join()).toContain("recovered without this node"), soon);
   await lost.close();
-  await expect(startNode(first, quiet)).rejects.toThrow("recovered without this node");
+  await expect(Node.start(first, quiet)).rejects.toThrow("recovered without this node");
   const place = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
   const fourth = { ...third, node: 4, joining: true, data: `${third.data}-4`, listen: place, advertise: place };
   await Effect.runPromise(makeNodeFolder(fourth));
-  await using joined = await startNode(fourth, quiet);
+  await using joined = await Node.start(fourth, quiet);
   await changed(() => cluster.replace(0, 4));
   await changed(() => cluster.replace(3, 0));
   await cluster.client().append("order", "3", patient);
@@ -62,7 +62,7 @@ test("a single survivor serves at once and grows, and a node that joined later c
 
   cpSync(fourth.data, `${fourth.data}-copy`, { recursive: true });
   expect(await recover({ nodes: [fourth] })).toMatchObject({ isComplete: true, lostNodes: [] });
-  await using _again = await startNode(fourth, quiet);
+  await using _again = await Node.start(fourth, quiet);
   expect(await cluster.client().get("order", patient)).toBe("123");
   expect((await cluster.client().get("large", patient)) === largest).toBe(true);
 
@@ -72,7 +72,7 @@ test("a single survivor serves at once and grows, and a node that joined later c
   const copy = { ...fourth, data: `${fourth.data}-copy`, listen: elsewhere, advertise: elsewhere };
   const forced = recover({ nodes: [{ ...copy, joined: { 4: place } }] }, [], true);
   await expect(forced).rejects.toThrow("already recovered without this folder, and runs node 4");
-  await using _old = await startNode(copy, quiet);
+  await using _old = await Node.start(copy, quiet);
   await using both = await world.connect([showPlace(elsewhere), showPlace(place)]);
   const client = both.client();
   await vi.waitFor(async () => expect(await client.get("order", patient)).toBe("1234"), soon);

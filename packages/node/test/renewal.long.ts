@@ -1,5 +1,5 @@
 /** A certificate that is renewed while the thread of a node starts, which takes as long as its log is. */
-import { makeNodeFolder } from "@synod/node";
+import { makeNodeFolder, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { newAuthority, newCertificate } from "../src/certificates/authority.ts";
 import { FileKeys, watchFiles } from "../src/certificates/renewable-keys.ts";
 import { newFile, newFolder } from "./folders.ts";
-import { soon, startNode } from "./patience.ts";
+import { soon } from "./patience.ts";
 
 const cluster = "0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10";
 const authority = newAuthority(cluster);
@@ -69,7 +69,7 @@ test("a node uses the newest certificate, even if it was renewed while its threa
   const starting = (): Promise<unknown> => new Promise((resolve) => (channel.onmessage = resolve));
 
   const notices: string[] = [];
-  const node = startNode(config, { onNotice: (notice) => notices.push(notice) });
+  const node = Node.start(config, { onNotice: (notice) => notices.push(notice) });
   onTestFinished(async () => (await node).close());
   await renewWhileItStarts(starting());
   const again = starting();

@@ -1,12 +1,12 @@
 /** Three nodes on loopback, each with its own thread, port and folder. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { makeNodeFolder, type Node, type NodeConfig, type NodeOptions } from "@synod/node";
+import { makeNodeFolder, Node, type NodeConfig, type NodeOptions } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { patient, startNode } from "./patience.ts";
+import { patient } from "./patience.ts";
 
 export interface ThreeNodes extends AsyncDisposable {
   readonly configs: readonly NodeConfig[];
@@ -46,7 +46,7 @@ export async function newThreeNodes(changes: Partial<NodeConfig> = {}): Promise<
     async start(number, options) {
       const config = configs[number - 1];
       if (config === undefined) throw new RangeError(`no node ${number}`);
-      const node = await startNode(config, {
+      const node = await Node.start(config, {
         onNotice: (notice) => notices.push(`${number}: ${notice}`),
         ...options,
       });

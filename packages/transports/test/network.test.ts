@@ -1,6 +1,6 @@
 import { addressOf } from "@synod/protocol";
 import { transportCompliance } from "@synod/transports/compliance";
-import { endpointOfNode } from "@synod/transports/network";
+import { endpointOfNode, freePorts } from "@synod/transports/network";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -156,7 +156,8 @@ test.each(["admit", "recognise"])("a gate whose %s fails refuses the connection"
 test("close frees every port, and ends the attempts to listen", async () => {
   const [server, next] = [newNetworkEnd(endpointOfNode(1)), newNetworkEnd(endpointOfNode(1))];
   onTestFinished(() => next.close());
-  const places = [await server.listen(loopback), await server.listen(loopback)];
+  const places = (await freePorts(2)).map((port) => ({ ...loopback, port }));
+  for (const place of places) await server.listen(place);
   const begun = server.listen(loopback);
   server.close();
   await expect(begun).rejects.toThrow("the transport is closed");

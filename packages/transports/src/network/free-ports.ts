@@ -15,7 +15,8 @@ const reservations: Socket[] = [];
  * Returns free ports on loopback; the port after each is free, too. They are below the range from which systems choose
  * ports for outgoing connections. Otherwise such a connection could take the port of a node while the node restarts.
  *
- * No other process gets the last 100 ports that this one got, even while nothing listens on them.
+ * The process reserves its last 100 ports with a UDP socket each. So callers in other processes do not get them, even while
+ * nothing listens there.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
