@@ -4,7 +4,7 @@
  *
  * Commands take effect in the order of the calls. By default, a query sees every command that was answered before it.
  */
-import { addressOf, anyAgeMs, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
+import { addressOf, limits, anyAgeMs, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
 import type { Overloaded as OverloadedMessage, Random, Redirect, Request, ServiceMessage } from "@synod/protocol";
 import type { HostedActor } from "@synod/driver";
 import {
@@ -215,6 +215,8 @@ export class Session implements HostedActor<ServiceMessage> {
       return;
     }
     while (requests.size < this.#options.access.requestsUnderWay || this.#pipelines?.hasRoomBeside(requests) === true) {
+      // The reply to the oldest request may be lost, and later requests must not make the replicas forget it.
+      if (requests.has(session.asked + 1 - limits.sessionRequests)) break;
       const batch = this.#commands.take(now);
       if (batch === undefined) break;
       session.asked += 1;
