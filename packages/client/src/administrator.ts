@@ -45,6 +45,9 @@ interface Asked {
   since: number | undefined;
   /** The reason why the last request failed. Requests are repeated if the reason may disappear. */
   refusal: Refusal | NoQuorumMessage | Redirect | undefined;
+  /** Whether the last answer has named the successor of a transfer as the leader, and how often it then did not lead. */
+  isHandedOver: boolean;
+  failedHandovers: number;
 }
 
 /** The answer is undefined after a change of the leader. */
@@ -55,6 +58,8 @@ type ChangeCall = Call<Asked, ChangeMade | undefined>;
  * milliseconds.
  */
 const soonMs = 50;
+/** Each failed handover costs an election. One is too few, because an outdated redirect looks the same. */
+const maxHandovers = 3;
 /** This is long, because a leader waits for a joining node while it makes progress. */
 const defaultDeadlineMs = 30_000;
 /**
@@ -100,7 +105,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
 
   /**
    * Makes a member the leader, and resolves when it leads. Nothing is lost. If this fails, the present leader
-   * continues.
+   * continues, or the members elect one.
    *
    * Rejects as `change` does.
    */
@@ -113,7 +118,15 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
     if (this.#calls.size > 0) throw new ChangeRefused({ reason: "another change is under way" });
     this.#sequence += 1;
     const sequence = this.#sequence;
-    const asked = { requested, sequence, node: this.#nodes()[0] ?? 1, since: undefined, refusal: undefined };
+    const asked = {
+      requested,
+      sequence,
+      node: this.#nodes()[0] ?? 1,
+      since: undefined,
+      refusal: undefined,
+      isHandedOver: false,
+      failedHandovers: 0,
+    };
     const { deadlineMs = defaultDeadlineMs } = options;
     return this.#calls.call(`${sequence}`, asked, { ...options, deadlineMs });
   }
@@ -140,6 +153,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
 
   #answered(call: ChangeCall, message: AdministratorMessage): void {
     const { asked } = call;
+    if ((message.kind === "Redirect" || message.kind === "NoQuorum") && this.#followHandover(call, message)) return;
     switch (message.kind) {
       case "Reconfigured":
         return this.#calls.answer(call, { number: message.number, fromSlot: message.from });
@@ -156,6 +170,27 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
         // The cluster may also send other messages. They are not answers to this request.
         return;
     }
+  }
+
+  /**
+   * A successor that reaches no quorum deposes the leader without winning, and the next leader would hand over again. So the
+   * successor is asked until it knows the outcome. Returns true if the answer needs nothing more.
+   */
+  #followHandover(call: ChangeCall, answer: Redirect | NoQuorumMessage): boolean {
+    const { asked } = call;
+    if (!("leader" in asked.requested)) return false;
+    const [successor, named] = [asked.requested.leader, answer.kind === "Redirect" ? answer.leader : undefined];
+    if (asked.isHandedOver && asked.node === successor) {
+      if (named === 0 || named === successor) {
+        this.#calls.askAfter(call, soonMs);
+        return true;
+      }
+      asked.failedHandovers += 1;
+    }
+    asked.isHandedOver = named === successor;
+    if (asked.failedHandovers < maxHandovers) return false;
+    this.#calls.fail(call, new ChangeRefused({ reason: "the successor has not begun to lead in time" }));
+    return true;
   }
 
   #redirected(call: ChangeCall, redirect: Redirect): void {

@@ -132,6 +132,18 @@ test("a transfer succeeds when the new leader itself reports that it leads", asy
   expect(asked).toEqual([1, 3, 2]);
 });
 
+test.each<[string, Answer]>([
+  ["names the old leader", redirects(1)],
+  ["has no quorum", ({ sequence }) => ({ kind: "NoQuorum", sequence, reachable: 2, needed: 3 })],
+])("a transfer ends after three handovers to a successor that then %s", async (_, lost) => {
+  const preparesFirst: Answer = (message, times) => (times % 2 === 1 ? redirects(0) : lost)(message, times);
+  const { administrator, asked } = administratorOf(redirects(2), preparesFirst);
+  using _administrator = administrator;
+  const failure = await failureOf(administrator.transfer(2));
+  expect(failure).toMatchObject({ message: "refused: the successor has not begun to lead in time" });
+  expect(asked).toEqual([1, 2, 2, 1, 2, 2, 1, 2, 2]);
+});
+
 test("a final refusal is reported with its reason", async () => {
   const { administrator, asked } = administratorOf(refuses(tooFew, 1, 2));
   using _ = administrator;
