@@ -64,7 +64,7 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   readonly quietTicks?: number;
   /** Passes at most `quietTicks` ticks at once. */
   pass?(ticks: number): void;
-  /** Whether the role needs an answer soon. Until then, each message wakes its thread, even one that may wait. */
+  /** Whether the role needs a message soon. Until then, each message wakes its thread, even one that may wait. */
   readonly isAwaiting?: boolean;
   /** A few entries that no message waits for may stay unsynced for this many ticks, or until the thread wakes after that; 0 by default. */
   readonly syncDelayTicks?: number;

@@ -51,7 +51,7 @@ export class Election {
   #lastLed: Ballot = noBallot;
   #leaderships = 0;
   /**
-   * The highest promise that acceptors with a leader reported in answer to the last probe. The owner of this ballot may
+   * The highest ballot that acceptors with a leader reported in answer to the last probe. The owner of this ballot may
    * not be the leader; a real leader sends heartbeats.
    */
   #hearsay: Ballot = noBallot;

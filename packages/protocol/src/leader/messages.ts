@@ -63,7 +63,7 @@ export interface Probe {
 export interface ProbeReply {
   readonly kind: "ProbeReply";
   readonly round: number;
-  /** The highest ballot promised. */
+  /** The highest ballot promised, or that of a later leader whose heartbeat has arrived. */
   readonly promised: Ballot;
   /** True when the acceptor has received no heartbeat for an election time. */
   readonly leaderSilent: boolean;

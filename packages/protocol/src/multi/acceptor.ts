@@ -41,6 +41,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   readonly #keeper: LogKeeper<Trim>;
   readonly #grant: Grant | undefined;
   #silentTicks: number;
+  /** The highest ballot of a heartbeat. An acceptor that has missed an election promises it only with the next Accept. */
+  #leaderBallot: Ballot = noBallot;
   /** An Accept that needs no vote is on the disks of a quorum already: see `flush`. */
   readonly syncDelayTicks: number;
 
@@ -301,7 +303,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     if (leader === this.#ownProposer || this.#configuration.learning === "every") return;
     for (let slot = before + 1; slot <= log.chosenThrough; slot++) {
       const value = log.valueOf(slot);
-      if (value !== undefined) out.send.push({ to: this.#ownLearner, message: { kind: "Learned", slot, value } });
+      if (value !== undefined)
+        out.send.push({ to: this.#ownLearner, message: { kind: "Learned", slot, value }, mayWait: true });
     }
   }
 
@@ -335,6 +338,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
       return;
     }
     this.#silentTicks = 0;
+    this.#leaderBallot = Math.max(this.#leaderBallot, ballot);
     this.#hearCommit(from, ballot, commitPoint, out);
     if (round === 0) return;
     // While a lease of another ballot runs, there is no answer. Otherwise the leader would count on this acceptor and
@@ -396,7 +400,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     const leaderSilent = isSilent && this.#grant?.isRunning !== true;
     const memberships = this.#memberships.now.bytes;
     const { chosenThrough } = this.#log;
-    const promised = this.#promised;
+    const promised = Math.max(this.#promised, this.#leaderBallot);
     out.sendAfterPersist.push({
       to: from,
       message: { kind: "ProbeReply", round, promised, leaderSilent, chosenThrough, memberships },

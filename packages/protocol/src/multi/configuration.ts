@@ -41,9 +41,9 @@ export interface Configuration {
    */
   readonly lease?: Lease | undefined;
   /**
-   * Whether a leader wakes only the nodes that it needs: to confirm a read, the quorum that answers first, and with a new commit
-   * point, the nodes whose clients wait for writes. By default, it wakes all. The next regular heartbeat goes to all nodes, so it
-   * does not matter if one of them does not answer.
+   * Whether a leader wakes only the nodes that it needs: to confirm a read, the quorum that answers first; with an Accept, the quorum that
+   * chose the last slot; and with a new commit point, the nodes whose clients wait for writes. By default, it wakes all. The next regular
+   * heartbeat goes to all nodes, so one that does not answer delays calls only until then.
    */
   readonly wakesFew?: boolean;
   /**

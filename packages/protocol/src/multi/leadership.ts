@@ -16,7 +16,7 @@ import { governingAfter, Members, type Leader } from "./members.ts";
 import type { Heartbeat, HeartbeatAck, Message, Read, Slot } from "./messages.ts";
 import { sendAgain, sendToOthers } from "./proposals.ts";
 import { ReadIndexes, wantsIndex } from "./read-indexes.ts";
-import { answer, PendingReads, type PendingRead } from "./reads.ts";
+import { answer, PendingReads, type Confirmation, type PendingRead } from "./reads.ts";
 import type { Roster } from "./roster.ts";
 import { Agenda, Window } from "./window.ts";
 
@@ -162,6 +162,20 @@ export class Leadership implements Leader {
   }
 
   /**
+   * A request that seems to be fulfilled waits among the reads, because another node may lead by now. If too many wait, it is dropped,
+   * and its client repeats it.
+   */
+  confirm(client: Address, request: Confirmation["request"]): void {
+    const { sequence } = request;
+    // A copy that outlasted the answer could cancel a join that its client has requested since.
+    const isCopy = ({ client: asker, read }: PendingRead): boolean =>
+      asker === client && read.sequence === sequence && "request" in read;
+    if (this.reads.waiting.some(isCopy)) return;
+    const read: Confirmation = { kind: "Read", sequence, learner: this.node, query: new Uint8Array(), request };
+    this.read(client, read);
+  }
+
+  /**
    * The commit point is enough once it includes the slots of earlier leaders (Ongaro, *Consensus*, §6.4), unless learners count votes and
    * may be ahead of it. A client also waits for the slots in flight, because it takes a request that its reads overtake for lost.
    */
@@ -181,9 +195,14 @@ export class Leadership implements Leader {
 
   #answer(read: PendingRead, out: Output): void {
     const { client, read: asked } = read;
-    if ("change" in asked) this.members.confirmed(client, asked, out);
+    if ("request" in asked) this.#confirmed(client, asked, out);
     else if (wantsIndex(read)) (this.#indexes ??= new ReadIndexes(this.ballot, this.node)).add(read);
     else answer(read, out);
+  }
+
+  #confirmed(client: Address, { sequence, request }: Confirmation, out: Output): void {
+    if (request.kind === "Reconfigure") this.members.confirmed(client, request, out);
+    else out.send.push({ to: client, message: { kind: "Transferred", sequence } });
   }
 
   /** Asks an acceptor to promise this ballot again. The answer waits for its disk, which is its only purpose. */
@@ -232,7 +251,7 @@ export class Leadership implements Leader {
     const slot = this.window.nextSlot;
     const { succession, changing, memberships } = this.members;
     if (succession !== undefined && slot >= succession.period.from && !this.members.endSuccession()) return false;
-    const { isThrifty = false } = this.#configuration;
+    const { isThrifty = false, wakesFew = false, learning } = this.#configuration;
     if (isThrifty && this.#collects(queue)) return false;
     const next = this.agenda.take(slot, this.window.commitPoint, changing, queue);
     if (next === undefined) return false;
@@ -244,33 +263,25 @@ export class Leadership implements Leader {
       this.agenda.fill(slot + this.#configuration.alphaSlots);
     }
     const accept = this.#accept(slot, value);
+    // A learner that counts votes has no value until its own acceptor wakes.
+    const spares = isThrifty || (wakesFew && learning === "distinguished");
+    // Only requests are delayed, and none while the members change.
+    const mayDelay = spares && origins.length > 0 && !this.members.isPending;
+    const hasNews = this.reads.readersTicks > 0 && this.reads.toldReaders < this.window.commitPoint;
     for (const to of this.#roster.called(membership)) {
-      out.send.push(
-        isThrifty && this.#isSpare(nodeOf(to)) ? { to, message: accept, mayWait: true } : { to, message: accept },
-      );
+      // Clients that wait for writes need the commit point in the Accept, unless they know it.
+      const mayWait = mayDelay && this.window.spare.includes(to) && !(hasNews && this.reads.hasReaders(nodeOf(to)));
+      out.send.push(mayWait ? { to, message: accept, mayWait } : { to, message: accept });
     }
     this.#announced = this.window.commitPoint;
     return true;
   }
 
-  /** Nothing is delayed while the leader finishes earlier slots, or the members change. */
-  get #mayDelay(): boolean {
-    return this.agenda.hasRecovered && !this.members.isPending;
-  }
-
   /** Whether the waiting requests should wait for the slot that was just proposed: see `isThrifty`. */
   #collects({ sizeBytes }: RequestQueue): boolean {
-    if (sizeBytes === 0 || sizeBytes >= collectedBytes || !this.#mayDelay) return false;
+    if (sizeBytes === 0 || sizeBytes >= collectedBytes) return false;
+    if (!this.agenda.hasRecovered || this.members.isPending) return false;
     return this.window.isYoung && this.window.size >= this.reads.depth;
-  }
-
-  /**
-   * Whether the next slot will probably be chosen without a node, and the commit point is no news for its clients. If they wait for
-   * writes, the Accept leaves together with the next commit point.
-   */
-  #isSpare(node: number): boolean {
-    const hasNews = this.reads.hasReaders(node) && this.reads.toldReaders < this.window.commitPoint;
-    return this.#mayDelay && this.window.wasChosenWithout(node) && !hasNews;
   }
 
   readonly #accept = (slot: Slot, value: Value): Message => ({

@@ -117,6 +117,11 @@ export class Learner
     return this.#catchingUp.isBehind(this.#delivered, this.#known) ? 0 : (this.#staleReads?.quietTicks ?? Infinity);
   }
 
+  /** Chosen values wake the learner only while it is behind or clients wait. Otherwise the next heartbeat or read does. */
+  get isAwaiting(): boolean {
+    return this.#known > this.#delivered || this.#reads.length > 0 || this.#staleReads?.hasWoken === true;
+  }
+
   pass(ticks: number): void {
     this.#catchingUp.pass(ticks, this.#delivered);
     this.#staleReads?.pass(ticks);

@@ -18,8 +18,8 @@ import { Changing, refusal } from "./changing.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Output } from "./delivery.ts";
 import { Handover } from "./handover.ts";
-import type { Heartbeat, HeartbeatAck, Promised, Read, Reconfigure, Slot } from "./messages.ts";
-import type { PendingRead, PendingReads, ReadOfMembers } from "./reads.ts";
+import type { Heartbeat, HeartbeatAck, Promised, Reconfigure, Slot } from "./messages.ts";
+import type { PendingReads } from "./reads.ts";
 import { RemovalNotices } from "./removal-notices.ts";
 import { relieve, type Roster } from "./roster.ts";
 import { Succession } from "./succession.ts";
@@ -35,7 +35,7 @@ export interface Leader {
   readonly reads: PendingReads;
   readonly attendance: Attendance;
   readonly lastFilled: Slot;
-  read(client: Address, read: Read): boolean;
+  confirm(client: Address, request: Reconfigure): void;
   heartbeat(round?: number): Heartbeat;
   announce(out: Output): void;
   asksAgain(node: number, out: Output): void;
@@ -111,8 +111,8 @@ export class Members {
   }
 
   /** Continues with a request that has waited among the reads. */
-  confirmed(client: Address, { sequence, change }: ReadOfMembers, out: Output): void {
-    this.#change({ client, sequence }, change, true, out);
+  confirmed(client: Address, { sequence, add, remove }: Reconfigure, out: Output): void {
+    this.#change({ client, sequence }, { add, remove }, true, out);
   }
 
   /** A membership is chosen. */
@@ -218,7 +218,7 @@ export class Members {
     const { from, membership } = this.memberships.latest;
     if (this.changing?.isSame(change) === true) return this.changing.asks(client, sequence);
     if (isMade(membership, change) && this.#keepOut(change.remove, out)) {
-      if (!isConfirmed) this.#confirm({ client, sequence }, change);
+      if (!isConfirmed) this.#leader.confirm(client, { kind: "Reconfigure", sequence, ...change });
       else if (!this.#isLatestInForce || !this.#handover.isOver) this.#handover.awaitedBy({ client, sequence });
       else out.send.push({ to: client, message: { kind: "Reconfigured", sequence, number: membership.number, from } });
       return;
@@ -228,16 +228,6 @@ export class Members {
     this.changing = new Changing(change, next);
     this.changing.asks(client, sequence);
     this.govern();
-  }
-
-  /** The request waits among the reads. If too many wait, it is dropped, and its client repeats it. */
-  #confirm({ client, sequence }: Origin, change: Change): void {
-    // A copy that outlasted the answer could cancel a join that its client has requested since.
-    const isCopy = ({ client: asker, read }: PendingRead): boolean =>
-      asker === client && read.sequence === sequence && "change" in read;
-    if (this.#leader.reads.waiting.some(isCopy)) return;
-    const read: ReadOfMembers = { kind: "Read", sequence, learner: this.#leader.node, query: new Uint8Array(), change };
-    this.#leader.read(client, read);
   }
 
   /** A node that is removed while it joins must not become a member afterwards. Returns false if that may be proposed already. */

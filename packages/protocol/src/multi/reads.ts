@@ -11,22 +11,21 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Clock } from "../output.ts";
 import { isPhase2Quorum, noAcceptors } from "../quorum.ts";
-import type { Change } from "../reconfiguration/change.ts";
 import { membersAmong, withMember, type Membership } from "../reconfiguration/memberships.ts";
 import type { Output } from "./delivery.ts";
 import type { Grants } from "./lease.ts";
-import type { Read, Slot } from "./messages.ts";
+import type { Read, Reconfigure, Slot, Transfer } from "./messages.ts";
 import { wantsIndex, type IndexedRead } from "./read-indexes.ts";
 import { RoundTimes } from "./round-times.ts";
 import { clientsWait, waitingTicks } from "./stale-reads.ts";
 
-/** Asks whether a change of members is already made. It is never sent: the leader answers it itself. */
-export interface ReadOfMembers extends Read {
-  readonly change: Change;
+/** Asks whether what an administrator requests is already so. It is never sent: the leader answers it itself. */
+export interface Confirmation extends Read {
+  readonly request: Reconfigure | Transfer;
 }
 
 export interface PendingRead extends IndexedRead {
-  readonly read: Read | ReadOfMembers;
+  readonly read: Read | Confirmation;
   /** The heartbeat round whose answers confirm the read. */
   readonly round: number;
 }
@@ -98,9 +97,9 @@ export class PendingReads {
     return this.#wakesFew ? this.#readers : undefined;
   }
 
-  /** Whether clients of a node wait for writes. */
+  /** Whether clients of a node wait for writes, while `readersTicks` is above 0. */
   hasReaders(node: number): boolean {
-    return this.readersTicks > 0 && this.#readers.has(node);
+    return this.#readers.has(node);
   }
 
   /** How many rounds, and slots with small requests, may be under way at once. */

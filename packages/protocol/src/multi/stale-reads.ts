@@ -135,6 +135,11 @@ export class StaleReads {
     this.isWanted ||= !this.#isLeaderTold;
   }
 
+  /** Whether a write has recently answered a client that waited for it. */
+  get hasWoken(): boolean {
+    return this.#wokeAt > -Infinity && this.#aging.clock() - this.#wokeAt < waitingTicks;
+  }
+
   /** The state has reached the slot that the leader named in its answer. */
   confirmed(mark: Uint8Array, out: Output): void {
     const index = this.#questions.findIndex((each) => sameValue(mark.subarray(0, markBytes), each.mark));
@@ -192,7 +197,7 @@ export class StaleReads {
   #ask({ mark, ticks }: Question, leader: number, out: Output): void {
     // A repeated question does without the acceptor of this node, which may have stopped.
     const wantsIndex = this.#configuration.isThrifty === true && leader !== this.#node && ticks === 0;
-    const hasWoken = this.#aging.clock() - this.#wokeAt < waitingTicks;
+    const { hasWoken } = this;
     const anyWaits = hasWoken || this.#waiting.length > 0;
     this.#isLeaderTold = wantsIndex ? hasWoken : anyWaits;
     const sequence = anyWaits ? questions.clientsWait : questions.nobodyWaits;

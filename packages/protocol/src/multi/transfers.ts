@@ -48,9 +48,10 @@ export class Transfers {
   }
 
   /** An administrator requests a transfer, possibly again. */
-  asked(client: Address, { sequence, node }: Asked, out: Output): void {
+  asked(client: Address, request: Asked, out: Output): void {
+    const { sequence, node } = request;
     if (node === this.#node) {
-      out.send.push({ to: client, message: { kind: "Transferred", sequence } });
+      this.#leadership.confirm(client, request);
     } else if (!this.#members.mains.includes(node)) {
       out.send.push({ to: client, message: refusal(sequence, "no such node is a member") });
     } else if (this.transfer !== undefined && this.transfer.to !== node) {

@@ -1,4 +1,5 @@
 /** What a leader proposes, slot after slot, and the slots in flight: proposed, but not yet known to be chosen. */
+import type { Address } from "../address.ts";
 import type { Preparation } from "../leader/preparation.ts";
 import type { Batch, Origin, RequestQueue } from "../leader/queue.ts";
 import { hasAcceptor, isPhase2Quorum, noAcceptors, type AcceptorSet } from "../quorum.ts";
@@ -106,6 +107,8 @@ export class Window {
   /** The acceptors whose votes have chosen the slot of the commit point, and the members that these bits stand for. */
   #lastVotes: AcceptorSet = noAcceptors;
   #lastMembers: readonly number[] = [];
+  /** The other acceptors of that slot. The next one will probably be chosen without them, too. */
+  spare: readonly Address[] = [];
 
   constructor(limits: Bounds, commitPoint: Slot) {
     this.#limits = limits;
@@ -129,12 +132,6 @@ export class Window {
   /** The nodes whose votes have chosen the last slot: their disks work. */
   get lastVoters(): readonly number[] {
     return this.#lastMembers.filter((_, index) => hasAcceptor(this.#lastVotes, index + 1));
-  }
-
-  /** Whether the last slot was chosen before the vote of a member had arrived. */
-  wasChosenWithout(node: number): boolean {
-    const index = this.#lastMembers.indexOf(node);
-    return index >= 0 && !hasAcceptor(this.#lastVotes, index + 1);
   }
 
   /** Whether the newest slot is in flight, and no tick has passed since it was sent. */
@@ -173,9 +170,14 @@ export class Window {
       this.commitPoint += 1;
       this.#sizeBytes -= next.value.length;
       this.#slots.delete(this.commitPoint);
-      this.#lastVotes = next.votes;
-      this.#lastMembers = next.membership.members;
+      if (next.votes !== this.#lastVotes || next.membership.members !== this.#lastMembers) this.#noteVoters(next);
       this.chosen.push({ slot: this.commitPoint, value: next.value });
     }
+  }
+
+  #noteVoters({ votes, membership: { members, acceptors } }: InFlight): void {
+    this.#lastVotes = votes;
+    this.#lastMembers = members;
+    this.spare = acceptors.filter((_, index) => !hasAcceptor(votes, index + 1));
   }
 }

@@ -78,7 +78,7 @@ test("the leader's acceptor passes the index on, and the other one tells its lea
   const other = new Acceptor(three, 2);
   step(other, proposer(1), accept(1, 1, "a"));
   expect(step(other, acceptor(1), index(1)).send).toEqual([
-    { to: learner(2), message: { kind: "Learned", slot: 1, value: value("a") } },
+    { to: learner(2), message: { kind: "Learned", slot: 1, value: value("a") }, mayWait: true },
     { to: learner(2), message: { kind: "ReadAt", slot: 1, client: learner(2), query } },
   ]);
 });

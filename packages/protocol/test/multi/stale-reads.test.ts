@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { addressOf, anyAgeMs, limits, type Address } from "../../src/index.ts";
 import { configurationOf, Learner, type Message } from "../../src/multi/index.ts";
-import { questions } from "../../src/multi/stale-reads.ts";
+import { questions, waitingTicks } from "../../src/multi/stale-reads.ts";
 import { client, flush, heartbeat, proposer, sentKind, step, tick, value, type Did } from "./stage.ts";
 
 const configuration = configurationOf(3);
@@ -178,4 +178,20 @@ test("a learner sleeps until its question is due again, and then repeats it", ()
   expect(questionsOf(tick(role))).toEqual(asked);
   confirm(asked[0]);
   expect(role.quietTicks).toBe(Infinity);
+});
+
+test("chosen values wake a learner only while it is behind, a read waits, or a write has lately answered a client", () => {
+  const { role, clock, confirm } = newLearner();
+  const isAwaitingAfter = (slot: number): boolean => {
+    step(role, addressOf("acceptor", 2), { kind: "Learned", slot, value: value("a") });
+    return role.isAwaiting;
+  };
+  step(role, proposer(3), heartbeat(3, 2));
+  expect([1, 2].map(isAwaitingAfter)).toEqual([true, false]);
+  confirm(value("mark"), 4);
+  expect([3, 4].map(isAwaitingAfter)).toEqual([true, false]);
+  role.woke();
+  expect(isAwaitingAfter(5)).toBe(true);
+  clock.now += waitingTicks;
+  expect(isAwaitingAfter(6)).toBe(false);
 });

@@ -4,6 +4,7 @@ import { nodeOf } from "../../src/index.ts";
 import { Acceptor, configurationOf, type Proposer } from "../../src/multi/index.ts";
 import { questions } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";
+import { acknowledge, reconfigure } from "./reconfiguring.ts";
 import {
   accept,
   acceptor,
@@ -58,19 +59,41 @@ test("a large request does not wait", () => {
   expect(sentKind(request(role, "b".repeat(256 * 1024)), "Accept")).toHaveLength(3);
 });
 
-test("only the Accept for a node whose vote was not needed may wait, unless it has a commit point that its clients wait for", () => {
-  const role = newLeader();
-  expect(mayWait(request(role, "a"))).toEqual([]);
-  choose(role, 1, 1, 2, 3);
-  expect(mayWait(request(role, "b"))).toEqual([3]);
-  choose(role, 2, 1, 3);
-  expect(mayWait(request(role, "c"))).toEqual([2]);
-  choose(role, 3, 1, 3);
-  step(role, learner(2), { kind: "Read", sequence: questions.clientsWait, learner: 2, query: value("mark") });
-  expect(mayWait(request(role, "d"))).toEqual([]);
-  choose(role, 4, 1, 3);
-  expect(flush(role).send[0]).toMatchObject({ to: acceptor(2), message: { kind: "Heartbeat", commitPoint: 4 } });
-  expect(mayWait(request(role, "e"))).toEqual([2]);
+test.each(["isThrifty", "wakesFew"])(
+  "with %s, only the Accept for a node whose vote was not needed may wait, unless it has a commit point that its clients wait for",
+  (setting) => {
+    const { role } = leadingProposer(configurationOf(3, { [setting]: true }), 1);
+    expect(mayWait(request(role, "a"))).toEqual([]);
+    choose(role, 1, 1, 2, 3);
+    expect(mayWait(request(role, "b"))).toEqual([3]);
+    choose(role, 2, 1, 3);
+    expect(mayWait(request(role, "c"))).toEqual([2]);
+    choose(role, 3, 1, 3);
+    step(role, learner(2), { kind: "Read", sequence: questions.clientsWait, learner: 2, query: value("mark") });
+    expect(mayWait(request(role, "d"))).toEqual([]);
+    choose(role, 4, 1, 3);
+    expect(flush(role).send[0]).toMatchObject({ to: acceptor(2), message: { kind: "Heartbeat", commitPoint: 4 } });
+    expect(mayWait(request(role, "e"))).toEqual([2]);
+  },
+);
+
+test("all acceptors of a process wake if each learner counts votes", () => {
+  const { role } = leadingProposer(configurationOf(3, { wakesFew: true, learning: "every" }), 1);
+  request(role, "a");
+  choose(role, 1, 2, 3);
+  const did = request(role, "b");
+  expect([proposed(did), mayWait(did)]).toEqual([["b"], []]);
+});
+
+test("neither a change of members nor the no-ops behind it wait", () => {
+  const { role } = leadingProposer(configurationOf(3, { wakesFew: true, identities: 9 }), 1);
+  request(role, "a");
+  choose(role, 1, 1, 2);
+  const [beat] = sentKind(reconfigure(role, 0, 2), "Heartbeat");
+  for (const node of [1, 2, 3]) acknowledge(role, node, 1, beat?.round);
+  const change = flush(role);
+  expect(proposed(change)).toHaveLength(2);
+  expect(mayWait(change)).toEqual([]);
 });
 
 test("an acceptor stores a value that arrives with its commit point, but does not vote for it", () => {

@@ -52,11 +52,19 @@ test.each([
 
 test("a leader hands over only to a member, and to one at a time", () => {
   const role = leader();
-  expect(sentKind(transfer(role, 1, 5), "Transferred")).toEqual([{ kind: "Transferred", sequence: 5 }]);
   expect(reasons(transfer(role, 4))).toEqual(["no such node is a member"]);
   expect(transfer(role, 2).send).toEqual([]);
   expect(transfer(role, 2, 2).send).toEqual([]);
   expect(reasons(transfer(role, 3))).toEqual(["another change is under way"]);
+});
+
+test("a leader answers a transfer to itself once a quorum has confirmed that it leads", () => {
+  const role = leader();
+  for (const node of [1, 2, 3]) acknowledge(role, node);
+  expect(transfer(role, 1, 5).send).toEqual([]);
+  const round = sentKind(flush(role), "Heartbeat")[0]?.round;
+  expect(acknowledge(role, 1, 0, round).send).toEqual([]);
+  expect(sentKind(acknowledge(role, 2, 0, round), "Transferred")).toEqual([{ kind: "Transferred", sequence: 5 }]);
 });
 
 test("a leader refuses to hand over while the members change", () => {
