@@ -2,7 +2,7 @@
  * Reads the keys of a node from their files, and reads them again when they change, so that certificates can be renewed
  * without a restart.
  */
-import { StorageError } from "@synod/storage";
+import { errorMessage, StorageError } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import { secureContextOf } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
@@ -14,10 +14,18 @@ import type { CertificateFiles, NodeConfig } from "./config/node-config.ts";
 /** A node and its certificate files. */
 export type KeyHolder = Pick<NodeConfig, "cluster" | "node" | "tls" | "isPeer">;
 
+export class KeysError extends StorageError {
+  constructor({ certificate }: CertificateFiles, cause: unknown) {
+    super("io", certificate, `the certificate, its key or the authority cannot be used: ${errorMessage(cause)}`, {
+      cause,
+    });
+  }
+}
+
 /** Undefined for a network without TLS. */
 export function readKeys({ tls, ...holder }: KeyHolder): Effect.Effect<TlsKeys | undefined, StorageError> {
   if (tls === "plain") return Effect.succeed(undefined);
-  return Effect.try({ try: () => keysOf(tls, holder), catch: (cause) => keysError(tls, cause) });
+  return Effect.try({ try: () => keysOf(tls, holder), catch: (cause) => new KeysError(tls, cause) });
 }
 
 /**
@@ -32,7 +40,7 @@ export function watchKeys(
   if (tls === "plain") return Effect.void;
   const read = (): void => renewed(keysOf(tls, holder));
   const failed = (cause: unknown): void =>
-    onNotice(`${keysError(tls, cause).message}; the node continues with its present certificate`);
+    onNotice(`${new KeysError(tls, cause).message}; the node continues with its present certificate`);
   return Effect.acquireRelease(
     Effect.sync(() => watchFiles(Object.values(tls), read, failed)),
     (stop) => Effect.sync(stop),
@@ -45,11 +53,4 @@ function keysOf(files: CertificateFiles, holder: Omit<KeyHolder, "tls">): TlsKey
   // OpenSSL checks more than the code above, such as the length of the key.
   secureContextOf(keys);
   return keys;
-}
-
-function keysError({ certificate }: CertificateFiles, cause: unknown): StorageError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new StorageError("io", certificate, `the certificate, its key or the authority cannot be used: ${why}`, {
-    cause,
-  });
 }

@@ -23,6 +23,16 @@ test.each([
   });
 });
 
+test.each([
+  [["127.0.1.1", "10.0.0.1"], "10.0.0.1"],
+  [["::1", "127.0.0.1", "fd00::1"], "fd00::1"],
+  [["127.0.0.1", "::1"], "127.0.0.1"],
+])("a peer whose name has the addresses %j gives the others %s", (hosts, expected) => {
+  const round = hosts.map((host) => ({ entry: peers[0], place: { host, port: 4400 }, answer: { instance: "own" } }));
+  const own = ownPlaceOf({ peers } as unknown as PeerConfig, { token: "new" }, "own", round as Asked[]);
+  expect(own).toEqual({ name: "a.test", address: { host: expected, port: 4400 } });
+});
+
 /** The name of the peer at a.test. The others answer with these names; undefined stands for no answer. */
 function nameBeside(names: readonly (string | undefined)[], record = {}, isLost = false, config = {}) {
   const round = ["", ...names].map((name, index) => ({

@@ -1,23 +1,33 @@
-/** A peer whose disk fails while it joins. */
-import { freePorts } from "@synod/transports/network";
+/** A peer whose disk or files fail while it joins. */
+import { freePorts, NetworkTransport } from "@synod/transports/network";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { keysFromSecret } from "../src/certificates/secret.ts";
+import type { PeerConfig } from "../src/config/node-config.ts";
 import { Peer } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
-import { newFolder } from "./folders.ts";
+import { newFile, newFolder } from "./folders.ts";
 
 const anyPort = { host: "127.0.0.1", port: 0 };
 const settings = { protocol: "multi", tls: "plain", observe: anyPort, clients: { tokens: [] } } as const;
 
-test("a peer waits for its disk, and takes only one number", async () => {
-  const peers = (await freePorts(3)).map((port) => ({ ...anyPort, port }));
-  const start = async (index: number): Promise<Peer> => {
+async function peersOf(count: number) {
+  const peers = (await freePorts(count)).map((port) => ({ ...anyPort, port }));
+  const notices: string[] = [];
+  const start = async (index: number, more: Partial<PeerConfig> = {}): Promise<Peer> => {
     const own = peers[index] ?? anyPort;
     const config = { ...settings, data: newFolder(), name: `peer${index}`, listen: own, advertise: own, peers };
-    const peer = await Peer.start(config, { onNotice: () => undefined });
+    const peer = await Peer.start({ ...config, ...more }, { onNotice: (notice) => void notices.push(notice) });
     onTestFinished(() => peer.close());
     return peer;
   };
-  const first = await Promise.all([0, 1, 2].map(start));
+  return { start, notices };
+}
+
+test("a peer waits for its disk, and takes only one number", async () => {
+  const { start } = await peersOf(3);
+  const first = await Promise.all([start(0), start(1), start(2)]);
   await Promise.all(first.map((peer) => peer.connection()));
   await first[2]?.close();
 
@@ -32,4 +42,34 @@ test("a peer waits for its disk, and takes only one number", async () => {
   await wiped.connection();
   expect(wiped.node).toBe(4);
   expect(makeRoom).toHaveBeenCalledTimes(4);
+});
+
+test("a peer waits with the start of its node while its key and certificate are replaced one at a time", async () => {
+  const secret = "a secret for this test";
+  const [{ authority, certificate, key }, next] = [keysFromSecret(secret), keysFromSecret(secret)];
+  const tls = { authority: newFile("a", authority), certificate: newFile("c", certificate), key: newFile("k", key) };
+  const { start, notices } = await peersOf(2);
+  const peer = await start(0, { tls });
+  writeFileSync(tls.key, next.key);
+  await start(1, { tls: { secret } });
+  await expect.poll(() => notices.join("\n")).toMatch(/peer0 waits: .*not the key of/);
+  writeFileSync(tls.certificate, next.certificate);
+  await peer.connection();
+  expect(peer.node).toBe(1);
+});
+
+test("a peer that has lost its node listens again after a lack of files", async () => {
+  const { start } = await peersOf(3);
+  const data = newFolder();
+  const first = await Promise.all([start(0), start(1), start(2, { data })]);
+  await Promise.all(first.map((peer) => peer.connection()));
+  await first[2].close();
+  rmSync(join(data, "node-3", "cluster.json"));
+  const again = await start(2, { data });
+  const listen = vi.spyOn(NetworkTransport.prototype, "listen");
+  onTestFinished(() => listen.mockRestore());
+  listen.mockRejectedValueOnce(new Error("listen EMFILE: too many open files"));
+  await again.connection();
+  expect(again.node).toBe(4);
+  expect(listen).toHaveBeenCalledTimes(2);
 });

@@ -29,9 +29,11 @@ export function ownPlaceOf(
   const answered = round.flatMap(({ answer, ...asked }) =>
     typeof answer === "string" ? [] : [{ ...asked, name: answer.name, isOwn: answer.instance === instance }],
   );
-  const found = answered.find(({ isOwn }) => isOwn);
+  const own = answered.filter(({ isOwn }) => isOwn);
+  // Debian gives the name of a host a loopback address too, which is of no use to the other peers.
+  const found = own.find(({ entry, place }) => entry === own[0]?.entry && !isLoopback(place)) ?? own[0];
   const isShared = answered.some(({ entry, isOwn }) => entry === found?.entry && !isOwn);
-  const ownPlaces = answered.filter(({ isOwn }) => isOwn).map(({ entry }) => entry);
+  const ownPlaces = own.map(({ entry }) => entry);
   const address =
     announcedPlace(config, record, ownPlaces) ??
     config.advertise ??
@@ -63,7 +65,7 @@ function announcedPlace(
   const isAnnounced = (place: Place): boolean => memberAddresses.includes(showPlace(place));
   if (advertise === undefined || isAnnounced(advertise)) return undefined;
   const leadsHere = ownPlaces.map(showPlace).includes(showPlace(advertise));
-  if (leadsHere && !/^(localhost$|127\.|::1$)/.test(advertise.host)) return undefined;
+  if (leadsHere && !isLoopback(advertise)) return undefined;
   return ownPlaces.find(isAnnounced);
 }
 
@@ -90,6 +92,10 @@ function nameOf({ entry, place }: Omit<Asked, "answer">, isShared: boolean, conf
   const isOwnEntry = length > 1 && (place === entry || (sizeOf(config) === length && !isShared));
   const host = isOwnEntry || isIP(entry.host) !== 0 ? entry.host : hostname();
   return (entry.port === defaultPort ? host : showPlace({ host, port: entry.port })).toLowerCase();
+}
+
+function isLoopback({ host }: Place): boolean {
+  return /^(localhost$|127\.|::1$)/.test(host);
 }
 
 function stillValid(place: Place | undefined): Place | undefined {

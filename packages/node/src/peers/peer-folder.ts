@@ -108,9 +108,18 @@ export class PeerFolder {
   setAside(): string | undefined {
     const { name, address } = this.record;
     const record = { token: randomUUID(), hasOldData: true, isSetAside: true, name, address };
-    writeRecord(beginSwap(this.#path), record);
-    this.record = record;
-    return commitSwap(this.#path);
+    const uncommitted = beginSwap(this.#path);
+    writeRecord(uncommitted, record);
+    try {
+      return commitSwap(this.#path);
+    } finally {
+      if (!isThere(uncommitted)) this.record = record;
+    }
+  }
+
+  /** Completes a `setAside` that the disk has interrupted. Otherwise `makeRoom` and `dropFormer` would delete the old data. */
+  finishSetAside(): void {
+    finishSwap(this.#path);
   }
 
   folderOf(node: number): string {

@@ -7,6 +7,7 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
+import { readKeys } from "../keys.ts";
 import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { waitingPages } from "../observe/observe.ts";
@@ -36,6 +37,7 @@ export class PeerHost {
   #scope: Scope.Closeable | undefined;
   #node: Node | undefined;
   #isLost = false;
+  #isListening = false;
 
   constructor(parts: HostParts) {
     this.#parts = parts;
@@ -48,6 +50,11 @@ export class PeerHost {
   /** Whether the node in the folder cannot continue. */
   get isLost(): boolean {
     return this.#isLost;
+  }
+
+  /** Whether neither a working node nor the listener has the port, for example after a failed start. */
+  get mustListen(): boolean {
+    return this.#node === undefined ? !this.#isListening : this.#isLost;
   }
 
   /** Starts a node with an empty folder. @param member its id among the announced members */
@@ -68,6 +75,8 @@ export class PeerHost {
     const config = this.#nodeConfig(own, founders, number);
     const address = showPlace(own.address);
     if (folder.record.address !== address) folder.keep({ address });
+    // While the files are being replaced, the listener stays.
+    await runPromise(readKeys(config));
     const scope = await this.#takePort();
     const lose = (why: string): void => void (this.#scope === scope && this.lose(why));
     const options = {
@@ -104,11 +113,13 @@ export class PeerHost {
     await runPromise(Scope.addFinalizer(scope, closing));
     const serving = serve(config.observe, waitingPages(whyNotReady), (why) => onNotice(why, "observe"));
     await runPromise(Scope.provide(serving, scope));
+    this.#isListening = true;
   }
 
   async releasePort(): Promise<void> {
     const scope = this.#scope;
     this.#scope = this.#node = undefined;
+    this.#isListening = false;
     if (scope !== undefined) await runPromise(Scope.close(scope, Exit.void));
   }
 

@@ -12,6 +12,7 @@ import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { PeerConfig } from "../config/node-config.ts";
+import { KeysError } from "../keys.ts";
 import { locate, observationOf, revokedOf, type Node, type NodeOptions } from "../node.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
@@ -181,7 +182,8 @@ export class Peer implements AsyncDisposable {
   /** Returns why the peer is not settled; undefined if it is. */
   async #round(): Promise<string | undefined> {
     this.#refreshKeys();
-    if (this.#host.isLost && this.#host.node !== undefined) await this.#host.listen();
+    if (this.#host.mustListen) await this.#host.listen();
+    this.#folder.finishSetAside();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, this.#instance);
     const listed = this.#listed;
     const asked = await this.#ask(listed);
@@ -448,5 +450,6 @@ function reasonToWait(failure: unknown): string {
   const message = errorMessage(failure);
   if (isDiskError(message)) return `its disk does not work: ${message}`;
   if (lacksFiles(message)) return `it has too many open files; raise the limit (ulimit -n): ${message}`;
+  if (failure instanceof KeysError) return message;
   throw failure;
 }
