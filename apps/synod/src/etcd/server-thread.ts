@@ -6,7 +6,7 @@ import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, 
 import type { NodeConfig } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
-import { oneFullHandshake, RenewableKeys } from "@synod/transports/network/internal";
+import { oneFullHandshake, RenewableKeys, trustAnchorsOf } from "@synod/transports/network/internal";
 import type { TlsOptions } from "node:tls";
 import { threadId } from "node:worker_threads";
 import { AnnouncedMembers } from "./announced-members.ts";
@@ -170,9 +170,10 @@ class NodeServer {
   /** If an authority is configured, clients must have a certificate that it has signed. */
   #tlsOptions(): TlsOptions | undefined {
     if (this.#shown === undefined) return undefined;
-    const { authority: ca, certificate = "", key = "" } = this.#shown;
+    const { authority, certificate = "", key = "" } = this.#shown;
     const keys = { ...this.#plan.settings.tls, cert: certificate, key };
-    return ca === "" ? keys : { ...keys, ...oneFullHandshake, ca, requestCert: true, rejectUnauthorized: true };
+    if (authority === "") return keys;
+    return { ...keys, ...oneFullHandshake, ca: trustAnchorsOf(authority), requestCert: true, rejectUnauthorized: true };
   }
 }
 

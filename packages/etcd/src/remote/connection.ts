@@ -46,7 +46,7 @@ export class EtcdConnection implements Disposable {
     const reasons: string[] = [];
     for (const endpoint of endpoints) {
       const url = /^https?:\/\//.test(endpoint) ? endpoint : `${tls === undefined ? "http" : "https"}://${endpoint}`;
-      const session = connect(url, { ...tls });
+      const session = connect(url, { ...tls, allowPartialTrustChain: true });
       const failed = new Promise<never>((_, reject) => session.on("error", reject));
       failed.catch(() => undefined);
       const connection = new EtcdConnection(endpoint, session);

@@ -5,5 +5,6 @@ export { revocationListsIn } from "./crl.ts";
 export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";
+export { trustAnchorsOf } from "./trust-anchors.ts";
 export { RenewableKeys } from "./renewable-keys.ts";
 export { hasOtherAuthority } from "./failures.ts";

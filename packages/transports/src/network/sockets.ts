@@ -17,6 +17,7 @@ import { keepChain, oneFullHandshake } from "./chain.ts";
 import { revocationListsIn } from "./crl.ts";
 import { describeCertificate, explainCalling, explainLeft } from "./failures.ts";
 import { connectToHost } from "./first-socket.ts";
+import { trustAnchorsOf } from "./trust-anchors.ts";
 import type { AnySocket } from "./port-socket.ts";
 
 /** A key, its certificate, and the certificate of the authority that signed all others, in PEM. */
@@ -69,10 +70,9 @@ export function secureContextOf(tls: TlsKeys): SecureContext {
   return createSecureContext(contextOptionsOf(tls));
 }
 
-export function contextOptionsOf({ authority: ca, certificate: cert, key }: TlsKeys): SecureContextOptions {
+export function contextOptionsOf({ authority, certificate: cert, key }: TlsKeys): SecureContextOptions {
   const own = cert === undefined || key === undefined ? {} : { cert, key };
-  // For an empty text outside an array, Node would trust the public authorities.
-  return { ca: [ca], ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
+  return { ca: trustAnchorsOf(authority), ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
 }
 
 /**
