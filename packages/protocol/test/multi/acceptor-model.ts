@@ -58,7 +58,7 @@ function learned(before: Model, after: Model, ballot: number, everyLearner: bool
   return [...after.log]
     .filter(([slot]) => slot > before.chosen && slot <= after.chosen)
     .sort(([a], [b]) => a - b)
-    .map(([slot, { value }]) => ({ to: learner(ownNode), message: { kind: "Learned", slot, value } }));
+    .map(([slot, { value }]) => ({ to: learner(ownNode), message: { kind: "Learned", slot, value }, mayWait: true }));
 }
 
 /** A promise is recorded if it is new, or reports more chosen slots than the last record. */
@@ -156,7 +156,7 @@ export function expected(model: Model, from: number, message: Message, everyLear
       const answer: Message = {
         kind: "ProbeReply",
         round: message.round,
-        promised,
+        promised: Math.max(promised, model.leader.ballot),
         leaderSilent: silent,
         chosenThrough: model.chosen,
         memberships: unchanged,
