@@ -4,7 +4,7 @@
  *
  * Commands take effect in the order of the calls. By default, a query sees every command that was answered before it.
  */
-import { addressOf, limits, anyAgeMs, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
+import { addressOf, anyAgeMs, limits, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
 import type { Overloaded as OverloadedMessage, Random, Redirect, Request, ServiceMessage } from "@synod/protocol";
 import type { HostedActor } from "@synod/driver";
 import {

@@ -75,7 +75,7 @@ export class PeerHost {
     const config = this.#nodeConfig(own, founders, number);
     const address = showPlace(own.address);
     if (folder.record.address !== address) folder.keep({ address });
-    // While the files are being replaced, the listener stays.
+    // The node reads its keys itself. If it cannot use them, this fails first, so the listener keeps the port.
     await runPromise(readKeys(config));
     const scope = await this.#takePort();
     const lose = (why: string): void => void (this.#scope === scope && this.lose(why));
