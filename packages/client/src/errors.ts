@@ -94,8 +94,8 @@ export class UnreadableReply extends Data.TaggedError("UnreadableReply")<{
 }> {}
 
 /**
- * The state machine has failed on all replicas that answer. They run nothing until they are restarted. The command is
- * in the log, and takes effect when the replicas continue.
+ * The state machine has failed on all replicas that answer. They run nothing until they are restarted. The command
+ * may be in the log, and then takes effect when the replicas continue.
  */
 export class MachineHalted extends Data.TaggedError("MachineHalted")<{
   /** Describes the failure, and what to do. */

@@ -79,6 +79,12 @@ export function isAwaited({ isPatient, timesSent }: Pick<Retried, "isPatient" | 
   return isPatient && timesSent === 1;
 }
 
+/** Whether the reply shows that the nodes which got this attempt work. An answer to another read may come from other nodes. */
+export function isSignOfLife(reply: Answer, attempt: Batch | Registering): boolean {
+  if (reply.kind !== "read") return attempt.staleMs === undefined;
+  return !("encode" in attempt) && (reply.sequence === attempt.sequence || reply.sequence === attempt.emptyRead);
+}
+
 /**
  * An idle session is replaced after this many milliseconds. Replicas forget the session that was unused for longest,
  * and clients that ended without closing have left theirs behind.
@@ -122,11 +128,19 @@ export class Outstanding {
   opening: Registering | undefined;
   /** By session: requests to close sessions that this client no longer needs. */
   readonly closings = new Map<number, Registering>();
+  /**
+   * One attempt whose callers gave up before it was late. It is never repeated, but it can still become late. Otherwise a client
+   * whose calls all have short deadlines would stay with a node that has failed.
+   */
+  abandoned: Batch | Registering | undefined;
   /** Whether something may be due before the next rare tick. */
   isHurried = false;
   readonly #access: Access;
+  readonly #hasReplicas: boolean;
 
-  constructor(access: Access) {
+  /** @param hasReplicas whether the client can send reads straight to a replica */
+  constructor(access: Access, hasReplicas: boolean) {
+    this.#hasReplicas = hasReplicas;
     this.#access = access;
   }
 
@@ -195,6 +209,37 @@ export class Outstanding {
     return emptyReadsLeft > 0 && bytes.length >= minReplacedBytes && this.#access.reads === "confirmed";
   }
 
+  /**
+   * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts older answers
+   * may need no majority, so it goes to replicas and to the leader in turns.
+   */
+  asksReplica({ staleMs, timesSent, isPatient }: Retried): boolean {
+    if (!this.#hasReplicas || staleMs === undefined) return false;
+    if (isPatient) return timesSent <= 2;
+    return staleMs === 0 ? timesSent <= 1 : timesSent % 2 === 1;
+  }
+
+  /** Whether the batch is repeated together with another one. A stale read is not, because its replica would then never be late. */
+  followsOthers(batch: Batch): boolean {
+    const isStaleRead = (batch.staleMs ?? 0) > 0 && !batch.isPatient && this.asksReplica(batch);
+    return !isStaleRead && !this.needsEmptyRead(batch);
+  }
+
+  /** The client leaves the nodes of this attempt. The abandoned one must not make it leave the next nodes, too. */
+  countUnanswered(attempt: Retried, now: number): void {
+    attempt.timesUnanswered += 1;
+    if (this.abandoned === undefined || this.asksReplica(this.abandoned) !== this.asksReplica(attempt)) return;
+    this.abandoned = undefined;
+    if (this.asksReplica(attempt)) return;
+    // Later requests went to the same nodes, and their callers may not wait until they are late.
+    for (const each of [...this.registering, ...this.requests.values()]) this.retrySoon(each, now);
+  }
+
+  /** The proposer is not silent, and its refusals decide which one is asked next. */
+  proposerRefused(): void {
+    if (this.abandoned !== undefined && !this.asksReplica(this.abandoned)) this.abandoned = undefined;
+  }
+
   /** The request whose empty reads have this number. */
   byEmptyRead(number: number): Batch | undefined {
     return [...this.requests.values()].find((batch) => batch.emptyRead === number);
@@ -214,24 +259,40 @@ export class Outstanding {
     this.isHurried = true;
   }
 
-  /** No caller waits for these requests, so they are given up without an error. */
-  expire(now: number): void {
-    if (this.opening !== undefined && this.opening.until <= now) this.opening = undefined;
+  /** Gives up the requests for which no caller waits. The next request tells the replicas to skip their commands. */
+  expire(now: number, needsOpening: boolean): void {
+    for (const sent of [this.requests, this.reads]) {
+      for (const batch of sent.values()) {
+        if (batch.open > 0) continue;
+        this.#abandon(batch);
+        sent.delete(batch.sequence);
+      }
+    }
+    if (this.opening !== undefined && (!needsOpening || this.opening.until <= now)) {
+      this.#abandon(this.opening);
+      this.opening = undefined;
+    }
     for (const [session, { until }] of this.closings) if (until <= now) this.closings.delete(session);
+  }
+
+  #abandon(attempt: Batch | Registering): void {
+    if (!attempt.isRefused && !isAwaited(attempt)) this.abandoned ??= attempt;
   }
 
   /** The node that was asked cannot help, so another one is asked soon. */
   retryAllSoon(now: number): void {
+    this.abandoned = undefined;
     for (const sent of [this.registering, this.requests.values(), this.reads.values()]) {
       for (const each of sent) this.retrySoon(each, now);
     }
   }
 
-  /** The requests that must be repeated now. */
-  late(now: number): readonly Batch[] {
-    const late: Batch[] = [];
+  /** The batches that must be repeated now, and the abandoned attempt if it is late. */
+  late(now: number): readonly Retried[] {
+    const late: Retried[] = [];
     for (const batch of this.requests.values()) if (batch.retryAt <= now) late.push(batch);
     for (const batch of this.reads.values()) if (batch.retryAt <= now) late.push(batch);
+    if (this.abandoned !== undefined && this.abandoned.retryAt <= now) late.push(this.abandoned);
     return late;
   }
 

@@ -24,6 +24,7 @@ import { Intake, type Batch, type ErrorOf } from "./intake.ts";
 import {
   awaitAnswer,
   isAwaited,
+  isSignOfLife,
   OpenSession,
   Outstanding,
   stamp,
@@ -68,7 +69,7 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#tickets = Math.floor(this.#random() * 2 ** 52);
     this.#address = addressOf("client", options.client);
     this.#target = new Target(options.access, this.#random, options.learner, options.replica);
-    this.#sent = new Outstanding(options.access);
+    this.#sent = new Outstanding(options.access, options.askReplica !== undefined);
     this.#pipelines = options.access.isPipelined === true ? new Pipelines() : undefined;
     const hurry = (): void => void (this.#sent.isHurried = true);
     const rules = { wake: options.wake, hurry, requestBytes: options.access.requestBytes };
@@ -136,9 +137,11 @@ export class Session implements HostedActor<ServiceMessage> {
       case "Response":
         return this.#reply(from, message.reply);
       case "Redirect":
+        this.#sent.proposerRefused();
         return this.#redirected(from, message);
       case "NoQuorum":
       case "Overloaded":
+        this.#sent.proposerRefused();
         return this.#refused(from, message);
       default:
         return;
@@ -305,7 +308,7 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#sent.reads.set(batch.sequence, batch);
     const { bytes: query } = batch;
     numberRead(query, batch.sequence, batch.isPatient && batch.timesSent > 1);
-    if (this.#asksReplica(batch)) {
+    if (this.#sent.asksReplica(batch)) {
       const stale = { kind: "StaleRead", sequence: batch.ticket, staleMs: batch.staleMs ?? 0, query } as const;
       const replica = batch.staleMs === anyAgeMs ? this.#target.anyAgeReplica(now) : this.#target.replica;
       return this.#options.askReplica?.(addressOf("learner", replica), stale);
@@ -318,37 +321,35 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#options.send(this.#target.proposer, { kind: "Read", sequence: batch.ticket, learner, query });
   }
 
-  /**
-   * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts older answers
-   * may need no majority, so it goes to replicas and to the leader in turns.
-   */
-  #asksReplica({ staleMs, timesSent, isPatient }: Retried): boolean {
-    if (this.#options.askReplica === undefined || staleMs === undefined) return false;
-    if (isPatient) return timesSent <= 2;
-    return staleMs === 0 ? timesSent <= 1 : timesSent % 2 === 1;
-  }
-
   #sendLateAgain(now: number, readUntil = now): void {
     const registering = this.#sent.registering.filter(({ retryAt }) => retryAt <= readUntil);
     const due = this.#sent.late(readUntil);
+    if (registering.length + due.length === 0) return;
     // A second copy of a large answer would only delay the others further.
     const lateMs = due.reduce((most, { retryAt }) => Math.max(most, readUntil - retryAt), 0);
     const isReceiving = due.length > 0 && this.#options.access.isReceiving?.(lateMs) === true;
     const late = isReceiving ? due.filter(({ isRefused }) => isRefused) : due;
     const unanswered = [...registering, ...late].filter((each) => !each.isRefused && !isAwaited(each));
-    for (const each of unanswered) each.timesUnanswered += 1;
     const isWaiting = !isReceiving && late.some((each) => !isAwaited(each));
-    const ofReplica = unanswered.filter((each) => this.#asksReplica(each));
+    const hasLateReplica = unanswered.some((each) => this.#sent.asksReplica(each));
+    this.#leaveNodesOf(unanswered, now);
+    for (const each of registering) this.#register(each, now);
+    // The late batches are repeated in order, together with the later ones that wait for them.
+    const follows = (batch: Batch) =>
+      this.#sent.followsOthers(batch) || (hasLateReplica && this.#sent.asksReplica(batch));
+    this.#resend(now, (batch) => (isWaiting && follows(batch)) || late.includes(batch));
+  }
+
+  /** Chooses other nodes than those that have left these attempts unanswered. */
+  #leaveNodesOf(unanswered: readonly Retried[], now: number): void {
+    for (const each of unanswered) this.#sent.countUnanswered(each, now);
+    const ofReplica = unanswered.filter((each) => this.#sent.asksReplica(each));
     // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
     else if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
     else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);
-    const asksLeader = unanswered.find((each) => !this.#asksReplica(each));
+    const asksLeader = unanswered.find((each) => !this.#sent.asksReplica(each));
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
-    for (const each of registering) this.#register(each, now);
-    // The late batches are repeated in order, together with the later ones that wait for them.
-    if (late.length > 0)
-      this.#resend(now, (batch) => (isWaiting && !this.#sent.needsEmptyRead(batch)) || late.includes(batch));
   }
 
   /** Repeats unanswered requests, in order. */
@@ -374,6 +375,8 @@ export class Session implements HostedActor<ServiceMessage> {
       return;
     }
     if (reply.kind === "halted") return this.#replicaHalted(nodeOf(from), reply);
+    const { abandoned } = this.#sent;
+    if (abandoned !== undefined && isSignOfLife(reply, abandoned)) this.#sent.abandoned = undefined;
     if (this.#options.access.answers > 1 && !this.#sent.isBelieved(from, reply, bytes)) return;
     this.#refusal = undefined;
     this.#halted.clear();
@@ -431,9 +434,12 @@ export class Session implements HostedActor<ServiceMessage> {
     const now = this.#options.now();
     this.#refusal = refusal;
     this.#halted.add(node);
-    if (this.#options.access.nodes.every((each) => this.#halted.has(each))) return this.#expire(Infinity);
     this.#target.avoid(node, now);
     this.#sent.retryAllSoon(now);
+    if (!this.#options.access.nodes.every((each) => this.#halted.has(each))) return;
+    // Later calls ask each replica again, because any of them may have restarted.
+    this.#halted.clear();
+    this.#expire(Infinity);
   }
 
   #redirected(from: Address, redirect: Redirect): void {
@@ -456,7 +462,7 @@ export class Session implements HostedActor<ServiceMessage> {
     // The other batches were sent to the same wrong node, unless that node got only their empty reads.
     for (const batch of this.#sent.requests.values())
       if (batch.proposer !== this.#target.proposer) batch.emptyReadsLeft = 0;
-    this.#resend(now, (batch) => batch === refused || !this.#sent.needsEmptyRead(batch));
+    this.#resend(now, (batch) => batch === refused || this.#sent.followsOthers(batch));
   }
 
   #refused(from: Address, message: NoQuorumMessage | OverloadedMessage): void {
@@ -476,10 +482,6 @@ export class Session implements HostedActor<ServiceMessage> {
     const givenUp: ErrorOf = (batch, since) => givenUpFor(this.#refusal, batch.alwaysRefused, Math.round(now - since));
     for (const intake of [this.#commands, this.#queries]) intake.expire(readUntil, now, givenUp);
     for (const sent of [requests, reads]) for (const batch of sent.values()) batch.expire(readUntil, now, givenUp);
-    // If no caller waits for a request, it is given up. The next request tells the replicas to skip it.
-    for (const { open, sequence } of requests.values()) if (open === 0) requests.delete(sequence);
-    for (const { open, sequence } of reads.values()) if (open === 0) reads.delete(sequence);
-    this.#sent.expire(readUntil);
-    if (this.#commands.waiting.open === 0 && !this.#closed) this.#sent.opening = undefined;
+    this.#sent.expire(readUntil, this.#commands.waiting.open > 0 || this.#closed);
   }
 }

@@ -35,6 +35,9 @@ export class Target {
   #isBehindUntil = 0;
   #isSilentUntil = 0;
   #distrusted: Distrusted | undefined;
+  /** The leader that was followed last, and the learners that were silent with it. Redirects lead to the other learners first. */
+  #followed = 0;
+  readonly #silentLearners = new Set<number>();
 
   /**
    * @param onlyLearner the only node whose learner may answer; by default, any node
@@ -132,6 +135,7 @@ export class Target {
   unanswered(now: number, asked = this.#learnerNode, times = 1): void {
     if (asked !== everyReplica) this.#learnerNode = asked;
     this.#distrust(this.#learnerNode, now);
+    if (this.followsLeader && nodeOf(this.proposer) === this.#followed) this.#silentLearners.add(this.#learnerNode);
     const nodes = this.#reachable;
     const next = nodeAfter(nodes, nodeOf(this.proposer));
     this.proposer = addressOf("proposer", next);
@@ -145,6 +149,7 @@ export class Target {
     if (!this.followsLeader) return;
     this.proposer = proposer;
     this.#learnerNode = learnerNode;
+    this.#silentLearners.delete(learnerNode);
     if (learnerNode === nodeOf(proposer) && this.#distrusted?.node === learnerNode) this.#distrusted = undefined;
   }
 
@@ -197,6 +202,10 @@ export class Target {
     if (!isDistrusted) this.#learnerNode = leader;
     // A random one could be on the node whose failure has caused the redirect.
     else if (this.#learnerNode === leader || !this.followsLeader) this.#learnerNode = this.#anyBut(leader);
+    const untried = this.#reachable.filter((node) => !this.#silentLearners.has(node));
+    if (leader !== this.#followed || untried.length === 0) this.#silentLearners.clear();
+    else if (this.#silentLearners.has(this.#learnerNode)) this.#learnerNode = this.#any(untried, leader);
+    this.#followed = leader;
   }
 
   #distrust(node: number, now: number): void {

@@ -1,0 +1,147 @@
+/** Tests that a client finds the roles that work, however briefly its callers wait. */
+import { encodeGet, readValue } from "@synod/machines";
+import { addressOf, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
+import { describe, expect, test } from "vitest";
+import { encodeHalted } from "../../replica/src/replies.ts";
+import type { QueryOptions } from "../src/index.ts";
+import { ScriptedCluster, type Sent } from "./scripted-cluster.ts";
+
+/** Three nodes that answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */
+class Nodes {
+  /** 0 without a majority. */
+  leader = 1;
+  deadProposers: number[] = [];
+  deadLearners: number[] = [];
+  halted: number[] = [];
+  delayMs = 10;
+  later = { at: Infinity, changes: {} };
+  readonly asked = new Set<number>();
+  #answers: { at: number; from: Address; message: ServiceMessage }[] = [];
+  #seed = 1;
+  readonly cluster: ScriptedCluster = new ScriptedCluster({
+    replica: 1,
+    random: () => (this.#seed = (this.#seed * 48_271) % (2 ** 31 - 1)) / 2 ** 31,
+    askReplica: (to, { query }) => this.#reply(nodeOf(to), this.cluster.answersTo(query)),
+  });
+
+  read(options: QueryOptions) {
+    return this.cluster.session.query((query) => encodeGet(query, "k"), readValue, options);
+  }
+
+  /** Runs until the call ends. Returns "ok" or the name of its error. */
+  async outcomeOf(call: Promise<unknown>, afterStep = () => undefined): Promise<string> {
+    let outcome: string | undefined;
+    call.then(
+      () => (outcome = "ok"),
+      (error) => (outcome = error._tag),
+    );
+    while (outcome === undefined) {
+      this.#step();
+      afterStep();
+      await Promise.resolve();
+    }
+    return outcome;
+  }
+
+  #step(): void {
+    const { cluster } = this;
+    if (cluster.now >= this.later.at) Object.assign(this, this.later.changes);
+    cluster.turn();
+    for (const sent of cluster.sent.splice(0)) this.#take(sent);
+    cluster.wait(10);
+    const due = this.#answers.filter(({ at }) => at <= cluster.now);
+    this.#answers = this.#answers.filter(({ at }) => at > cluster.now);
+    for (const { from, message } of due) cluster.session.post(from, message);
+  }
+
+  #take({ to, message }: Sent): void {
+    this.asked.add(nodeOf(to));
+    if (this.deadProposers.includes(nodeOf(to)) || (message.kind !== "Request" && message.kind !== "Read")) return;
+    const { sequence } = message;
+    if (this.leader === 0) return this.#send(to, { kind: "NoQuorum", sequence, reachable: 1, needed: 2 });
+    if (nodeOf(to) !== this.leader) return this.#send(to, { kind: "Redirect", sequence, leader: this.leader });
+    const learner = message.kind === "Read" ? message.learner : Buffer.from(message.command).readUint32LE(9);
+    this.#reply(learner, this.cluster.choose({ to, message }));
+  }
+
+  #reply(node: number, replies: readonly ServiceMessage[]): void {
+    this.asked.add(node);
+    const from = addressOf("learner", node);
+    if (this.halted.includes(node)) this.#send(from, { kind: "Response", reply: encodeHalted("out of memory") });
+    else if (!this.deadLearners.includes(node)) for (const reply of replies) this.#send(from, reply);
+  }
+
+  #send(from: Address, message: ServiceMessage): void {
+    this.#answers.push({ at: this.cluster.now + this.delayMs, from, message });
+  }
+}
+
+const calls: Record<string, (nodes: Nodes, deadlineMs: number) => Promise<string>> = {
+  "first put": (nodes, deadlineMs) => nodes.outcomeOf(nodes.cluster.put("k", "v", { deadlineMs })),
+  put: (nodes, deadlineMs) => nodes.outcomeOf(nodes.cluster.put("k", "v", { deadlineMs })),
+  "large put": (nodes, deadlineMs) => nodes.outcomeOf(nodes.cluster.put("k", "v".repeat(9000), { deadlineMs })),
+  read: (nodes, deadlineMs) => nodes.outcomeOf(nodes.read({ deadlineMs })),
+  "stale read": (nodes, deadlineMs) => nodes.outcomeOf(nodes.read({ deadlineMs, staleMs: 5000 })),
+  "read of any age": (nodes, deadlineMs) => nodes.outcomeOf(nodes.read({ deadlineMs, staleMs: Infinity })),
+  "cancelled read": (nodes, deadlineMs) => {
+    const [caller, until] = [new AbortController(), nodes.cluster.now + deadlineMs];
+    const cancelIfLate = () => void (nodes.cluster.now >= until && caller.abort());
+    return nodes.outcomeOf(nodes.read({ signal: caller.signal, deadlineMs: Infinity }), cancelIfLate);
+  },
+};
+
+const failures = {
+  "the leader's node": { leader: 3, deadProposers: [1], deadLearners: [1] },
+  "the leader": { leader: 2, deadProposers: [1] },
+  "the leader's learner": { deadLearners: [1] },
+  "two learners": { deadLearners: [1, 2] },
+  "the leader's learner and another node": { deadProposers: [2], deadLearners: [1, 2] },
+};
+
+describe.each(Object.entries(calls))("%s", (name, call) => {
+  function newNodes(changes: Partial<Nodes>): Nodes {
+    const nodes = new Nodes();
+    if (name !== "first put") nodes.cluster.open();
+    return Object.assign(nodes, changes);
+  }
+
+  test.each(Object.entries(failures))("succeeds with any deadline without %s", async (_, failure) => {
+    for (const deadlineMs of [10_000, 1000, 240, 200, 100, 50]) {
+      const nodes = newNodes(failure);
+      const until = nodes.cluster.now + 10_000;
+      let outcome = "";
+      while (outcome !== "ok" && nodes.cluster.now < until) outcome = await call(nodes, deadlineMs);
+      expect(outcome, `${deadlineMs} ms`).toBe("ok");
+    }
+  });
+
+  test.each(Object.entries(failures))("succeeds if the cluster returns without %s", async (_, failure) => {
+    for (const outageMs of [3000, 4000, 5000]) {
+      const nodes = newNodes({ deadProposers: [1, 2, 3], deadLearners: [1, 2, 3] });
+      nodes.later = { at: nodes.cluster.now + outageMs, changes: { deadProposers: [], deadLearners: [], ...failure } };
+      expect(await call(nodes, 15_000), `${outageMs} ms`).toBe("ok");
+    }
+  });
+
+  test("stays with a node that answers after the deadline", async () => {
+    const nodes = newNodes({ delayMs: 120 });
+    for (let count = 0; count < 30; count++) expect(await call(nodes, 50)).not.toBe("ok");
+    expect([...nodes.asked]).toEqual([1]);
+  });
+
+  test.each([1, 2, 3])("succeeds once all halted replicas but %i have restarted", async (last) => {
+    const nodes = newNodes({ halted: [1, 2, 3] });
+    expect(await call(nodes, 5000)).toBe("MachineHalted");
+    nodes.halted = [last];
+    expect(await call(nodes, 5000)).toBe("ok");
+  });
+});
+
+test("a stale read leaves a failed replica while a write is refused again and again", async () => {
+  const nodes = new Nodes();
+  nodes.cluster.open();
+  Object.assign(nodes, { leader: 0, deadLearners: [1] });
+  const write = nodes.cluster.put("k", "v", { deadlineMs: 3000 });
+  expect(await nodes.outcomeOf(nodes.read({ staleMs: 5000, deadlineMs: 1000 }))).toBe("ok");
+  expect(await nodes.outcomeOf(write)).toBe("NoQuorum");
+});
