@@ -38,6 +38,9 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
         ...this.context,
         ask: (call, unanswered) => this.#ask(call, unanswered),
         take: (message) => this.#take(message),
+        abandoned: ({ node }) => {
+          if (node === this.#node) this.#node = nodeAfter(nodes, node);
+        },
       }),
     );
   }

@@ -35,6 +35,7 @@ export class PrimaryClient extends ClientBase<Message> {
         ...this.context,
         ask: (call, unanswered) => this.#ask(call, unanswered),
         take: (message) => this.#take(message),
+        abandoned: () => (this.#primary = undefined),
         mostUnderWay: 1,
       }),
     );

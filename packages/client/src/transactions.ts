@@ -39,8 +39,8 @@ export class TransactionClient extends ClientBase<Message> {
   readonly #calls: Calls<Message, Asked, Message>;
   /** For each open transaction, the number of writes that were sent to the participant of each node. */
   readonly #open = new Map<number, Map<number, number>>();
-  /** The open transactions whose commit was requested. */
-  readonly #committing = new Set<number>();
+  /** The open transactions whose commit was requested, and how often. A repeated call goes on with the next coordinator. */
+  readonly #committing = new Map<number, number>();
   #stopAttending: (() => void) | undefined;
   #isClosed = false;
   #beginning = 0;
@@ -125,7 +125,8 @@ export class TransactionClient extends ClientBase<Message> {
     requireKnown("commit", options, queryOptions);
     const participants = sharesOf(this.#writesOf(transaction));
     if (participants.length > 0) {
-      const send = (tries: number): void => this.#askToCommit({ transaction, participants }, tries);
+      const earlier = this.#committing.get(transaction) ?? 0;
+      const send = (tries: number): void => this.#askToCommit({ transaction, participants }, earlier + tries);
       const decision = await this.#call(`commit ${transaction}`, send, options);
       if (decision.kind === "Closed") {
         // The transaction may still hold locks.
@@ -219,7 +220,7 @@ export class TransactionClient extends ClientBase<Message> {
    */
   #askToCommit(asked: Pick<commit.Commit, "transaction" | "participants">, tries: number): void {
     const { nodes, coordinator, anyCoordinator } = this.#options;
-    if (this.#open.has(asked.transaction)) this.#committing.add(asked.transaction);
+    if (this.#open.has(asked.transaction)) this.#committing.set(asked.transaction, tries + 1);
     const own = ballotOwner(asked.transaction, nodes) - 1;
     const node = ((anyCoordinator ? own + tries : own) % nodes) + 1;
     this.context.send(addressOf(coordinator, node), { kind: "Commit", ...asked });

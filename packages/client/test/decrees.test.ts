@@ -81,3 +81,11 @@ test("names and values that are too large are refused, and a closed client propo
   expect(await failureOf(decrees.propose("a", "1"))).toBeInstanceOf(Closed);
   expect(asked).toEqual([]);
 });
+
+test("calls with short deadlines leave a node that does not answer", async () => {
+  const { decrees, asked } = decreesOf([1]);
+  using _ = decrees;
+  await answerTo(Promise.allSettled(["a", "b", "c"].map((name) => decrees.propose(name, "1", { deadlineMs: 100 }))));
+  expect(await answerTo(decrees.propose("d", "2", { deadlineMs: 100 }))).toBe("2");
+  expect(asked).toEqual(["a at 1", "b at 1", "c at 1", "d at 2"]);
+});

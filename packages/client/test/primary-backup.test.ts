@@ -91,3 +91,11 @@ test("a cancelled request makes room for the next one", async () => {
   expect(await failureOf(first)).toEqual(new Cancelled({ reason: "why" }));
   expect(await answerTo(second)).toBe("b");
 });
+
+test("a call that has waited behind an unanswered one goes to the new primary", async () => {
+  const { values, asked } = valuesOf([1, 2], silent, obeys);
+  using _ = values;
+  const calls = [values.put("a", "1", { deadlineMs: 100 }), values.put("b", "2", { deadlineMs: 240 })];
+  expect(await answerTo(Promise.allSettled(calls))).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
+  expect(asked).toEqual(["view", "a at 1", "view", "b at 2"]);
+});

@@ -235,3 +235,14 @@ test("a client regularly reports that it is alive while its transactions hold lo
   await client.abort(transaction);
   expect(timers()).toBe(0);
 });
+
+test("a commit that is repeated after a short deadline asks the next coordinator", async () => {
+  const { client, asked } = transactionsOf(firstIsSilent("Commit"));
+  using _ = client;
+  const transaction = await answerTo(client.begin());
+  await answerTo(client.put(transaction, "a", "1"));
+  expect(await failureOf(client.commit(transaction, { deadlineMs: 100 }))).toMatchObject({ _tag: "Timeout" });
+  expect(await answerTo(client.commit(transaction, { deadlineMs: 100 }))).toBe(true);
+  const commits = asked.filter((each) => each.startsWith("Commit"));
+  expect(commits).toEqual(["Commit at coordinator 1", "Commit at coordinator 2"]);
+});

@@ -36,6 +36,8 @@ export interface CallsOptions<Message, Asked, Answer> extends Pick<ClientContext
   readonly ask: (call: Call<Asked, Answer>, unanswered: boolean) => void;
   /** Called for each arriving message. */
   readonly take: (message: Message, from: Address) => void;
+  /** A caller has given up before its node answered. The node may be down, and later calls may be too short to find that out. */
+  readonly abandoned?: (asked: Asked) => void;
   /** The error of a call at its deadline; Timeout by default. */
   readonly givenUp?: (asked: Asked, afterMs: number) => Error;
   /** How many calls are sent at once, in the order of the calls; all by default. */
@@ -82,7 +84,7 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
       const deadlineMs = admit(options, this.size);
       const since = this.#options.now();
       const signal = options?.signal;
-      const cancel = (): void => this.fail(call, new Cancelled({ reason: signal?.reason }));
+      const cancel = (): void => this.#giveUp(call, new Cancelled({ reason: signal?.reason }));
       const forget = signal === undefined ? () => undefined : onAbort(signal, cancel);
       const times = { since, deadline: since + deadlineMs, retryAt: since };
       const call: Call<Asked, Answer> = { name, asked, ...times, isAnswered: false, resolve, reject, forget };
@@ -132,9 +134,14 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
   tick(now = this.#options.now()): void {
     // Queued calls are checked first, so that an expired one does not replace one under way.
     for (const call of [...this.#queued, ...this.#underWay]) {
-      if (call.deadline <= now) this.fail(call, this.#givenUp(call, Math.round(now - call.since)));
+      if (call.deadline <= now) this.#giveUp(call, this.#givenUp(call, Math.round(now - call.since)));
     }
     for (const call of this.underWay) if (call.retryAt <= now) this.ask(call, !call.isAnswered);
+  }
+
+  #giveUp(call: Call<Asked, Answer>, error: Error): void {
+    if (this.#underWay.has(call) && !call.isAnswered) this.#options.abandoned?.(call.asked);
+    this.fail(call, error);
   }
 
   #givenUp({ asked }: Call<Asked, Answer>, afterMs: number): Error {
