@@ -2,7 +2,7 @@
  * A client of named decisions. It proposes a value for a name, and gets the value that was chosen for this name: its
  * own, or an earlier one of another client.
  */
-import { addressOf, type DecreeMessage } from "@synod/protocol";
+import { addressOf, nodeOf, type Address, type DecreeMessage } from "@synod/protocol";
 import type { CallOptions } from "./base/admission.ts";
 import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
@@ -37,7 +37,7 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
       new Calls({
         ...this.context,
         ask: (call, unanswered) => this.#ask(call, unanswered),
-        take: (message) => this.#take(message),
+        take: (message, from) => this.#take(message, from),
         abandoned: ({ node }) => {
           if (node === this.#node) this.#node = nodeAfter(nodes, node);
         },
@@ -80,8 +80,10 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
     this.context.send(addressOf("learner", node), { kind: "Inquire", name });
   }
 
-  #take(message: DecreeMessage): void {
+  #take(message: DecreeMessage, from: Address): void {
     if (message.kind !== "Response" && message.kind !== "Full") return;
+    // The node works, even if the caller has given up meanwhile.
+    this.#node = nodeOf(from);
     for (const call of this.#calls.named(nameOf(message.name))) {
       if (message.kind === "Response") this.#calls.answer(call, new Uint8Array(message.value));
       else this.#calls.fail(call, new Overloaded({ message: fullMessage, mayTakeEffect: true }));

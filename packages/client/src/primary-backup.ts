@@ -35,7 +35,7 @@ export class PrimaryClient extends ClientBase<Message> {
         ...this.context,
         ask: (call, unanswered) => this.#ask(call, unanswered),
         take: (message) => this.#take(message),
-        abandoned: () => (this.#primary = undefined),
+        abandoned: () => this.context.send(viewServer, { kind: "AskView" }),
         mostUnderWay: 1,
       }),
     );
@@ -88,7 +88,7 @@ export class PrimaryClient extends ClientBase<Message> {
   #take(message: Message): void {
     switch (message.kind) {
       case "View":
-        if (message.primary === 0 || this.#primary !== undefined) return;
+        if (message.primary === 0 || this.#primary === addressOf("server", message.primary)) return;
         this.#primary = addressOf("server", message.primary);
         for (const call of this.#calls.underWay) this.#calls.ask(call);
         return;

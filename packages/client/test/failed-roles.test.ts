@@ -15,6 +15,7 @@ class Nodes {
   halted: number[] = [];
   delayMs = 10;
   later = { at: Infinity, changes: {} };
+  requests = 0;
   readonly asked = new Set<number>();
   #answers: { at: number; from: Address; message: ServiceMessage }[] = [];
   #seed = 1;
@@ -56,6 +57,7 @@ class Nodes {
 
   #take({ to, message }: Sent): void {
     this.asked.add(nodeOf(to));
+    if (message.kind === "Request") this.requests += 1;
     if (this.deadProposers.includes(nodeOf(to)) || (message.kind !== "Request" && message.kind !== "Read")) return;
     const { sequence } = message;
     if (this.leader === 0) return this.#send(to, { kind: "NoQuorum", sequence, reachable: 1, needed: 2 });
@@ -144,4 +146,24 @@ test("a stale read leaves a failed replica while a write is refused again and ag
   const write = nodes.cluster.put("k", "v", { deadlineMs: 3000 });
   expect(await nodes.outcomeOf(nodes.read({ staleMs: 5000, deadlineMs: 1000 }))).toBe("ok");
   expect(await nodes.outcomeOf(write)).toBe("NoQuorum");
+});
+
+test("short reads do not keep a write from trying a proposer and a learner of different nodes", async () => {
+  const nodes = new Nodes();
+  nodes.cluster.open();
+  Object.assign(nodes, { leader: 2, deadProposers: [1, 3], deadLearners: [1, 2] });
+  const readBriefly = () =>
+    void (nodes.cluster.now % 100 === 0 && Promise.allSettled([nodes.read({ deadlineMs: 50 })]));
+  expect(await nodes.outcomeOf(nodes.cluster.put("k", "v", { deadlineMs: 60_000 }), readBriefly)).toBe("ok");
+});
+
+test("a leader that answers steadily but late gets no copies of short writes", async () => {
+  const nodes = new Nodes();
+  nodes.cluster.open();
+  nodes.delayMs = 500;
+  const write = () => nodes.outcomeOf(nodes.cluster.put("k", "v", { deadlineMs: 200 }));
+  for (let count = 0; count < 10; count++) await write();
+  nodes.requests = 0;
+  for (let count = 0; count < 20; count++) await write();
+  expect(nodes.requests).toBe(20);
 });

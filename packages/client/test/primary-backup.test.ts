@@ -97,5 +97,16 @@ test("a call that has waited behind an unanswered one goes to the new primary", 
   using _ = values;
   const calls = [values.put("a", "1", { deadlineMs: 100 }), values.put("b", "2", { deadlineMs: 240 })];
   expect(await answerTo(Promise.allSettled(calls))).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
-  expect(asked).toEqual(["view", "a at 1", "view", "b at 2"]);
+  expect(asked.at(-1)).toBe("b at 2");
+});
+
+test("after a cancelled call, the primary is still used if the view server names none", async () => {
+  const { values } = valuesOf([1, 0], obeys);
+  using _ = values;
+  await answerTo(values.put("a", "1"));
+  const caller = new AbortController();
+  const cancelled = values.get("a", { signal: caller.signal });
+  caller.abort();
+  expect(await failureOf(cancelled)).toBeInstanceOf(Cancelled);
+  expect(await answerTo(values.get("b"))).toBe("b");
 });

@@ -64,7 +64,7 @@ export class Batch implements ReplyVisitor {
   /** The times of the first attempt and of the next one, in milliseconds of the client's clock. */
   sentAt = 0;
   retryAt = 0;
-  /** Whether a proposer has refused the last attempt. */
+  /** Whether a proposer has refused the last attempt, or the client has left its node. */
   isRefused = false;
   /** The number of attempts, and how many of them a leader refused because its queue was full. */
   timesSent = 0;

@@ -13,6 +13,7 @@ export type Answer = Exclude<Reply, { readonly kind: "halted" }>;
 export type Retried = Pick<
   Batch,
   | "ticket"
+  | "sentAt"
   | "retryAt"
   | "isRefused"
   | "emptyReadsLeft"
@@ -79,12 +80,6 @@ export function isAwaited({ isPatient, timesSent }: Pick<Retried, "isPatient" | 
   return isPatient && timesSent === 1;
 }
 
-/** Whether the reply shows that the nodes which got this attempt work. An answer to another read may come from other nodes. */
-export function isSignOfLife(reply: Answer, attempt: Batch | Registering): boolean {
-  if (reply.kind !== "read") return attempt.staleMs === undefined;
-  return !("encode" in attempt) && (reply.sequence === attempt.sequence || reply.sequence === attempt.emptyRead);
-}
-
 /**
  * An idle session is replaced after this many milliseconds. Replicas forget the session that was unused for longest,
  * and clients that ended without closing have left theirs behind.
@@ -128,11 +123,6 @@ export class Outstanding {
   opening: Registering | undefined;
   /** By session: requests to close sessions that this client no longer needs. */
   readonly closings = new Map<number, Registering>();
-  /**
-   * One attempt whose callers gave up before it was late. It is never repeated, but it can still become late. Otherwise a client
-   * whose calls all have short deadlines would stay with a node that has failed.
-   */
-  abandoned: Batch | Registering | undefined;
   /** Whether something may be due before the next rare tick. */
   isHurried = false;
   readonly #access: Access;
@@ -140,8 +130,8 @@ export class Outstanding {
 
   /** @param hasReplicas whether the client can send reads straight to a replica */
   constructor(access: Access, hasReplicas: boolean) {
-    this.#hasReplicas = hasReplicas;
     this.#access = access;
+    this.#hasReplicas = hasReplicas;
   }
 
   get isRegistering(): boolean {
@@ -151,6 +141,10 @@ export class Outstanding {
   /** Sessions that are being opened or closed. */
   get registering(): readonly Registering[] {
     return [...(this.opening === undefined ? [] : [this.opening]), ...this.closings.values()];
+  }
+
+  get all(): readonly Retried[] {
+    return [...this.registering, ...this.requests.values(), ...this.reads.values()];
   }
 
   /** The number of reads without those that may wait on purpose. */
@@ -174,8 +168,8 @@ export class Outstanding {
     return count;
   }
 
-  opens(nonce: number): Registering {
-    this.opening = { ...newRetried(), until: Infinity, encode: (sender) => encodeOpen(sender, nonce) };
+  opens(nonce: number, now: number): Registering {
+    this.opening = { ...newRetried(now), until: Infinity, encode: (sender) => encodeOpen(sender, nonce) };
     return this.opening;
   }
 
@@ -186,7 +180,7 @@ export class Outstanding {
 
   closes(session: number, now: number): Registering {
     const closing = {
-      ...newRetried(),
+      ...newRetried(now),
       until: now + closingMs,
       encode: (sender: Sender) => encodeClose(sender, session),
     };
@@ -225,21 +219,6 @@ export class Outstanding {
     return !isStaleRead && !this.needsEmptyRead(batch);
   }
 
-  /** The client leaves the nodes of this attempt. The abandoned one must not make it leave the next nodes, too. */
-  countUnanswered(attempt: Retried, now: number): void {
-    attempt.timesUnanswered += 1;
-    if (this.abandoned === undefined || this.asksReplica(this.abandoned) !== this.asksReplica(attempt)) return;
-    this.abandoned = undefined;
-    if (this.asksReplica(attempt)) return;
-    // Later requests went to the same nodes, and their callers may not wait until they are late.
-    for (const each of [...this.registering, ...this.requests.values()]) this.retrySoon(each, now);
-  }
-
-  /** The proposer is not silent, and its refusals decide which one is asked next. */
-  proposerRefused(): void {
-    if (this.abandoned !== undefined && !this.asksReplica(this.abandoned)) this.abandoned = undefined;
-  }
-
   /** The request whose empty reads have this number. */
   byEmptyRead(number: number): Batch | undefined {
     return [...this.requests.values()].find((batch) => batch.emptyRead === number);
@@ -260,39 +239,31 @@ export class Outstanding {
   }
 
   /** Gives up the requests for which no caller waits. The next request tells the replicas to skip their commands. */
-  expire(now: number, needsOpening: boolean): void {
+  expire(now: number, needsOpening: boolean, abandoned: (attempt: Batch | Registering) => void): void {
     for (const sent of [this.requests, this.reads]) {
       for (const batch of sent.values()) {
         if (batch.open > 0) continue;
-        this.#abandon(batch);
+        abandoned(batch);
         sent.delete(batch.sequence);
       }
     }
     if (this.opening !== undefined && (!needsOpening || this.opening.until <= now)) {
-      this.#abandon(this.opening);
+      abandoned(this.opening);
       this.opening = undefined;
     }
     for (const [session, { until }] of this.closings) if (until <= now) this.closings.delete(session);
   }
 
-  #abandon(attempt: Batch | Registering): void {
-    if (!attempt.isRefused && !isAwaited(attempt)) this.abandoned ??= attempt;
-  }
-
   /** The node that was asked cannot help, so another one is asked soon. */
   retryAllSoon(now: number): void {
-    this.abandoned = undefined;
-    for (const sent of [this.registering, this.requests.values(), this.reads.values()]) {
-      for (const each of sent) this.retrySoon(each, now);
-    }
+    for (const each of this.all) this.retrySoon(each, now);
   }
 
-  /** The batches that must be repeated now, and the abandoned attempt if it is late. */
-  late(now: number): readonly Retried[] {
-    const late: Retried[] = [];
+  /** The requests that must be repeated now. */
+  late(now: number): readonly Batch[] {
+    const late: Batch[] = [];
     for (const batch of this.requests.values()) if (batch.retryAt <= now) late.push(batch);
     for (const batch of this.reads.values()) if (batch.retryAt <= now) late.push(batch);
-    if (this.abandoned !== undefined && this.abandoned.retryAt <= now) late.push(this.abandoned);
     return late;
   }
 
@@ -329,10 +300,11 @@ export class Outstanding {
 }
 
 /** The state of a request before its first attempt. */
-function newRetried(): Retried {
+function newRetried(sentAt: number): Retried {
   const never = { staleMs: undefined, isPatient: false, witnesses: undefined };
   return {
     ticket: 0,
+    sentAt,
     retryAt: 0,
     isRefused: false,
     emptyReadsLeft: 0,

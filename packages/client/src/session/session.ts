@@ -19,12 +19,12 @@ import {
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { CallOptions, WithAnySignal } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
+import { Abandoned } from "./abandoned.ts";
 import { givenUpFor, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch, type ErrorOf } from "./intake.ts";
 import {
   awaitAnswer,
   isAwaited,
-  isSignOfLife,
   OpenSession,
   Outstanding,
   stamp,
@@ -50,6 +50,7 @@ export class Session implements HostedActor<ServiceMessage> {
   readonly #queries: Queries;
   readonly #intakes: readonly Intake[];
   readonly #sent: Outstanding;
+  readonly #abandoned: Abandoned;
   readonly #pipelines: Pipelines | undefined;
   readonly #replies = new ReplyReader();
   #started = false;
@@ -70,6 +71,7 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#address = addressOf("client", options.client);
     this.#target = new Target(options.access, this.#random, options.learner, options.replica);
     this.#sent = new Outstanding(options.access, options.askReplica !== undefined);
+    this.#abandoned = new Abandoned(this.#sent);
     this.#pipelines = options.access.isPipelined === true ? new Pipelines() : undefined;
     const hurry = (): void => void (this.#sent.isHurried = true);
     const rules = { wake: options.wake, hurry, requestBytes: options.access.requestBytes };
@@ -137,11 +139,11 @@ export class Session implements HostedActor<ServiceMessage> {
       case "Response":
         return this.#reply(from, message.reply);
       case "Redirect":
-        this.#sent.proposerRefused();
+        this.#abandoned.forget({ atReplica: false });
         return this.#redirected(from, message);
       case "NoQuorum":
       case "Overloaded":
-        this.#sent.proposerRefused();
+        this.#abandoned.forget({ atReplica: false });
         return this.#refused(from, message);
       default:
         return;
@@ -162,7 +164,7 @@ export class Session implements HostedActor<ServiceMessage> {
   tick(readUntil?: number): void {
     const now = this.#options.now();
     this.#expire(readUntil ?? now);
-    if (this.#target.tick(now)) this.#sent.retryAllSoon(now);
+    if (this.#target.tick(now)) this.#retryAllSoon(now);
     this.#sendLateAgain(now, readUntil);
     this.#flush(now);
     this.#sent.isHurried = [this.#commands, this.#queries, this.#sent].some((each) => each.isDueSoon(now));
@@ -189,6 +191,7 @@ export class Session implements HostedActor<ServiceMessage> {
     for (const batch of [...requests.values(), ...reads.values()]) batch.failAll(new Closed());
     requests.clear();
     reads.clear();
+    this.#abandoned.attempt = undefined;
     this.#pace();
   }
 
@@ -207,6 +210,7 @@ export class Session implements HostedActor<ServiceMessage> {
   /** Sends the calls that may be sent now. */
   #flush(now: number): void {
     if (this.#closed || !this.#started) return;
+    if (this.#abandoned.attempt !== undefined) this.#checkAbandoned(now);
     if (!this.#queries.isEmpty) this.#flushQueries(now);
     const { requests, opening } = this.#sent;
     const session = this.#session;
@@ -243,7 +247,7 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #open(now: number): void {
     this.#nonce = Math.floor(this.#random() * Number.MAX_SAFE_INTEGER);
-    this.#register(this.#sent.opens(this.#nonce), now);
+    this.#register(this.#sent.opens(this.#nonce, now), now);
   }
 
   /** Asks the replicas to forget a session that is no longer needed. */
@@ -340,9 +344,22 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#resend(now, (batch) => (isWaiting && follows(batch)) || late.includes(batch));
   }
 
+  #checkAbandoned(now: number): void {
+    const late = this.#abandoned.takeLate(now);
+    if (late !== undefined && this.#options.access.isReceiving?.() !== true) this.#leaveNodesOf([late], now);
+  }
+
+  #retryAllSoon(now: number): void {
+    this.#abandoned.attempt = undefined;
+    this.#sent.retryAllSoon(now);
+  }
+
   /** Chooses other nodes than those that have left these attempts unanswered. */
   #leaveNodesOf(unanswered: readonly Retried[], now: number): void {
-    for (const each of unanswered) this.#sent.countUnanswered(each, now);
+    for (const each of unanswered) {
+      each.timesUnanswered += 1;
+      this.#abandoned.forget({ atReplica: this.#sent.asksReplica(each) });
+    }
     const ofReplica = unanswered.filter((each) => this.#sent.asksReplica(each));
     // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
@@ -375,8 +392,8 @@ export class Session implements HostedActor<ServiceMessage> {
       return;
     }
     if (reply.kind === "halted") return this.#replicaHalted(nodeOf(from), reply);
-    const { abandoned } = this.#sent;
-    if (abandoned !== undefined && isSignOfLife(reply, abandoned)) this.#sent.abandoned = undefined;
+    if (reply.kind !== "read") this.#abandoned.answeredTicket = this.#tickets;
+    if (this.#abandoned.attempt !== undefined) this.#abandoned.answered(reply);
     if (this.#options.access.answers > 1 && !this.#sent.isBelieved(from, reply, bytes)) return;
     this.#refusal = undefined;
     this.#halted.clear();
@@ -435,7 +452,7 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#refusal = refusal;
     this.#halted.add(node);
     this.#target.avoid(node, now);
-    this.#sent.retryAllSoon(now);
+    this.#retryAllSoon(now);
     if (!this.#options.access.nodes.every((each) => this.#halted.has(each))) return;
     // Later calls ask each replica again, because any of them may have restarted.
     this.#halted.clear();
@@ -482,6 +499,6 @@ export class Session implements HostedActor<ServiceMessage> {
     const givenUp: ErrorOf = (batch, since) => givenUpFor(this.#refusal, batch.alwaysRefused, Math.round(now - since));
     for (const intake of [this.#commands, this.#queries]) intake.expire(readUntil, now, givenUp);
     for (const sent of [requests, reads]) for (const batch of sent.values()) batch.expire(readUntil, now, givenUp);
-    this.#sent.expire(readUntil, this.#commands.waiting.open > 0 || this.#closed);
+    this.#sent.expire(readUntil, this.#commands.waiting.open > 0 || this.#closed, this.#abandoned.add);
   }
 }
