@@ -26,6 +26,8 @@ export class PrimaryClient extends ClientBase<Message> {
   readonly #calls: Calls<Message, Asked, Reply>;
   #primary: Address | undefined;
   /** Begins with the time, because a later process with the same address must use higher numbers. */
+  /** The view that has named the primary. */
+  #view = 0;
   #sequence = Math.floor((performance.timeOrigin + performance.now()) * 1000);
 
   constructor(options: ClientPlace) {
@@ -88,7 +90,9 @@ export class PrimaryClient extends ClientBase<Message> {
   #take(message: Message): void {
     switch (message.kind) {
       case "View":
-        if (message.primary === 0 || this.#primary === addressOf("server", message.primary)) return;
+        // A late answer may name a primary that was replaced.
+        if (message.primary === 0 || (this.#primary !== undefined && message.view <= this.#view)) return;
+        this.#view = message.view;
         this.#primary = addressOf("server", message.primary);
         for (const call of this.#calls.underWay) this.#calls.ask(call);
         return;

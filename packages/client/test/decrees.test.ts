@@ -89,3 +89,13 @@ test("calls with short deadlines leave a node that does not answer", async () =>
   expect(await answerTo(decrees.propose("d", "2", { deadlineMs: 100 }))).toBe("2");
   expect(asked).toEqual(["a at 1", "b at 1", "c at 1", "d at 2"]);
 });
+
+test("a call that is cancelled at once does not leave its node", async () => {
+  const { decrees, asked } = decreesOf([2]);
+  using _ = decrees;
+  const caller = new AbortController();
+  const cancelled = decrees.propose("a", "1", { signal: caller.signal });
+  caller.abort();
+  await answerTo(Promise.allSettled([cancelled, decrees.propose("b", "2")]));
+  expect(asked).toEqual(["a at 1", "b at 1"]);
+});

@@ -5,7 +5,7 @@ import { addressOf, nodeOf } from "@synod/protocol";
 import * as commit from "@synod/protocol/commit";
 import { expect, test } from "vitest";
 import { Cancelled, CommandRefused, PrimaryClient, UnreadableReply } from "../src/index.ts";
-import { answerTo, failureOf } from "./client-time.ts";
+import { answerTo, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
 type Message = commit.primaryBackup.Message;
@@ -106,7 +106,25 @@ test("after a cancelled call, the primary is still used if the view server names
   await answerTo(values.put("a", "1"));
   const caller = new AbortController();
   const cancelled = values.get("a", { signal: caller.signal });
+  pass(50);
   caller.abort();
   expect(await failureOf(cancelled)).toBeInstanceOf(Cancelled);
   expect(await answerTo(values.get("b"))).toBe("b");
+});
+
+test("a view that arrives after a newer one does not lead back to the former primary", async () => {
+  const asked: number[] = [];
+  const cluster: ScriptedOptions<Message> = {
+    layout: commit.primaryBackup.layout,
+    addresses: [viewServer, addressOf("server", 1), addressOf("server", 2)],
+    take(to, message, answer) {
+      if (to === viewServer) for (const view of [2, 1]) answer({ kind: "View", view, primary: view, backup: 0 });
+      if (message.kind !== "Put") return;
+      asked.push(nodeOf(to));
+      answer({ kind: "PutReply", sequence: message.sequence, view: nodeOf(to) });
+    },
+  };
+  using values = scriptedNodes(cluster, (place) => new PrimaryClient(place)).client;
+  await answerTo(Promise.all([values.put("a", "1"), values.put("b", "2")]));
+  expect(asked).toEqual([2, 2]);
 });

@@ -4,7 +4,7 @@
  *
  *     call ──> queued ──> under way, repeated ──> answered, or failed
  */
-import type { Address } from "@synod/protocol";
+import { tickMilliseconds, type Address } from "@synod/protocol";
 import { onAbort } from "./abort-listeners.ts";
 import { admit, type CallOptions } from "./admission.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
@@ -140,7 +140,9 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
   }
 
   #giveUp(call: Call<Asked, Answer>, error: Error): void {
-    if (this.#underWay.has(call) && !call.isAnswered) this.#options.abandoned?.(call.asked);
+    // A call that is cancelled at once says nothing about its node.
+    const hasWaited = this.#options.now() - call.since >= tickMilliseconds;
+    if (hasWaited && this.#underWay.has(call) && !call.isAnswered) this.#options.abandoned?.(call.asked);
     this.fail(call, error);
   }
 
