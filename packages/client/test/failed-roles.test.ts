@@ -1,8 +1,8 @@
 /** Tests that a client finds the roles that work, however briefly its callers wait. */
 import { encodeGet, readValue } from "@synod/machines";
+import { encodeHalted } from "@synod/machines/internal";
 import { addressOf, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
 import { describe, expect, test } from "vitest";
-import { encodeHalted } from "../../replica/src/replies.ts";
 import type { QueryOptions } from "../src/index.ts";
 import { ScriptedCluster, type Sent } from "./scripted-cluster.ts";
 
