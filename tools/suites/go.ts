@@ -28,7 +28,9 @@ interface TestEvent {
 
 /** Runs Go to its end. Returns why it failed, if it did. */
 function go(...words: readonly string[]): string | undefined {
-  const { error, status, stdout, stderr } = spawnSync("go", words, { cwd: folder, env: environment, encoding: "utf8" });
+  // The compiler takes a seventh less time if it collects garbage less often.
+  const env = { GOGC: "400", ...environment };
+  const { error, status, stdout, stderr } = spawnSync("go", words, { cwd: folder, env, encoding: "utf8" });
   if (error !== undefined) return error.message;
   return status === 0 ? undefined : (stdout + stderr).trim();
 }
