@@ -5,7 +5,7 @@ import { addressOf, limits, nodeOf, roleOf } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
 import { expect, test } from "vitest";
 import { Closed, CommandRefused, DecreeClient, LimitError, Overloaded, UnreadableReply } from "../src/index.ts";
-import { answerTo, failureOf } from "./client-time.ts";
+import { after, answerTo, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -97,5 +97,16 @@ test("a call that is cancelled at once does not leave its node", async () => {
   const cancelled = decrees.propose("a", "1", { signal: caller.signal });
   caller.abort();
   await answerTo(Promise.allSettled([cancelled, decrees.propose("b", "2")]));
+  expect(asked).toEqual(["a at 1", "b at 1"]);
+});
+
+test("a node that answers after the deadline is asked again", async () => {
+  const { decrees, asked } = decreesOf([2]);
+  using _ = decrees;
+  const late = decrees.propose("a", "1", { deadlineMs: 50 });
+  pass(100);
+  expect(await failureOf(late)).toMatchObject({ _tag: "Timeout" });
+  await after(50);
+  await answerTo(decrees.propose("b", "2"));
   expect(asked).toEqual(["a at 1", "b at 1"]);
 });

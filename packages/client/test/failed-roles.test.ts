@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import type { QueryOptions } from "../src/index.ts";
 import { ScriptedCluster, type Sent } from "./scripted-cluster.ts";
 
-/** Three nodes that answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */
+/** Three nodes that refuse at once, or answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */
 class Nodes {
   /** 0 without a majority. */
   leader = 1;
@@ -74,7 +74,7 @@ class Nodes {
   }
 
   #send(from: Address, message: ServiceMessage): void {
-    this.#answers.push({ at: this.cluster.now + this.delayMs, from, message });
+    this.#answers.push({ at: this.cluster.now + (message.kind === "Response" ? this.delayMs : 10), from, message });
   }
 }
 
