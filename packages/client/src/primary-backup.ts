@@ -25,9 +25,9 @@ const viewServer = addressOf("view-server", commit.primaryBackup.viewServerNode)
 export class PrimaryClient extends ClientBase<Message> {
   readonly #calls: Calls<Message, Asked, Reply>;
   #primary: Address | undefined;
-  /** Begins with the time, because a later process with the same address must use higher numbers. */
   /** The view that has named the primary. */
   #view = 0;
+  /** Begins with the time, because a later process with the same address must use higher numbers. */
   #sequence = Math.floor((performance.timeOrigin + performance.now()) * 1000);
 
   constructor(options: ClientPlace) {

@@ -1,10 +1,10 @@
-/** Tests that a client finds the roles that work, however briefly its callers wait. */
+/** Tests that a client finds the roles that work, also if its callers wait only briefly. */
 import { encodeGet, readValue } from "@synod/machines";
 import { encodeHalted } from "@synod/machines/internal";
 import { addressOf, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
 import { describe, expect, test } from "vitest";
 import type { QueryOptions } from "../src/index.ts";
-import { ScriptedCluster, type Sent } from "./scripted-cluster.ts";
+import { replyToAt, ScriptedCluster, type Sent } from "./scripted-cluster.ts";
 
 /** Three nodes that refuse at once, or answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */
 class Nodes {
@@ -62,7 +62,7 @@ class Nodes {
     const { sequence } = message;
     if (this.leader === 0) return this.#send(to, { kind: "NoQuorum", sequence, reachable: 1, needed: 2 });
     if (nodeOf(to) !== this.leader) return this.#send(to, { kind: "Redirect", sequence, leader: this.leader });
-    const learner = message.kind === "Read" ? message.learner : Buffer.from(message.command).readUint32LE(9);
+    const learner = message.kind === "Read" ? message.learner : Buffer.from(message.command).readUint32LE(replyToAt);
     this.#reply(learner, this.cluster.choose({ to, message }));
   }
 

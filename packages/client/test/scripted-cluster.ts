@@ -162,7 +162,7 @@ function redirected(command: Uint8Array): Uint8Array {
   return copy;
 }
 /** size u32 | kind u8 | client u32 | reply to u32 */
-const replyToAt = 9;
+export const replyToAt = 9;
 
 /** The content of a request, as a replica reads it. */
 export interface RequestFields {

@@ -84,7 +84,7 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
       const deadlineMs = admit(options, this.size);
       const since = this.#options.now();
       const signal = options?.signal;
-      const cancel = (): void => this.#giveUp(call, new Cancelled({ reason: signal?.reason }));
+      const cancel = (): void => this.#abandon(call, new Cancelled({ reason: signal?.reason }));
       const forget = signal === undefined ? () => undefined : onAbort(signal, cancel);
       const times = { since, deadline: since + deadlineMs, retryAt: since };
       const call: Call<Asked, Answer> = { name, asked, ...times, isAnswered: false, resolve, reject, forget };
@@ -134,12 +134,12 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
   tick(now = this.#options.now()): void {
     // Queued calls are checked first, so that an expired one does not replace one under way.
     for (const call of [...this.#queued, ...this.#underWay]) {
-      if (call.deadline <= now) this.#giveUp(call, this.#givenUp(call, Math.round(now - call.since)));
+      if (call.deadline <= now) this.#abandon(call, this.#givenUp(call, Math.round(now - call.since)));
     }
     for (const call of this.underWay) if (call.retryAt <= now) this.ask(call, !call.isAnswered);
   }
 
-  #giveUp(call: Call<Asked, Answer>, error: Error): void {
+  #abandon(call: Call<Asked, Answer>, error: Error): void {
     // A call that is cancelled at once says nothing about its node.
     const hasWaited = this.#options.now() - call.since >= tickMilliseconds;
     if (hasWaited && this.#underWay.has(call) && !call.isAnswered) this.#options.abandoned?.(call.asked);
