@@ -1,10 +1,10 @@
 /** Tests that a client finds the roles that work, also if its callers wait only briefly. */
 import { encodeGet, readValue } from "@synod/machines";
 import { encodeHalted } from "@synod/machines/internal";
-import { addressOf, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
+import { addressOf, leaderAccess, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
 import { describe, expect, test } from "vitest";
 import type { QueryOptions } from "../src/index.ts";
-import { replyToAt, ScriptedCluster, type Sent } from "./scripted-cluster.ts";
+import { nodesOf, replyToAt, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
 
 /** Three nodes that refuse at once, or answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */
 class Nodes {
@@ -167,3 +167,23 @@ test("a leader that answers steadily but late gets no copies of short writes", a
   for (let count = 0; count < 20; count++) await write();
   expect(nodes.requests).toBe(20);
 });
+
+test.each([
+  { what: "a read without any answer", next: 2 },
+  { what: "a long poll", isPatient: true, next: 1 },
+  { what: "a read behind a large answer", isReceiving: true, next: 1 },
+  { what: "a read that the busy leader refuses later", isRefused: true, next: 1 },
+])(
+  "after $what has timed out, node $next is asked",
+  async ({ isPatient = false, isReceiving = false, isRefused, next }) => {
+    const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), isReceiving: () => isReceiving } });
+    const read = cluster.session.query((query) => encodeGet(query, "k"), readValue, { deadlineMs: 100, isPatient });
+    const [asked] = cluster.turn();
+    cluster.wait(100);
+    await expect(read).rejects.toMatchObject({ _tag: "Timeout" });
+    if (isRefused) cluster.answer({ kind: "Overloaded", sequence: ticketOf(asked) });
+    cluster.now += 5000;
+    void cluster.get("k");
+    expect(nodesOf(cluster.turn())).toEqual([next]);
+  },
+);

@@ -164,3 +164,12 @@ test("a client stays for a while with the learner that has answered in place of 
   target.tick(1000);
   expect(target.learner).toBe(2);
 });
+
+test("a redirect leads to the leader's learner again once that one has answered late", () => {
+  const target = new Target(leaderAccess([1, 2, 3]), newRandom());
+  target.follow(1, 0);
+  target.unanswered(250);
+  target.answeredLate(addressOf("proposer", 1), 1);
+  target.follow(1, 300);
+  expect(target.learner).toBe(1);
+});
