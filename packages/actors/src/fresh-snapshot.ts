@@ -20,9 +20,10 @@ export async function freshSnapshot(learner: Actor): Promise<void> {
   while (Number(learner.status().snapshotSlot) < wanted) {
     const isSettled = learner.snapshot();
     await setTimeout(tickMilliseconds);
-    const { snapshotsWithoutRoom, machineFailure } = learner.status();
+    const { snapshotsWithoutRoom, machineFailure, storageFailure } = learner.status();
     const waitedMs = performance.now() - since;
-    if (machineFailure !== undefined) throw new Error(String(machineFailure));
+    const failure = storageFailure ?? machineFailure;
+    if (failure !== undefined) throw new Error(String(failure));
     if (snapshotsWithoutRoom !== before["snapshotsWithoutRoom"]) throw new Error("its disk has no room for a snapshot");
     if (!isSettled && waitedMs > settlingMs) {
       throw new Error(

@@ -274,7 +274,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #deliver(out: Output<Message, Entry, Delivery>): void {
     this.#settling = true;
     // A delivery may add to the output, including more deliveries, so the array may grow during this loop.
-    for (const delivery of out.deliver) this.#options.deliver(delivery, out);
+    for (const delivery of out.deliver) if (!this.#stopped) this.#options.deliver(delivery, out);
     this.#settling = false;
     empty(out.deliver);
   }

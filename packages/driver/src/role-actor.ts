@@ -47,7 +47,7 @@ export interface RoleActorOptions<Message, Entry extends Message, Delivery> {
   readonly log: Log;
   readonly codec: EntryCodec<Entry>;
   readonly host: Host<Message>;
-  /** Called when storage failed. The role has stopped for good. */
+  /** Called once when storage failed. The role has stopped for good. */
   readonly failed: (failure: StorageError) => void;
   /** See `DriverOptions.unreadable`. */
   readonly unreadable?: ((failure: StorageError) => void) | undefined;
@@ -71,10 +71,12 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
   readonly #driver: Driver<Message, Entry, Delivery>;
   readonly #backing: Backing<Message, Entry, Delivery> | undefined;
   readonly #sealing: Sealing<Message> | undefined;
+  #isStopped = false;
+  #failure: StorageError | undefined;
 
   constructor(options: RoleActorOptions<Message, Entry, Delivery>) {
     this.#options = options;
-    const { address, role, log, codec, host, failed, segmentBytes } = options;
+    const { address, role, log, codec, host, segmentBytes } = options;
     const leave: (to: Address, message: Message, mayWait?: boolean) => void = host.send.bind(host, address);
     this.#sealing =
       options.sealing &&
@@ -90,11 +92,7 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
     const backing = options.backing?.({
       send,
       act: (action) => this.#driver.act(action),
-      failed: (failure) => {
-        this.#driver.stop();
-        this.#sealing?.stop();
-        failed(failure);
-      },
+      failed: this.#fail,
     });
     this.#backing = backing;
     this.#driver = new Driver<Message, Entry, Delivery>({
@@ -105,7 +103,7 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
       deliver: backing === undefined ? refuseResult : backing.deliver.bind(backing),
       ticked: () => backing?.tick?.(),
       heard: backing?.heard,
-      failed,
+      failed: this.#fail,
       unreadable: options.unreadable,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
@@ -138,20 +136,34 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
       waitingMessages: this.#driver.waitingMessages,
       ...this.#sealing?.counters,
       logBytes: this.#options.log.sizeBytes,
+      ...(this.#failure && { storageFailure: this.#failure.message }),
     };
   }
 
-  /** Begins a snapshot: see `Backing.snapshot`. Returns false if the role has no snapshots. */
+  /** Begins a snapshot: see `Backing.snapshot`. Returns false if the role has no snapshots, or has stopped. */
   snapshot(): boolean {
-    return this.#backing?.snapshot?.() ?? false;
+    return !this.#isStopped && this.#backing?.snapshot?.() === true;
   }
 
   stop(): void {
     this.#options.host.detach(this.#options.address);
-    this.#driver.stop();
-    this.#sealing?.stop();
+    this.#stopTurns();
     this.#options.log.close();
     this.#backing?.close();
+  }
+
+  /** The log and a snapshot that is being written share a disk, so both may fail. */
+  readonly #fail = (failure: StorageError): void => {
+    if (this.#isStopped) return;
+    this.#stopTurns();
+    this.#failure = failure;
+    this.#options.failed(failure);
+  };
+
+  #stopTurns(): void {
+    this.#isStopped = true;
+    this.#driver.stop();
+    this.#sealing?.stop();
   }
 }
 

@@ -228,13 +228,14 @@ test("the part behind a role hears that time passes even while the role has noth
   expect(stage.calls).toBe(2);
 });
 
-test("a role that is stopped at a delivery, for example because its snapshot failed, sends nothing more", () => {
+test("a role that is stopped at a delivery, for example because its snapshot failed, delivers and sends nothing more", () => {
   const stage = new Stage();
   const happened = stage.turn((out) => {
     vote("a")(out);
     say("hello")(out);
     out.sendAfterPersist.push({ to: someone, message: note("waited") });
     out.deliver.push(() => stage.driver.stop());
+    out.deliver.push(() => stage.events.push("second delivery"));
   });
   expect(happened).toEqual([]);
 });

@@ -26,7 +26,7 @@ export const script = (run: (out: Out) => void): Message => ({ kind: "script", r
 export const someone = 9;
 export const failure = new StorageError("io", "a disk", "made to fail");
 
-class ScriptedRole implements RoleMachine<Message, Entry, Delivery> {
+export class ScriptedRole implements RoleMachine<Message, Entry, Delivery> {
   readonly restored: string[] = [];
   onTick: (out: Out) => void = () => undefined;
 
@@ -57,7 +57,7 @@ class ScriptedRole implements RoleMachine<Message, Entry, Delivery> {
 
 /** A codec may use its memory again at the next call. */
 const scratch = Buffer.alloc(32 * 1024 * 1024);
-const codec: EntryCodec<Entry> = {
+export const codec: EntryCodec<Entry> = {
   encode: ({ name, slot }) => scratch.subarray(0, scratch.write(`${name}@${slot}`)),
   encodeParts: ({ name, slot }) => [name, `@${slot}`].map((part) => new TextEncoder().encode(part)),
   decode(record) {
@@ -84,9 +84,9 @@ export class Stage {
   readonly failures: StorageError[] = [];
   /** How often the receiver of the results has heard that time has passed. */
   calls = 0;
-  /** What fails from now on. */
   /** The size of the segments that a trim may remove. */
   olderBytes = 0;
+  /** What fails from now on. */
   failing: "append" | "sync" | "rotate" | "trim" | undefined;
   #syncs: ((failure?: StorageError) => void)[] = [];
   #segmentBytes = 0;
