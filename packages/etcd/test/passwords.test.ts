@@ -1,7 +1,8 @@
 import { scryptSync } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { hashSync } from "bcryptjs";
-import { afterAll, expect, test } from "vitest";
+import { Piscina } from "piscina";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { Passwords } from "../src/auth/passwords.ts";
 
 const passwords = new Passwords(2);
@@ -26,4 +27,14 @@ test("the calling thread stays idle while a hash is calculated", async () => {
 test("passwords that were hashed with scrypt still match", async () => {
   const hashed = `${btoa("salt")}:${scryptSync("right", "salt", 32).toString("base64")}`;
   expect([await passwords.matches("right", hashed), await passwords.matches("wrong", hashed)]).toEqual([true, false]);
+});
+
+test("if a thread does not start, waiting calls fail as unavailable, and later ones work", async () => {
+  const run = vi.spyOn(Piscina.prototype, "run");
+  onTestFinished(() => run.mockRestore());
+  const waiting = Promise.allSettled([passwords.hash("one"), passwords.hash("two")]);
+  (run.mock.contexts[0] as Piscina).emit("error", new Error("EMFILE"));
+  const failed = { reason: { code: 14, message: expect.stringContaining("EMFILE") } };
+  expect(await waiting).toMatchObject([failed, failed]);
+  expect(await passwords.matches("three", hashSync("three", 4))).toBe(true);
 });

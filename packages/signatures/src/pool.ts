@@ -22,7 +22,7 @@ export interface Introduction {
 }
 
 export class SignaturePool {
-  readonly #piscina: Piscina;
+  #piscina: Piscina | undefined;
   /** A port to each thread, for introducing roles to it; undefined for a thread that has ended. */
   readonly #introducers: (MessagePort | undefined)[];
   /** The first thread of the next path. Small batches go to this thread. */
@@ -31,18 +31,8 @@ export class SignaturePool {
 
   /** @param threads by default, one less than there are processors */
   constructor(threads: number = Math.max(1, availableParallelism() - 1)) {
-    const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
-    // Most clusters sign nothing, so this package is loaded only here.
-    const piscina: typeof import("piscina") = createRequire(import.meta.url)("piscina");
-    this.#piscina = new piscina.Piscina({
-      filename: new URL(`./pool-thread.${extension}`, import.meta.url).href,
-      minThreads: threads,
-      maxThreads: threads,
-      // With this setting, a waiting thread sleeps and can be ended.
-      atomics: "disabled",
-      recordTiming: false,
-    });
     this.#introducers = Array.from({ length: threads }, () => undefined);
+    this.#piscina = this.#open();
   }
 
   /**
@@ -68,7 +58,7 @@ export class SignaturePool {
   close(): Promise<void> {
     if (this.#closing === undefined) {
       for (const introducer of this.#introducers) introducer?.close();
-      this.#closing = this.#piscina.destroy();
+      this.#closing = this.#piscina?.destroy() ?? Promise.resolve();
     }
     return this.#closing;
   }
@@ -83,10 +73,34 @@ export class SignaturePool {
     const { port1, port2 } = new MessageChannel();
     this.#introducers[thread] = port1;
     const forget = (): void => {
+      // The task may never have reached a thread.
+      port2.close();
       if (this.#closing === undefined) this.#introducers[thread] = undefined;
     };
     // If the thread ends, the roles that it served notice that by their ports.
-    this.#piscina.run(port2, { name: "serve", transferList: [port2] }).then(forget, forget);
+    (this.#piscina ??= this.#open()).run(port2, { name: "serve", transferList: [port2] }).then(forget, forget);
     return port1;
+  }
+
+  #open(): Piscina {
+    const threads = this.#introducers.length;
+    const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
+    // Most clusters sign nothing, so this package is loaded only here.
+    const piscina: typeof import("piscina") = createRequire(import.meta.url)("piscina");
+    const pool = new piscina.Piscina({
+      filename: new URL(`./pool-thread.${extension}`, import.meta.url).href,
+      minThreads: threads,
+      maxThreads: threads,
+      // With this setting, a waiting thread sleeps and can be ended.
+      atomics: "disabled",
+      recordTiming: false,
+    });
+    // If a thread does not start, piscina would keep its task waiting. So all tasks end, and the next one gets a new pool.
+    pool.on("error", () => {
+      if (this.#piscina !== pool || this.#closing !== undefined) return;
+      this.#piscina = undefined;
+      void pool.destroy();
+    });
+    return pool;
   }
 }

@@ -4,7 +4,8 @@ import fs, { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { Piscina } from "piscina";
+import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   inlineSignatures,
   keyPairOf,
@@ -207,4 +208,19 @@ test.each(both)("%s signatures refuse strings, and signers that are no whole num
 test("a key of another type is refused before it reaches a thread", () => {
   const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "pkcs8", format: "pem" });
   expect(() => pool.connect({ ...signingKeys, privateKey: String(key) })).toThrow("expected an Ed25519 key");
+});
+
+test("if a thread of the pool does not start, its roles hear of that, and later ones can sign", async () => {
+  const own = new SignaturePool(1);
+  const run = vi.spyOn(Piscina.prototype, "run");
+  onTestFinished(() => {
+    run.mockRestore();
+    return own.close();
+  });
+  const failure = new Promise((failed) => pooledSignatures(own.connect(signingKeys), { failed }));
+  (run.mock.contexts[0] as Piscina).emit("error", new Error("EMFILE"));
+  expect(await failure).toBeInstanceOf(Error);
+  const later = pooledSignatures(own.connect(signingKeys), { failed: fail });
+  expect(await sign(later, [bytes("a")])).toHaveLength(1);
+  later.close();
 });

@@ -17,6 +17,11 @@ const maxRemembered = 10_000;
 
 type Tasks = typeof worker;
 
+interface Pool {
+  readonly piscina: Piscina;
+  failure?: GrpcError;
+}
+
 export class Passwords {
   readonly #maxChecks: number;
   /** The key for the checksums of passwords. It never leaves this process. */
@@ -25,7 +30,7 @@ export class Passwords {
   readonly #correct = new Set<string>();
   /** The checks that run or wait, by checksum. Equal logins share one. */
   readonly #checks = new Map<string, Promise<boolean>>();
-  #pool: Piscina | undefined;
+  #pool: Pool | undefined;
   #pending = 0;
   #isClosed = false;
 
@@ -61,7 +66,7 @@ export class Passwords {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    void this.#pool?.destroy();
+    void this.#pool?.piscina.destroy();
   }
 
   async #check(checksum: string, password: string, hashed: string): Promise<boolean> {
@@ -78,14 +83,30 @@ export class Passwords {
       const text = `synod: too many passwords wait to be checked (at most ${this.#maxChecks}): try again later`;
       throw new GrpcError(codes.resourceExhausted, text);
     }
+    const pool = (this.#pool ??= this.#openPool());
     this.#pending += 1;
     try {
-      return await (this.#pool ??= newPool()).run(task, { name });
+      return await pool.piscina.run(task, { name });
     } catch (failure) {
-      throw this.#isClosed ? etcdError("stopped") : failure;
+      throw this.#isClosed ? etcdError("stopped") : (pool.failure ?? failure);
     } finally {
       this.#pending -= 1;
     }
+  }
+
+  /** If a thread does not start, piscina would keep its tasks waiting. So they fail, and the next one gets a new pool. */
+  #openPool(): Pool {
+    const pool: Pool = { piscina: newPiscina() };
+    pool.piscina.on("error", ({ message }: Error) => {
+      if (pool.failure !== undefined) return;
+      pool.failure = new GrpcError(
+        codes.unavailable,
+        `synod: no thread can check passwords (${message}): try again later`,
+      );
+      this.#pool = undefined;
+      void pool.piscina.destroy();
+    });
+    return pool;
   }
 }
 
@@ -110,7 +131,7 @@ function requireAffordable(hashed: string): void {
   }
 }
 
-function newPool(): Piscina {
+function newPiscina(): Piscina {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   // Most clusters have no passwords, so this package is loaded only here.
   const piscina: typeof import("piscina") = createRequire(import.meta.url)("piscina");
