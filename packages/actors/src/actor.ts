@@ -5,6 +5,7 @@ import type { Host, SnapshotRefusal } from "@synod/driver";
 import type { MachineError, StateMachine } from "@synod/machines";
 import {
   beginLog,
+  errorCode,
   FileLog,
   FileSnapshots,
   hasLog,
@@ -52,6 +53,8 @@ export interface ActorContext {
   readonly facts?: MemberFacts | undefined;
   readonly timeSource: RoleContext["timeSource"];
   readonly comparing: RoleContext["comparing"];
+  /** The record of starts that a node on a network shares with its link. */
+  readonly starts?: NodeStarts | undefined;
   readonly random: Random;
   readonly clock: Clock;
   /** The signatures of this node, if the protocol uses them. */
@@ -179,13 +182,13 @@ function storageOf(role: NodeRole, { storage }: WorkerSettings): RoleStorage {
 function requireMemory(
   role: NodeRole,
   { cluster, folder, owner }: RoleFolder,
-  { settings, protocol, random, codec }: ActorContext,
+  { settings, protocol, random, codec, starts: shared }: ActorContext,
 ): StorageError | undefined {
   const log = join(folder, "log");
   if (protocol.forgetful.includes(role)) return undefined;
   const { node, configuration } = settings;
   const records = hasLog(log) ? undefined : protocol.rejoining(configuration, { node, random }, codec);
-  const starts = new NodeStarts(cluster, node);
+  const starts = shared ?? new NodeStarts(cluster, node);
   if (records === undefined) {
     requireLog(log);
     if (starts.failure !== undefined) throw starts.failure;
@@ -218,9 +221,15 @@ function openSnapshots(storage: RoleStorage, { pulse }: ActorContext, syncs: Syn
   return new FileSnapshots(snapshotFolder(storage), nodeFiles({ sync: "later", defers: pulse.expect, syncs }));
 }
 
-/** The time of the last snapshot, in milliseconds since 1970; undefined when there is none. */
+/** The time of the last snapshot, in milliseconds since 1970; undefined when there is none, or it cannot be read. */
 function timeOfSnapshot(storage: RoleFolder, { snapshotSlot }: RoleStatus): number | undefined {
-  return Number(snapshotSlot ?? 0) === 0 ? undefined : snapshotTime(snapshotFolder(storage), Number(snapshotSlot));
+  try {
+    return Number(snapshotSlot ?? 0) === 0 ? undefined : snapshotTime(snapshotFolder(storage), Number(snapshotSlot));
+  } catch (failure) {
+    if (errorCode(failure) === undefined) throw failure;
+    // Only a metric needs the time. If the disk keeps failing, the next write reports that.
+    return undefined;
+  }
 }
 
 function snapshotFolder({ folder }: RoleFolder): string {

@@ -37,6 +37,8 @@ export interface Child {
   running: Running | undefined;
   /** Roles that do not take part because their storage failed, with the reason. */
   failed: Map<NodeRole, string>;
+  /** Why the node must never take part again. Its disk may not have recorded that, so it gets no new thread. */
+  exclusion: string | undefined;
   /** When the thread ended unexpectedly, in milliseconds of `performance.now()`. */
   ends: number[];
   /** How often the thread was started. */
@@ -55,11 +57,16 @@ export function newChild(plan: ThreadPlan, storage: NodeStorage): Child {
     wanted: false,
     running: undefined,
     failed: new Map(),
+    exclusion: undefined,
     ends: [],
     starts: 0,
     retriedStart: 0,
     retry: { delayMs: 0, at: -Infinity },
   };
+}
+
+export function failAllRoles(child: Child, why: string): void {
+  child.failed = new Map(child.plan.roles.map((role) => [role, why]));
 }
 
 /** The data folder of a cluster. */

@@ -7,11 +7,11 @@ import type { TlsKeys } from "@synod/transports/network";
 import type { WorkerMessage } from "./control.ts";
 import type { ActorError } from "./errors.ts";
 import { pause, runFork } from "./real-time.ts";
-import { restartDelayMs, retryDelayMs, type Child } from "./child.ts";
+import { failAllRoles, restartDelayMs, retryDelayMs, type Child } from "./child.ts";
 import type { Signers } from "./signing.ts";
 import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
 import { atOnce, wireParticipant, wireThread, type Participant, type Wired } from "./wiring.ts";
-import { isDiskError, lacksFiles } from "./passing-failures.ts";
+import { mayPass } from "./passing-failures.ts";
 import type { SupervisorSettings } from "./supervisor-settings.ts";
 
 /** A thread that cannot start for lack of file descriptors, or because its disk fails, is tried this often, without a limit. */
@@ -92,6 +92,7 @@ export class Children {
     const ofAll = { placement, protocol, configuration, machine, machines, snapshotBytes, segmentBytes, quota };
     return Effect.gen({ self: this }, function* () {
       if (!child.wanted || child.running !== undefined) return;
+      if (child.exclusion !== undefined) return failAllRoles(child, child.exclusion);
       const { plan, storage } = child;
       child.failed = new Map();
       child.starts += 1;
@@ -118,8 +119,7 @@ export class Children {
     }).pipe(
       Effect.tapError(({ storageFailure }) =>
         Effect.sync(() => {
-          if (storageFailure === undefined) return;
-          child.failed = new Map(child.plan.roles.map((role) => [role, storageFailure]));
+          if (storageFailure !== undefined) failAllRoles(child, storageFailure);
         }),
       ),
     );
@@ -136,7 +136,8 @@ export class Children {
   #retry(child: Child): Effect.Effect<void> {
     const { starts } = child;
     const restart = Effect.gen({ self: this }, function* () {
-      if (!child.wanted || child.starts !== starts || (yield* this.#retryInThread(child))) return;
+      if (!child.wanted || child.starts !== starts || child.exclusion !== undefined) return;
+      if (yield* this.#retryInThread(child)) return;
       yield* this.end(child);
       child.wanted = true;
       yield* this.#spawn(child);
@@ -177,11 +178,14 @@ export class Children {
   /** @param before the reason of the attempt before */
   #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const mayPass = (why: string): boolean => lacksFiles(why) || isDiskError(why);
+      if (child.exclusion !== undefined) {
+        failAllRoles(child, child.exclusion);
+        return this.#settings.onNotice(`${what}; it stays down: ${child.exclusion}`, "threadEnded");
+      }
       const delayMs = mayPass(what) ? passingPauseMs : restartDelayMs(child);
       if (delayMs === undefined) {
         const { onNotice, onGivenUp } = this.#settings;
-        child.failed = new Map(child.plan.roles.map((role) => [role, what]));
+        failAllRoles(child, what);
         const why = `${what}; this happened ${child.ends.length} times, so it stays down until you restart it`;
         onNotice(why, "threadEnded");
         return onGivenUp?.(why);

@@ -181,6 +181,8 @@ export interface WorkerNotice {
   readonly mayPass?: boolean;
   /** For a failure: the role has lost its promises, so the node must be replaced. */
   readonly isLost?: boolean;
+  /** For a failure: other nodes have found out that the role must never run again. */
+  readonly isExcluded?: boolean;
 }
 
 /** A question of a client to this node, separate from the protocol. */

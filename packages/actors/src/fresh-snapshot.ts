@@ -13,13 +13,14 @@ const mostMs = 600_000;
 const settlingMs = 5000;
 
 /** Resolves when the snapshot is durable. Rejects with the reason if there will be none. */
-export async function freshSnapshot(learner: Actor): Promise<void> {
+export async function freshSnapshot(learner: Actor, isRunning: () => boolean): Promise<void> {
   const before = learner.status();
   const wanted = Number(before["delivered"]);
   const since = performance.now();
   while (Number(learner.status().snapshotSlot) < wanted) {
     const isSettled = learner.snapshot();
     await setTimeout(tickMilliseconds);
+    if (!isRunning()) throw new Error("its learner has stopped");
     const { snapshotsWithoutRoom, machineFailure, storageFailure } = learner.status();
     const waitedMs = performance.now() - since;
     const failure = storageFailure ?? machineFailure;

@@ -14,7 +14,7 @@ import { reportRejectionsOf } from "./stray-rejections.ts";
 /** The parts of a thread that all its nodes use. */
 export type ThreadParts = Pick<
   ActorContext,
-  "protocol" | "host" | "pulse" | "codec" | "applied" | "pushes" | "members" | "facts"
+  "protocol" | "host" | "pulse" | "codec" | "applied" | "pushes" | "members" | "facts" | "starts"
 >;
 
 const timeSource = { wallClock: Date.now, random: Math.random };
@@ -28,8 +28,8 @@ export class NodeActors {
   #actors: readonly Actor[] = [];
   #context: ActorContext | undefined;
   #isStopped = false;
-  /** Whether other nodes have found out that this one must not take part. */
-  #isExcluded = false;
+  /** The roles that must not take part, as other nodes have found out. */
+  readonly #excluded = new Set<NodeRole>();
   #signatures: OpenSignatures | undefined;
   /** The syncs that run in the background. */
   readonly #syncs = new Set<Promise<void>>();
@@ -62,15 +62,18 @@ export class NodeActors {
   async retry(roles: readonly NodeRole[]): Promise<boolean> {
     for (const role of roles) this.#stopRole(role);
     await Promise.all(this.#syncs);
-    if (this.#context === undefined || this.#isStopped || this.#isExcluded) return false;
+    if (this.#context === undefined || this.#isStopped || this.#excluded.size > 0) return false;
     for (const role of roles) this.#startRole(role, this.#context);
     return true;
   }
 
-  /** Stops the roles for which `mustStop` returns true, and reports why. */
+  /** Stops the roles for which `mustStop` returns true, and reports why, even if their storage has failed before. */
   exclude(failure: StorageError, mustStop: (role: NodeRole) => boolean): void {
-    this.#isExcluded = true;
-    for (const { role } of this.#actors) if (mustStop(role)) this.#fail(failure, role);
+    for (const role of this.#settings.roles) {
+      if (!mustStop(role) || this.#excluded.has(role)) continue;
+      this.#excluded.add(role);
+      this.#fail(failure, role);
+    }
   }
 
   #startRole(role: NodeRole, context: ActorContext): RoleRecovery | StorageError {
@@ -158,8 +161,9 @@ export class NodeActors {
     // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
     const { node, network } = this.#settings;
     const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(node, network)}` : "";
-    const mayPass = reason === "full" || reason === "io";
-    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost: reason === "corrupt" });
+    const mayPass = (reason === "full" || reason === "io") && this.#excluded.size === 0;
+    const [isLost, isExcluded] = [reason === "corrupt", this.#excluded.has(role)];
+    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost, isExcluded });
   }
 }
 

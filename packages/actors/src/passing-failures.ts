@@ -2,10 +2,15 @@
 
 /** Whether an error says that the process or the system has too many open files. That passes when others close theirs. */
 export function lacksFiles(message: string): boolean {
-  return /\bE[MN]FILE\b|too many open files/i.test(message);
+  return /\bE[MN]FILE\b|[Tt]oo many open files/.test(message);
 }
 
 /** Whether an error says that a disk could not be read or written. A network volume may come back, and room may be made. */
 export function isDiskError(message: string): boolean {
-  return /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b/.test(message);
+  // Sockets have the codes of the second group too, but Node puts a colon after a code only for files.
+  return /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b|\b(ETIMEDOUT|EHOSTDOWN|ECONNABORTED): /.test(message);
+}
+
+export function mayPass(message: string): boolean {
+  return lacksFiles(message) || isDiskError(message);
 }

@@ -245,6 +245,7 @@ export class Supervisor {
   #handleNotice(child: Child, notice: WorkerNotice): void {
     if (notice.kind === "failed") {
       child.failed.set(notice.role, notice.message);
+      if (notice.isExcluded === true) child.exclusion = notice.message;
       if (notice.isLost === true) this.#settings.onLost?.(notice.message);
       if (notice.mayPass === true) this.#children.retryLater(child);
       // In a cluster within one process, the caller that starts a thread gets the reason for a failure. A separate node

@@ -9,6 +9,7 @@ import Comlink from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { performance } from "node:perf_hooks";
 import { parentPort, threadId, workerData } from "node:worker_threads";
+import type { Actor } from "./actor.ts";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
 import { MemberFacts } from "./member-facts.ts";
@@ -63,6 +64,7 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
 const replica = new LocalReplica();
 const parts: ThreadParts = {
   ...{ protocol, host, pulse, codec, facts },
+  starts: link?.starts,
   pushes: link && replica.pushes,
   applied:
     applied &&
@@ -106,6 +108,10 @@ function statusOf(role: NodeRole): RoleStatus {
       ?.actors.find((actor) => actor.role === role)
       ?.status() ?? {}
   );
+}
+
+function runningLearners(): readonly Actor[] {
+  return [...nodes.values()].flatMap(({ actors }) => actors.filter(({ role }) => role === "learner"));
 }
 
 function exclude(failure: StorageError, mustStop: (role: NodeRole) => boolean): void {
@@ -159,9 +165,9 @@ const control: WorkerControl = {
     }));
   },
   async snapshot() {
-    const learners = [...nodes.values()].flatMap(({ actors }) => actors.filter(({ role }) => role === "learner"));
+    const learners = runningLearners();
     if (learners.length === 0 && link !== undefined) throw new Error("the learner of this node does not run");
-    await Promise.all(learners.map(freshSnapshot));
+    await Promise.all(learners.map((learner) => freshSnapshot(learner, () => runningLearners().includes(learner))));
   },
   tail(after, minBytes) {
     const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0 } = statusOf("learner");

@@ -6,9 +6,10 @@ import { endpointOfNode } from "@synod/transports/network";
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { AddressBook } from "../src/network/address-book.ts";
 import { NodeGate } from "../src/network/gate.ts";
+import { Generation, readGeneration } from "../src/network/generation.ts";
 import { NodeStarts } from "../src/node-starts.ts";
 
 const [low, high] = [1, 2];
@@ -171,4 +172,26 @@ test("a crash while a start is recorded does not make a folder look old, and the
   expect(startsOf(high).failure).toMatchObject({ reason: "corrupt" });
   startsOf(high).beginAsNewMember();
   expect(startsOf(high).failure).toBeUndefined();
+});
+
+test("an old copy stops even if its disk cannot record that", () => {
+  const putBack = copyOf(high);
+  meet(start(high), start(low));
+  putBack();
+  const forgetful = start(high);
+  mkdirSync(join(folderOf(high), `node-${high}.start.new`));
+  expect(() => meet(forgetful, start(low))).toThrow("EISDIR");
+  meet(forgetful, start(low));
+  expect(forgetful.failures).toEqual([old]);
+});
+
+test("a node that a recovery has replaced stops at once, and records that when its disk works again", () => {
+  const replaced = vi.fn();
+  const generation = new Generation(root, false, replaced);
+  mkdirSync(join(root, "generation.json.new"));
+  for (const said of [7, undefined]) expect(() => generation.hear(said)).toThrow("cannot be recorded");
+  rmSync(join(root, "generation.json.new"), { recursive: true });
+  expect(() => generation.hear(undefined)).toThrow("recovered without this node");
+  expect(replaced).toHaveBeenCalledOnce();
+  expect(readGeneration(root)).toMatchObject({ generation: 0, isReplaced: true });
 });

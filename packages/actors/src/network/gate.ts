@@ -177,8 +177,12 @@ export class NodeGate implements Gate {
   #checkOwnFolder(remembered: unknown): void {
     const { starts, disk, outdated } = this.#options;
     if (starts.failure !== undefined) return;
-    starts.addRemembered(Object(remembered)[disk]);
-    if (starts.failure !== undefined) outdated(starts.failure);
+    try {
+      starts.addRemembered(Object(remembered)[disk]);
+    } finally {
+      // The roles stop even if the disk cannot record why.
+      if (starts.failure !== undefined) outdated(starts.failure);
+    }
   }
 
   /**

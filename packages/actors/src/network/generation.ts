@@ -44,12 +44,15 @@ export class Generation {
   readonly #folder: string;
   readonly #replaced: (failure: StorageError) => void;
   #record: GenerationRecord;
+  /** The node stops even if its disk cannot record that yet. */
+  #isReplaced: boolean;
 
   /** @param isNew whether the node joins, and has never been connected to another one */
   constructor(folder: string, isNew: boolean, replaced: (failure: StorageError) => void) {
     this.#folder = folder;
     this.#replaced = replaced;
     this.#record = readGeneration(folder) ?? { generation: isNew ? "open" : 0 };
+    this.#isReplaced = this.#record.isReplaced === true;
   }
 
   get own(): GenerationRecord["generation"] {
@@ -67,14 +70,14 @@ export class Generation {
 
   /** Stops this node if the generation is a later one. @throws Refused if this node is replaced, now or earlier */
   hear(said: unknown): void {
-    const { generation, isReplaced } = this.#record;
-    if (isReplaced !== true && typeof said === "number" && generation !== "open" && said > generation) {
-      // The node stops even if its disk cannot record that.
-      this.#record = { ...this.#record, isReplaced: true };
+    const { generation } = this.#record;
+    if (!this.#isReplaced && typeof said === "number" && generation !== "open" && said > generation) {
+      this.#isReplaced = true;
       this.#replaced(new StorageError("version", this.#folder, replacedNotice));
-      this.#keep(this.#record);
     }
-    if (this.#record.isReplaced === true) throw new Refused(replacedNotice);
+    if (!this.#isReplaced) return;
+    if (this.#record.isReplaced !== true) this.#keep({ ...this.#record, isReplaced: true });
+    throw new Refused(replacedNotice);
   }
 
   #keep(record: GenerationRecord): void {

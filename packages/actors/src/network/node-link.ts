@@ -59,6 +59,7 @@ const installedBytesPerSecond = 4 * 1024 * 1024;
 
 export class NodeLink {
   readonly transport: NetworkTransport;
+  readonly starts: NodeStarts;
   readonly traffic = new TrafficCounters();
   /** Undefined in protocols with other messages. */
   readonly slow: SlowConnections | undefined;
@@ -71,7 +72,6 @@ export class NodeLink {
   /** The last event for each node or caller, and when it last happened; a repetition is not reported. */
   readonly #lastEvents = new Map<string, { readonly state: string; readonly atMs: number }>();
   readonly #agreement: Agreement | undefined;
-  readonly #starts: NodeStarts;
   readonly #revocations: Revocations;
   #timer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
@@ -93,8 +93,8 @@ export class NodeLink {
       if (before !== undefined) this.transport.giveUp(before);
       this.#reachAll();
     });
-    this.#starts = new NodeStarts(options.folder, options.node);
-    this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.#starts, replaced: options.differs });
+    this.starts = new NodeStarts(options.folder, options.node);
+    this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.starts, replaced: options.differs });
     if (options.host !== undefined && ["multi", "cheap"].includes(options.protocol))
       this.slow = new SlowConnections(options.node, options.host, (endpoint) => this.transport.progressOf(endpoint));
     this.transport = new NetworkTransport({
@@ -109,7 +109,7 @@ export class NodeLink {
           options.facts?.setConnected(nodeOf(endpoint), true);
           this.slow?.opened(endpoint);
           // This is sent before any frame, and the other end stores it before it relies on later messages.
-          this.transport.say(endpoint, JSON.stringify({ start: this.#starts.latest }));
+          this.transport.say(endpoint, JSON.stringify({ start: this.starts.latest }));
           this.#reportEvent(`node ${nodeOf(endpoint)}`, "is connected", "connected");
           this.#places.keep(this.#book.nodes);
         },
@@ -175,8 +175,8 @@ export class NodeLink {
    */
   async recordRunning(): Promise<void> {
     try {
-      await this.#starts.recordRunning();
-      this.#sayToNodes({ start: this.#starts.latest });
+      await this.starts.recordRunning();
+      this.#sayToNodes({ start: this.starts.latest });
       await this.#gate.keepStarts();
     } catch (failure) {
       if (errorCode(failure) === undefined) throw failure;

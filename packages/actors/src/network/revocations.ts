@@ -8,6 +8,7 @@ import { errorMessage } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import type { NetworkTransport } from "@synod/transports/network";
 import type { NetworkNotice, RevokedKeys } from "../control.ts";
+import { mayPass } from "../passing-failures.ts";
 import { readRevokedFile, revokedFile, writeRevokedFile } from "./revoked-file.ts";
 
 export interface RevocationsOptions {
@@ -36,11 +37,12 @@ export class Revocations {
     return [...this.#byKey.values()];
   }
 
-  /** Must be called before the node accepts connections. */
+  /** Must be called before the node accepts connections. @throws the system's error if a later attempt may read the keys */
   load(): void {
     try {
       for (const each of readRevokedFile(this.#options.folder)) this.#byKey.set(each.key, each);
     } catch (failure) {
+      if (mayPass(errorMessage(failure))) throw failure;
       this.#tell(`${revokedFile} cannot be read: ${errorMessage(failure)}; the revoked keys come from the other nodes`);
     }
     if (this.#byKey.size > 0) this.#enforce();

@@ -11,7 +11,7 @@ export function ownRelease(): string {
     const { name, version } = JSON.parse(readFileSync(findPackageJSON("..", import.meta.url) ?? "", "utf8"));
     return (release = name === "synod" || name === "@synod/node" ? String(version) : "bundled");
   } catch {
-    // A bundle may have no package.json at all.
-    return (release = "bundled");
+    // A bundle may have no package.json at all. The answer is not kept, because the error may also be one that passes.
+    return "bundled";
   }
 }
