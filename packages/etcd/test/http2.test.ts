@@ -321,7 +321,7 @@ test("a server that closes answers the calls that have arrived, and ends streams
   const answer = ask(Buffer.alloc(0), "", client);
   await expect.poll(() => opened[1]?.isAwaited).toBe(true);
   const closed = listener.close();
-  await once(client, "goaway");
+  expect((await once(client, "goaway"))[1]).toBe(2 ** 31 - 1);
   opened[1]?.answerAtOnce(ok, Buffer.from("late"), [{ name: "x-end", value: "yes" }]);
   expect(await answer).toMatchObject({ end: "yes", body: Buffer.from("late") });
   await closed;

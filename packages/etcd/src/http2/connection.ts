@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { nextTick } from "node:process";
 import { clearTimeout, setTimeout } from "node:timers";
 import { whenAborted } from "../close-signal.ts";
+import { BlockedStreams } from "./blocked-streams.ts";
 import { ConnectionError, errorCodes, protocolError } from "./errors.ts";
 import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPadding } from "./frame-rules.ts";
 import {
@@ -63,8 +64,10 @@ const pongMs = 500;
  * answers of other streams come between them.
  */
 const mostOutputBytes = 256 * 1024;
-/** How many frames other than answers may wait for a client that does not read. */
+/** How many frames other than answers may wait for a client that does not read, beside one for each open stream. */
 const mostUnread = 1000;
+/** How long a connection that ends waits for the calls that are on their way, in milliseconds. */
+const maxRoundTripMs = 500;
 
 const ownSettings = settingsOf([
   [settings.streams, maxStreams],
@@ -82,8 +85,7 @@ export class Http2Connection implements StreamConnection {
   cancelledCalls = 0;
   readonly #open: (stream: Http2Stream) => void;
   readonly #streams = new Map<number, Http2Stream>();
-  /** Streams that wait for space in the client's window. */
-  #blocked = new Set<Http2Stream>();
+  readonly #blocked = new BlockedStreams(this);
   readonly #windows = new RequestWindows(this);
   readonly #reader = new HeaderReader();
   /** The last valid headers without a length. The reader returns the same list for a repeated request. */
@@ -108,9 +110,9 @@ export class Http2Connection implements StreamConnection {
   #isSending = false;
   /** The number of frames that were written although the client does not read. */
   #unread = 0;
-  /** Whether a window has grown. Blocked streams are visited once for all frames that arrive together. */
-  #hasMoreRoom = false;
+  /** Whether nothing has arrived since the last ping. */
   #isPinged = false;
+  #pingAnswered: (() => void) | undefined;
   #isLeaving = false;
   /** The contents of pings that wait for their answers, and the timer after which these are sent. */
   #pongs: Buffer[] = [];
@@ -125,7 +127,7 @@ export class Http2Connection implements StreamConnection {
     socket.on("drain", () => {
       this.#isSending = false;
       this.#unread = 0;
-      this.#proceed();
+      this.#blocked.proceed();
     });
     socket.on("close", () => {
       clearTimeout(this.#ponging);
@@ -143,7 +145,7 @@ export class Http2Connection implements StreamConnection {
 
   write(type: number, flag: number, stream: number, content: Uint8Array): void {
     // Such frames answer the client's own frames. A client that sends frames without reading could fill the memory.
-    if (this.#isSending && ++this.#unread > mostUnread) this.socket.destroy();
+    if (this.#isSending && ++this.#unread > mostUnread + this.#streams.size) this.socket.destroy();
     if (this.#output.sizeBytes === 0) nextTick(this.#flush);
     this.#output.add(type, flag, stream, content);
   }
@@ -152,15 +154,15 @@ export class Http2Connection implements StreamConnection {
     this.#whenSent.push(sent);
   }
 
-  block(stream: Http2Stream): void {
-    this.#blocked.add(stream);
+  block(stream: Http2Stream, needs: "socket" | "window"): void {
+    this.#blocked.add(stream, needs);
     this.#windows.release(stream);
     if (this.#pongs.length > 0) this.#pong();
   }
 
   forget(stream: Http2Stream): void {
     this.#streams.delete(stream.id);
-    this.#blocked.delete(stream);
+    if (this.#blocked.all.has(stream)) this.#blocked.delete(stream);
     this.#windows.release(stream);
   }
 
@@ -170,7 +172,7 @@ export class Http2Connection implements StreamConnection {
     this.#streams.get(id)?.close();
   }
 
-  /** Asks whether the client still exists. Returns false if it has not answered the last question. */
+  /** Asks whether the client still exists. Returns false if it has sent nothing since the last question. */
   ping(): boolean {
     if (this.#isPinged) return false;
     this.#isPinged = true;
@@ -178,36 +180,43 @@ export class Http2Connection implements StreamConnection {
     return true;
   }
 
-  /** Closes the connection after all complete requests were answered. The client uses another one for new requests. */
+  /** Closes the connection after all calls with an end were answered. The client uses another one for new requests. */
   async leave(): Promise<void> {
     // A second frame must not name a later stream than the first.
     if (!this.#isLeaving) this.write(frameTypes.goAway, 0, 0, numbers(this.#last, errorCodes.none));
     this.#isLeaving = true;
     const awaited = [...this.#streams.values()].filter(({ isAwaited }) => isAwaited);
     await Promise.all(awaited.map(({ signal }) => whenAborted(signal)));
-    this.#flush();
-    this.socket.destroySoon();
+    this.#end();
   }
 
   /**
    * Tells the client to use another connection for new calls. Those that are already on their way are still served (RFC 9113, section
    * 6.8), because gRPC repeats a refused call only once, and its next connection may be ending too.
+   *
+   * Resolves when they have arrived, which the answer to a ping shows.
    */
-  announceEnd(): void {
-    if (!this.#isLeaving) this.write(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none));
+  async announceEnd(): Promise<void> {
+    if (this.#isLeaving) return;
+    this.write(frameTypes.goAway, 0, 0, numbers(2 ** 31 - 1, errorCodes.none));
+    this.write(frameTypes.ping, 0, 0, Buffer.alloc(8));
+    await new Promise<void>((resolve) => {
+      this.#pingAnswered = resolve;
+      setTimeout(resolve, maxRoundTripMs).unref();
+    });
   }
 
   readonly #flush = (): void => {
     const { socket, isFull: wasFull } = this;
     if (this.#output.sizeBytes === 0) return;
     const parts = this.#output.take();
-    if (socket.destroyed) return;
+    if (!socket.writable) return;
     if (parts.length > 1) socket.cork();
     for (const part of parts) socket.write(part);
     if (parts.length > 1) socket.uncork();
     if (this.#whenSent.length > 0) this.#tellSent();
     if (socket.writableNeedDrain) this.#isSending = true;
-    else if (wasFull) this.#proceed();
+    else if (wasFull) this.#blocked.proceed();
   };
 
   /** Writes complete in their order, so an empty one tells when the earlier ones have. */
@@ -217,34 +226,26 @@ export class Http2Connection implements StreamConnection {
     this.socket.write(Buffer.alloc(0), (failure) => void (failure ?? waiting.forEach((sent) => sent())));
   }
 
-  /** Lets the blocked streams send. Those that could send come last the next time, so that each has its turn. */
-  #proceed(): void {
-    this.#hasMoreRoom = false;
-    const blocked = this.#blocked;
-    this.#blocked = new Set();
-    const served: Http2Stream[] = [];
-    for (const stream of blocked) {
-      const before = this.sendWindow;
-      stream.proceed();
-      if (this.sendWindow < before && this.#blocked.delete(stream)) served.push(stream);
-    }
-    for (const stream of served) this.#blocked.add(stream);
+  /** Only this direction is closed. Otherwise the client's next frame would reset the connection, and drop what it has not read. */
+  #end(): void {
+    this.#flush();
+    this.socket.removeAllListeners("data").resume().end();
+    for (const stream of [...this.#streams.values()]) stream.close();
   }
 
   #read(chunk: Buffer): void {
     const bytes = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
     this.#received = undefined;
+    this.#isPinged = false;
     try {
       const rest = this.#readFrames(bytes);
       if (rest < bytes.length) this.#received = bytes.subarray(rest);
-      if (this.#hasMoreRoom) this.#proceed();
+      if (this.#blocked.all.size > 0) this.#blocked.proceed();
     } catch (failure) {
       if (!(failure instanceof ConnectionError)) throw failure;
       const content = Buffer.concat([numbers(this.#last, failure.code), Buffer.from(failure.message)]);
       this.write(frameTypes.goAway, 0, 0, content);
-      this.#flush();
-      this.socket.removeAllListeners("data").resume().end();
-      for (const stream of [...this.#streams.values()]) stream.close();
+      this.#end();
     }
   }
 
@@ -286,7 +287,7 @@ export class Http2Connection implements StreamConnection {
       case frameTypes.settings:
         return this.#takeSettings(flag, content);
       case frameTypes.ping:
-        if ((flag & flags.acknowledged) !== 0) this.#isPinged = false;
+        if ((flag & flags.acknowledged) !== 0) this.#pingAnswered?.();
         else this.#takePing(content);
         return;
       case frameTypes.window:
@@ -305,7 +306,7 @@ export class Http2Connection implements StreamConnection {
 
   #takePing(content: Buffer): void {
     this.#pongs.push(Buffer.from(content));
-    if (this.#blocked.size > 0 || this.#pongs.length > 1) this.#pong();
+    if (this.#blocked.all.size > 0 || this.#pongs.length > 1) this.#pong();
     else this.#ponging ??= setTimeout(() => this.#pong(), pongMs).unref();
   }
 
@@ -355,7 +356,7 @@ export class Http2Connection implements StreamConnection {
   #isBacklogged(): boolean {
     if (this.unsentBytes <= maxUnsentBytes) return false;
     let largest = 0;
-    for (const { unsentBytes } of this.#blocked) largest = Math.max(largest, unsentBytes);
+    for (const { unsentBytes } of this.#blocked.all) largest = Math.max(largest, unsentBytes);
     return this.unsentBytes - largest > maxUnsentBytes;
   }
 
@@ -413,8 +414,8 @@ export class Http2Connection implements StreamConnection {
     for (const stream of this.#streams.values()) {
       stream.sendWindow += this.#streamWindow - before;
       checkWindow(stream.sendWindow);
+      this.#blocked.windowChanged(stream);
     }
-    this.#hasMoreRoom = true;
   }
 
   #takeWindow(id: number, added: number): void {
@@ -422,7 +423,6 @@ export class Http2Connection implements StreamConnection {
       if (added === 0) throw protocolError("a window grows by 0 bytes");
       this.sendWindow += added;
       checkWindow(this.sendWindow);
-      this.#hasMoreRoom = true;
       return;
     }
     const stream = this.#stream(id);
@@ -431,6 +431,6 @@ export class Http2Connection implements StreamConnection {
     if (added === 0) this.reset(id, errorCodes.protocol);
     else if (stream.sendWindow > mostWindowBytes) this.reset(id, errorCodes.flowControl);
     // If this stream sent at once, it would take the connection's window from all streams that have waited longer.
-    else if (this.#blocked.has(stream)) this.#hasMoreRoom = true;
+    else this.#blocked.windowChanged(stream);
   }
 }

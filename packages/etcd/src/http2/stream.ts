@@ -27,8 +27,8 @@ export interface StreamConnection {
   write(type: number, flag: number, stream: number, content: Uint8Array): void;
   /** Calls back when the system has all frames that were written so far; never if the connection fails. */
   whenSent(sent: () => void): void;
-  /** Records that a stream waits for space in the client's window. */
-  block(stream: Http2Stream): void;
+  /** Records that a stream waits for the socket, or also for space in the client's windows. */
+  block(stream: Http2Stream, needs: "socket" | "window"): void;
   forget(stream: Http2Stream): void;
   /** Closes a stream, and tells the client why. */
   reset(id: number, code: number): void;
@@ -63,6 +63,8 @@ export class Http2Stream {
   receiveWindow: number;
   sendWindow: number;
   isClosed = false;
+  /** Whether the call is known to end by itself, unlike a watch. */
+  isFinite = false;
   /** Whether the answer has begun. */
   hasBegun = false;
   /** How many bytes are stored for the stream and the unread parts of its request. */
@@ -105,7 +107,7 @@ export class Http2Stream {
 
   /** Whether the client waits for the end of the answer: not for a stream of changes, which has no end. */
   get isAwaited(): boolean {
-    return this.hasRequest && (!this.hasBegun || this.#isWhole);
+    return this.isFinite || (this.hasRequest && (!this.hasBegun || this.#isWhole));
   }
 
   /** Aborts when the stream closes. */
@@ -167,7 +169,7 @@ export class Http2Stream {
   }
 
   begin(headers: readonly Header[]): void {
-    if (this.isClosed || this.hasBegun) return;
+    if (this.isClosed || this.hasBegun || this.#isWhole) return;
     this.hasBegun = true;
     this.#waiting.push(headers);
     this.proceed();
@@ -212,10 +214,11 @@ export class Http2Stream {
     this.proceed();
   }
 
-  /** Sends as much as the client accepts. */
-  proceed(): void {
+  /** Sends as much as the client accepts, but at most this many bytes of data. */
+  proceed(maxBytes = Infinity): void {
     const { connection } = this;
     if (this.isClosed) return;
+    let leftBytes = maxBytes;
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (typeof next === "function") {
         connection.whenSent(next);
@@ -224,15 +227,17 @@ export class Http2Stream {
       }
       const isLast = this.#isWhole && this.#waiting.length === 1 ? flags.endStream : 0;
       if (!(next instanceof Uint8Array)) {
-        if (connection.isFull) return connection.block(this);
+        if (connection.isFull) return connection.block(this, "socket");
         const block = connection.headers.write(next);
         connection.write(frameTypes.headers, flags.endHeaders | isLast, this.id, block);
         this.#waiting.shift();
         continue;
       }
       // The window is below 0 after the client has made it smaller.
-      const sent = Math.min(next.length, mostFrameBytes, Math.max(0, this.sendWindow), connection.room);
-      if (sent === 0 && (next.length > 0 || connection.isFull)) return connection.block(this);
+      const sent = Math.min(next.length, leftBytes, mostFrameBytes, Math.max(0, this.sendWindow), connection.room);
+      if (sent === 0 && next.length > 0) return connection.block(this, "window");
+      if (sent === 0 && connection.isFull) return connection.block(this, "socket");
+      leftBytes -= sent;
       const isRest = sent === next.length;
       this.#writeData(isRest ? isLast : 0, isRest ? next : next.subarray(0, sent));
       this.#queue(-sent);

@@ -41,6 +41,7 @@ export function serveGrpc(methods: ReadonlyMap<string, Method>, stream: Http2Str
     const why = `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
     return refuse(stream, new GrpcError(codes.unimplemented, why));
   }
+  stream.isFinite = method.kind === "unary" || method.isFinite === true;
   if (method.kind === "unary") stream.reader = new UnaryRequest(method, stream);
   else void answerMany(method, stream);
 }

@@ -170,7 +170,7 @@ export class Listener {
     const leaving = new Set<Socket>();
     for (const connection of this.#connections.values()) {
       leaving.add(connection.socket);
-      void connection.leave();
+      void connection.announceEnd().then(() => connection.leave());
     }
     for (const [socket, responses] of this.#responses) {
       const response = [...responses].at(-1);
@@ -192,7 +192,7 @@ export class Listener {
   /** The socket stays open for a while, because a call that the client sends just then would fail on a closed one. */
   #drain(socket: Socket): void {
     this.#draining.add(socket);
-    this.#connections.get(socket)?.announceEnd();
+    void this.#connections.get(socket)?.announceEnd();
     setTimeout(() => void this.#connections.get(socket)?.leave(), drainMs).unref();
     setTimeout(() => socket.destroy(), maxDrainMs).unref();
   }

@@ -57,6 +57,8 @@ export type SendFrame = (frame: Frame, owned?: Buffer) => Promise<void> | undefi
 
 export interface StreamMethod {
   readonly kind: "stream";
+  /** Whether its calls end by themselves, so that a server that closes waits for them. */
+  readonly isFinite?: boolean;
   readonly path: string;
   readonly routes: readonly string[];
   readonly callBinary: (requests: Requests<Buffer>, send: SendFrame, call: Call) => Promise<void>;
@@ -135,6 +137,9 @@ export function stream<Request, Answer>(
       ),
   };
 }
+
+/** A stream that ends by itself, unlike a watch. */
+export const finiteStream: typeof stream = (...method) => ({ ...stream(...method), isFinite: true });
 
 /** JSON streams that send the same bytes decode them only once. */
 const decodedRests = new WeakMap<Buffer, unknown>();

@@ -22,7 +22,7 @@ import {
 } from "../messages/kv.ts";
 import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
-import { stream, unary, type Call, type Method } from "../server/method.ts";
+import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import { StepQueue } from "../step-queue.ts";
 import type {
@@ -90,7 +90,7 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
         : read(rangeOf(request), call, parts);
       return reply.then(rangeAnswer, throwGrpcError);
     }),
-    stream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
+    finiteStream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
       asked(streamRange(backing, await firstOf(requests), send, call)),
     ),
     unary(

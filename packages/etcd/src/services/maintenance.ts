@@ -20,7 +20,7 @@ import {
 } from "../messages/cluster.ts";
 import { free } from "../protobuf/answer-parts.ts";
 import { encode } from "../protobuf/encode.ts";
-import { stream, unary, type Call, type Method } from "../server/method.ts";
+import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { encodedPagesOf } from "../snapshot/encoded-keys.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";
 import { steps } from "../step-queue.ts";
@@ -88,7 +88,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       const compacted = await compactedBefore(backing, call);
       return { header: await backing.headerNow(call), hash, compact_revision: compacted, hash_revision: hashed };
     }),
-    stream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
+    finiteStream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
       await backing.access.requireAdministration(call);
       const { revision, sizeBytes, parts } = await asked(
         snapshotOf(backing, () => backing.access.withRevision(), { signal: abortSignalOf(call.signal) }),
