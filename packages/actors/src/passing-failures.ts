@@ -5,10 +5,17 @@ export function lacksFiles(message: string): boolean {
   return /\bE[MN]FILE\b|[Tt]oo many open files/.test(message);
 }
 
+const diskErrors = [
+  /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b/,
+  // Sockets have these codes too, but Node puts a colon after a code only for files.
+  /\b(ETIMEDOUT|EHOSTDOWN|ECONNABORTED): /,
+  // `rmSync` and SQLite name no code.
+  /Input\/output error|I\/O error|Stale file handle|Read-only file system/,
+];
+
 /** Whether an error says that a disk could not be read or written. A network volume may come back, and room may be made. */
 export function isDiskError(message: string): boolean {
-  // Sockets have the codes of the second group too, but Node puts a colon after a code only for files.
-  return /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b|\b(ETIMEDOUT|EHOSTDOWN|ECONNABORTED): /.test(message);
+  return diskErrors.some((pattern) => pattern.test(message));
 }
 
 export function mayPass(message: string): boolean {

@@ -6,6 +6,7 @@ import { mayPass } from "../src/passing-failures.ts";
 
 test.each([
   ["ETIMEDOUT: connection timed out, open '/data/starts.json'", true],
+  [", Unknown error: Input/output error '/data/former'", true],
   ["Worker initialization failure: EMFILE", true],
   ["connect ETIMEDOUT 127.0.0.1:4101", false],
   ["ENOENT: no such file or directory, open '/emfile/machine.js'", false],

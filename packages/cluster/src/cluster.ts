@@ -37,7 +37,7 @@ import { modulesOf } from "./defined-machines.ts";
 import { openFolder } from "./folder.ts";
 import { volatileIdentity } from "./identity.ts";
 import { writeLastSnapshot } from "./last-snapshot.ts";
-import { recordVersion, releaseVersion } from "./machine-version.ts";
+import { recordVersion, releaseVersion, requireVersion } from "./machine-version.ts";
 import { lossesOf } from "./losses.ts";
 import { Members } from "./members.ts";
 import { nobody, planOf, Roster } from "./roster.ts";
@@ -109,7 +109,7 @@ export class Cluster implements AsyncDisposable {
         ? yield* loadMachineIdentity(checked.machine ?? keyValueModule)
         : { name: service, version: undefined };
     const kept = checked.data === undefined ? undefined : yield* openFolder(checked.data, checked.plan, machineName);
-    if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);
+    if (kept !== undefined && checked.machine !== undefined) yield* requireVersion(kept.folder.path, version);
     const { plan, placement, paths, signatures: place, snapshotBytes, segmentBytes, onNotice } = checked;
     const identity = kept === undefined ? volatileIdentity(plan) : kept.identity;
     const first = plan.nodes.map(({ node }) => node);
@@ -149,6 +149,8 @@ export class Cluster implements AsyncDisposable {
     const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
     yield* requireVersions(cluster.#machines, machines);
+    // After a start that failed, the log has no command for this version, so the earlier one may start again.
+    if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);
     hasStarted = true;
     return cluster;
   });

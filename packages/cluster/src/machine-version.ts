@@ -8,7 +8,9 @@ import { join } from "node:path";
 import { ConfigurationError } from "./errors.ts";
 import { attempt } from "./folder.ts";
 
-const fileOf = (folder: string): string => join(folder, "machine-version");
+export const versionFile = "machine-version";
+
+const fileOf = (folder: string): string => join(folder, versionFile);
 const textOf = (version: string | undefined): string => (version === undefined ? "no version" : `version ${version}`);
 
 export const recordVersion = Effect.fnUntraced(function* (

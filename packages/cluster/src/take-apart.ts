@@ -2,13 +2,14 @@
  * Splits the folder of a cluster in one process into a folder for each node, with which the nodes continue on separate
  * machines. It remains the same cluster, with all promises of its nodes.
  */
-import { lockFolder, nodeFiles, StorageError } from "@synod/storage";
+import { isThere, lockFolder, nodeFiles, StorageError } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { cp, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { attempt, readMarker, takenApartFormat, writeMarker } from "./folder.ts";
 import { ConfigurationError } from "./errors.ts";
+import { versionFile } from "./machine-version.ts";
 import type { Marker } from "./marker.ts";
 import { nodesOf } from "./roster.ts";
 
@@ -83,13 +84,15 @@ async function takeApart(
     const name = `node-${node}`;
     nodeFiles().createFolder(target);
     await cp(join(folder, name), join(target, name), { recursive: true, force: false, errorOnExist: true });
-    await syncTree(join(target, name));
+    for (const file of [versionFile, `${name}.start`])
+      if (isThere(join(folder, file))) await cp(join(folder, file), join(target, file));
+    await syncTree(target);
   }
   // The log knows the members, so the folder of a single node names no others.
   const { joined: _joined, left: _left, ...ofOne } = marker;
-  // The old folder is marked first, so that the nodes can never be started from both places.
-  writeMarker(folder, { ...marker, format: takenApartFormat, takenApart: where });
   try {
+    // The old folder is marked first, so that the nodes can never be started from both places.
+    writeMarker(folder, { ...marker, format: takenApartFormat, takenApart: where });
     for (const [node, target] of folders) writeMarker(target, { ...ofOne, node });
   } catch (cause) {
     for (const target of folders.values()) await rm(join(target, "cluster.json"), { force: true });

@@ -1,5 +1,5 @@
 import { jsonCodec, type MachineClient } from "@synod/client";
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { Cluster, type RoleState } from "../src/index.ts";
@@ -23,6 +23,19 @@ test("a state machine of your own works, and is restored from its folder", async
   }
   await using cluster = await Cluster.start(options);
   expect(await counterOf(cluster).query(null, patient)).toBe(5);
+});
+
+test("a start that fails does not bind the folder to the version of its machine", async () => {
+  const options = { nodes: 1, placement: "node", data: newFolder(), machine: counter } as const;
+  const version = (): string => readFileSync(join(options.data, "machine-version"), "utf8");
+  {
+    await using _cluster = await Cluster.start(options);
+    expect(version()).toContain("version");
+  }
+  writeFileSync(join(options.data, "machine-version"), "");
+  rmSync(join(options.data, "node-1", "acceptor"), { recursive: true });
+  await expect(Cluster.start(options)).rejects.toThrow("too few nodes");
+  expect(version()).toBe("");
 });
 
 test("a machine that always ends its thread is not restarted for ever, and the status gives the reason", async () => {

@@ -32,8 +32,11 @@ test("each node gets a folder of its own, and the old folder cannot start again"
   const data = await folderOfCluster();
   const marker: unknown = JSON.parse(readFileSync(join(data, "cluster.json"), "utf8"));
   const folders = new Map([1, 2, 3].map((node) => [node, join(newFolder(), "data")]));
+  writeFileSync(join(data, "machine-version"), "version 1\n");
   await takeApart(data, folders);
   for (const [node, folder] of folders) {
+    for (const name of ["machine-version", `node-${node}.start`])
+      expect(readFileSync(join(folder, name))).toEqual(readFileSync(join(data, name)));
     expect(JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8"))).toEqual({
       ...Object(marker),
       node,

@@ -18,6 +18,8 @@ import { withCluster } from "../src/peers/peer-node.ts";
 import { lineageOf, replaces } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
+import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
+import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 
 const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
@@ -299,4 +301,25 @@ test.each([
   const read = (folder: string) => names.map((name) => readFileSync(join(data, folder, name), "utf8"));
   expect([...read(""), ...read("before-recovery-1")]).toEqual(["new", "new", "old", "old"]);
   expect(readdirSync(data)).not.toContain("recovery.ready");
+});
+
+test.each([
+  ["a log", "openSync", /\.log$/],
+  ["a snapshot", "openSync", /\.snapshot$/],
+  ["a survivor", "readFileSync", /places\.json$/],
+] as const)("a lack of file descriptors does not leave %s out", async (_, name, paths) => {
+  const node = await nodeWith(1, [accept(1, 1, "a")]);
+  const snapshots = join(node.data, "node-1", "learner", "snapshots");
+  mkdirSync(snapshots, { recursive: true });
+  writeFileSync(join(snapshots, "0000000000000001.snapshot"), "");
+  failFiles(name, paths, "EMFILE");
+  await expect(plan(node)).rejects.toThrow("EMFILE");
+});
+
+test("a read error does not make a target look as if it had no data, or no keys", async () => {
+  const { data } = await nodeWith(1, []);
+  expect(keysOf({ peer: { data } })).toBeUndefined();
+  for (const name of ["openSync", "readFileSync"] as const) failFiles(name, /(places\.json|key\.pem)$/, "EIO");
+  await expect(Effect.runPromise(clusterOfTarget({ peer: { data } }))).rejects.toThrow("EIO");
+  expect(() => keysOf({ peer: { data } })).toThrow("EIO");
 });

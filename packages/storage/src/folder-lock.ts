@@ -36,8 +36,11 @@ function take(folder: string): FolderLock | string {
   const release = (): void => {
     if (!isHeld) return;
     isHeld = false;
-    if (sign !== undefined) rmSync(sign, { force: true });
-    drop();
+    try {
+      if (sign !== undefined) rmSync(sign, { force: true });
+    } finally {
+      drop();
+    }
   };
   try {
     sign = signHolder(folder);

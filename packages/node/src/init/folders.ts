@@ -1,6 +1,6 @@
 /** Creates folders with files for operators to copy. Existing files are never overwritten. */
 import { ConfigurationError } from "@synod/cluster";
-import { errorCode, isThere } from "@synod/storage";
+import { errorCode, isThere, nodeFiles } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import { lchown, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -20,6 +20,7 @@ export function writeNewFolder(folder: string, files: Files): Effect.Effect<void
       for (const [name, text] of Object.entries(files)) {
         await writeFile(join(folder, name), text, { flag: "wx", mode: modeOf(name), flush: true });
       }
+      nodeFiles().syncFolder(dirname(folder));
     } catch (cause) {
       await rm(folder, { recursive: true });
       throw cause;
@@ -29,13 +30,20 @@ export function writeNewFolder(folder: string, files: Files): Effect.Effect<void
 
 /** Replaces a file completely or not at all: a concurrent reader gets the old text or the new one. */
 export function replaceFile(folder: string, name: string, text: string): Effect.Effect<void, ConfigurationError> {
+  return replaceFiles(folder, { [name]: text });
+}
+
+/** Writes all files before it replaces the first, so that a full disk does not separate a key from its certificate. */
+export function replaceFiles(folder: string, files: Files): Effect.Effect<void, ConfigurationError> {
   return attempt(folder, async () => {
-    const path = join(folder, name);
-    // A file that exists would keep its mode, which may let others read a key.
-    await rm(`${path}.new`, { force: true });
-    await writeFile(`${path}.new`, text, { flag: "wx", mode: modeOf(name), flush: true });
-    await keepOwner(path, `${path}.new`);
-    await rename(`${path}.new`, path);
+    for (const [name, text] of Object.entries(files)) {
+      const path = join(folder, name);
+      // A file that exists would keep its mode, which may let others read a key.
+      await rm(`${path}.new`, { force: true });
+      await writeFile(`${path}.new`, text, { flag: "wx", mode: modeOf(name), flush: true });
+      await keepOwner(path, `${path}.new`);
+    }
+    for (const name of Object.keys(files)) await rename(join(folder, `${name}.new`), join(folder, name));
   });
 }
 
@@ -71,10 +79,10 @@ function modeOf(name: string): number {
   return name.endsWith("key.pem") ? 0o600 : 0o644;
 }
 
-/** The work would go on after an interruption, so an interruption waits for it. */
+/** Changes a folder durably. The work would go on after an interruption, so an interruption waits for it. */
 function attempt(folder: string, work: () => Promise<void>): Effect.Effect<void, ConfigurationError> {
   return Effect.tryPromise({
-    try: work,
+    try: () => work().then(() => nodeFiles().syncFolder(folder)),
     catch: (cause) => {
       const why = errorCode(cause) === "EEXIST" ? notOverwritten : showCause(cause);
       return new ConfigurationError({ message: `${folder}: cannot be written: ${why}`, cause });

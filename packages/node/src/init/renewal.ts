@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { renewCertificate, replaceKey } from "../certificates/authority.ts";
 import { readAuthority } from "./authority-folder.ts";
 import { certificateNames } from "./config-text.ts";
-import { namesIn, replaceFile } from "./folders.ts";
+import { namesIn, replaceFile, replaceFiles } from "./folders.ts";
 import { readHolders, requireOwnKey, updateTrust } from "./holders.ts";
 import { readRevoked } from "./revoked-file.ts";
 
@@ -67,8 +67,8 @@ export const renewCertificates = Effect.fnUntraced(function* (
     if (former !== undefined) yield* replaceFile(folder, former, old.toString());
     const replaced = newKey ? replaceKey(authority, old.toString()) : undefined;
     const text = replaced?.certificate ?? renewCertificate(authority, old.toString());
-    const writeKey = replaced === undefined ? Effect.void : replaceFile(folder, certificateNames.key, replaced.key);
-    yield* Effect.uninterruptible(Effect.andThen(writeKey, replaceFile(folder, certificateNames.certificate, text)));
+    const key = replaced && { [certificateNames.key]: replaced.key };
+    yield* replaceFiles(folder, { ...key, [certificateNames.certificate]: text });
     const until = new X509Certificate(text).validTo;
     renewed.push({
       file,

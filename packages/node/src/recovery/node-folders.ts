@@ -1,5 +1,6 @@
 /** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
 import { readGeneration, revokedFile } from "@synod/actors";
+import { mayPass } from "@synod/actors/internal";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { isThere, nodeFiles, readIfThere } from "@synod/storage";
@@ -44,9 +45,13 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
   });
 });
 
-/** The node folders in a data folder. A damaged one is left out. */
+/** The node folders in a data folder. A damaged one is left out, but not one that a later attempt may read. */
 export const readNodeFoldersIn = Effect.fnUntraced(function* (data: string) {
   const paths = yield* attempt(data, () => nodeFoldersIn(data));
-  const found = yield* Effect.forEach(paths, (path) => Effect.orElseSucceed(readNodeFolder(path), () => undefined));
+  const found = yield* Effect.forEach(paths, (path) =>
+    Effect.catch(readNodeFolder(path), (failure) =>
+      mayPass(failure.message) ? Effect.fail(failure) : Effect.undefined,
+    ),
+  );
   return found.filter((each): each is NodeFolder => each !== undefined);
 });

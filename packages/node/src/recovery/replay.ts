@@ -1,4 +1,5 @@
 /** Computes the state that the survivors have together: their newest snapshot, and every value that they accepted after it. */
+import { lacksFiles } from "@synod/actors/internal";
 import { importDefinitions, importMachine, keyValueModule, type MachineModule, type Plan } from "@synod/actors";
 import { splitMemberships } from "@synod/driver";
 import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
@@ -104,7 +105,8 @@ function restoreNewest(replica: Replica, survivors: readonly Survivor[], { warn,
       replica.restore(parts, slot);
       return memberships;
     } catch (failure) {
-      if (!(failure instanceof StorageError) || failure.reason === "version") throw failure;
+      if (!(failure instanceof StorageError) || failure.reason === "version" || lacksFiles(failure.message))
+        throw failure;
       warn(`a snapshot is left out: ${failure.message}`);
     } finally {
       file?.close();

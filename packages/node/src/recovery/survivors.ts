@@ -1,10 +1,11 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
 import { roleFolder, type AnyMessage, type Plan } from "@synod/actors";
+import { lacksFiles } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";
-import { errorMessage, isThere, lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { isThere, lockFolder, salvageLog, StorageError } from "@synod/storage";
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
@@ -36,7 +37,9 @@ export const findSurvivors = Effect.fnUntraced(function* (
     if (paths.length === 0 && mustHaveData) return yield* refuse(`${data}: expected the data folder of a node or peer`);
     if (paths.length > 0) yield* lock(data);
     for (const path of paths) {
-      const folder = yield* Effect.catch(readNodeFolder(path), (failure) => Effect.succeed(errorMessage(failure)));
+      const folder = yield* Effect.catch(readNodeFolder(path), (failure) =>
+        lacksFiles(failure.message) ? Effect.fail(failure) : Effect.succeed(failure.message),
+      );
       if (typeof folder === "object") found.push(folder);
       else warn(`${path} is left out: ${folder ?? "it is not the complete folder of a single node"}`);
     }
@@ -83,10 +86,12 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
       hasRun ||= entry.kind !== "Trim";
       log.restore(entry);
     },
-    ({ message }) => {
+    (failure) => {
+      // A lack of file descriptors says nothing about the log.
+      if (lacksFiles(failure.message)) throw failure;
       isDamaged = true;
       log.lose();
-      warn(`a part of a log is lost: ${message}`);
+      warn(`a part of a log is lost: ${failure.message}`);
     },
   );
   if (!hasRun) warn(`no node has run in ${folder.path}; if node ${folder.node} ran on a copy, name that with --from`);

@@ -1,4 +1,5 @@
 /** The data folders in which a recovered or restored cluster begins. */
+import { mayPass } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import type { RevokedKey } from "@synod/machines/internal";
 import { isFormer, type Membership } from "@synod/protocol";
@@ -108,6 +109,8 @@ export function keysOf(target: Target): TlsKeys | undefined {
   const made = (name: string): string => join(data, "tls", `${name}.pem`);
   const files = tls ?? { authority: made("authority"), certificate: made("certificate"), key: made("key") };
   const { texts, faults } = checkCertificateFiles(files);
+  // Without keys, a node that still runs would not be found.
+  for (const [, fault] of faults) if (mayPass(fault)) throw new Error(fault);
   return faults.length > 0 ? undefined : { ...texts, authority: texts.authority ?? "" };
 }
 
