@@ -4,6 +4,7 @@
  * the next item.
  */
 import { Cancelled } from "../errors.ts";
+import { onAbort } from "./abort-listeners.ts";
 import { requireSignal } from "./admission.ts";
 
 const done = { done: true, value: undefined } as const;
@@ -21,7 +22,7 @@ export function leavable<Item>(
   const end = (): void => over.abort(signal?.reason);
   let hasBegun = false;
   let hasLeft = false;
-  const forget = (): void => signal?.removeEventListener("abort", end);
+  let forget = (): void => undefined;
   const leave = (): void => {
     hasLeft = true;
     forget();
@@ -33,7 +34,7 @@ export function leavable<Item>(
         if (signal) requireSignal(signal);
         hasBegun = true;
         if (signal?.aborted === true) end();
-        else signal?.addEventListener("abort", end, { once: true });
+        else if (signal) forget = onAbort(signal, end);
       }
       try {
         const result = await items.next();

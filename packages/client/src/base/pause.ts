@@ -1,4 +1,5 @@
 /** Waits that a signal can end. */
+import { onAbort } from "./abort-listeners.ts";
 import { answerTo, promiseOf, type Routine } from "./routine.ts";
 import type { Time } from "./time.ts";
 
@@ -14,11 +15,11 @@ export function pause(
   return answerTo((resolve) => {
     const end = (): void => {
       stop();
-      signal?.removeEventListener("abort", end);
+      forget?.();
       resolve();
     };
     const stop = time.every(Math.min(milliseconds, maxPauseMs), end);
-    signal?.addEventListener("abort", end);
+    const forget = signal && onAbort(signal, end);
     if (signal?.aborted === true) end();
   });
 }

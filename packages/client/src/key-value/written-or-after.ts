@@ -4,6 +4,7 @@
 import { byteString } from "@synod/wire";
 import { ChangesMissed } from "../errors.ts";
 import type { LockStore } from "./lock-store.ts";
+import { onAbort } from "../base/abort-listeners.ts";
 import { nextOf, type Routine } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { Time } from "../base/time.ts";
@@ -25,7 +26,7 @@ export function* writtenOrAfter(
   const over = new AbortController();
   const end = (): void => over.abort();
   const stop = time.every(milliseconds, end);
-  signal?.addEventListener("abort", end, { once: true });
+  const forget = signal && onAbort(signal, end);
   if (signal?.aborted === true) end();
   try {
     const changes = store.watch(key, { from, signal: over.signal });
@@ -39,6 +40,6 @@ export function* writtenOrAfter(
     if (!(failure instanceof ChangesMissed)) throw failure;
   } finally {
     stop();
-    signal?.removeEventListener("abort", end);
+    forget?.();
   }
 }

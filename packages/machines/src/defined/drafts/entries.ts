@@ -17,6 +17,8 @@ class Edits {
   readonly removed = new Set<unknown>();
   readonly replaced = new Map<unknown, unknown>();
   readonly added = new Map<unknown, unknown>();
+  /** A position in the keys of the original, before which all are removed. */
+  cursor: { readonly keys: Iterator<unknown>; readonly at: IteratorResult<unknown> } | undefined;
 }
 
 export class Entries {
@@ -68,8 +70,11 @@ export class Entries {
   }
 
   *keys(): Generator<unknown, undefined> {
-    for (const original of this.#original.keys()) {
+    const oldest = this.#oldestKept();
+    if (oldest?.done === false) yield this.#drafts.view(oldest.value);
+    for (const original of oldest?.done === true ? [] : this.#original.keys()) {
       if (this.#edits?.isCleared === true) break;
+      if (oldest !== undefined && Object.is(original, oldest.value)) continue;
       const key = this.#drafts.view(original);
       if (this.#edits?.removed.has(key) !== true) yield key;
     }
@@ -86,6 +91,17 @@ export class Entries {
       for (const key of removed) original.delete(this.#drafts.original(key));
       for (const [key, value] of written) original.set(key, value);
     };
+  }
+
+  /** A command may evict the oldest key again and again, and must not pass all removed ones each time. Undefined if none is removed. */
+  #oldestKept(): IteratorResult<unknown> | undefined {
+    const edits = this.#edits;
+    if (edits === undefined || edits.removed.size === 0) return undefined;
+    const keys = edits.cursor?.keys ?? this.#original.keys()[Symbol.iterator]();
+    let at = edits.cursor?.at ?? keys.next();
+    while (at.done !== true && edits.removed.has(this.#drafts.view(at.value))) at = keys.next();
+    edits.cursor = { keys, at };
+    return at;
   }
 
   /** Whether the key is in the original, and was not removed. */

@@ -1,0 +1,41 @@
+import { expect, test, vi } from "vitest";
+import { Entries } from "../src/defined/drafts/entries.ts";
+
+function draftOf(keys: readonly unknown[]) {
+  const model = new Map(keys.map((key) => [key, 0]));
+  const view = vi.fn((value: unknown) => value);
+  return { model, view, draft: new Entries(new Map(model), { view, original: (value: unknown) => value } as never) };
+}
+
+test("evicting the oldest key again and again takes linear time", () => {
+  const { model, view, draft } = draftOf(Array.from({ length: 500 }, (_, index) => index));
+  for (const key of model.keys()) {
+    expect(draft.keys().next().value).toBe(key);
+    draft.delete(key);
+  }
+  expect(view.mock.calls.length).toBeLessThan(4 * model.size);
+});
+
+test("after every sequence of five steps, new and running iterators give the keys of a Map", () => {
+  const keys = ["a", NaN, undefined];
+  type Step = (map: Entries | Map<unknown, number>, running: Iterator<unknown>) => unknown;
+  const steps: Step[] = [
+    ...keys.map(
+      (key): Step =>
+        (map) =>
+          map.delete(key),
+    ),
+    (map) => void map.set(NaN, 1),
+    (map) => map.clear(),
+    (_, running) => running.next(),
+  ];
+  for (let number = 0; number < steps.length ** 5; number++) {
+    const { model, draft } = draftOf(keys);
+    const [expected, found] = [model, draft].map((map) => {
+      const running = map.keys();
+      const digits = number.toString(steps.length).padStart(5, "0");
+      return Array.from(digits, (digit) => [steps[Number(digit)]?.(map, running), ...map.keys()]);
+    });
+    expect(found).toEqual(expected);
+  }
+});
