@@ -178,6 +178,7 @@ export class Children {
   /** @param before the reason of the attempt before */
   #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
+      // `onGivenUp` is not called, because a new process could have forgotten the exclusion too.
       if (child.exclusion !== undefined) {
         failAllRoles(child, child.exclusion);
         return this.#settings.onNotice(`${what}; it stays down: ${child.exclusion}`, "threadEnded");

@@ -37,13 +37,18 @@ export class Revocations {
     return [...this.#byKey.values()];
   }
 
-  /** Must be called before the node accepts connections. @throws the system's error if a later attempt may read the keys */
+  /** Must be called before the node accepts connections. @throws Error if a later start may read the keys */
   load(): void {
     try {
       for (const each of readRevokedFile(this.#options.folder)) this.#byKey.set(each.key, each);
     } catch (failure) {
-      if (mayPass(errorMessage(failure))) throw failure;
-      this.#tell(`${revokedFile} cannot be read: ${errorMessage(failure)}; the revoked keys come from the other nodes`);
+      const [why, source] = [
+        `${revokedFile} cannot be read: ${errorMessage(failure)}`,
+        "the revoked keys come from the other nodes",
+      ];
+      if (mayPass(why))
+        throw new Error(`${why}; if that happens at each start, remove the file, and ${source}`, { cause: failure });
+      this.#tell(`${why}; ${source}`);
     }
     if (this.#byKey.size > 0) this.#enforce();
   }
