@@ -64,6 +64,16 @@ test("an error that waited for the socket needs no window, and no headers follow
   expect(await sent(frameTypes.headers)).toEqual([5]);
 });
 
+test("an answer whose headers waited for the socket does not overtake those that waited longer", async () => {
+  const { opened, feed, sent } = withStreams(2);
+  await sent(frameTypes.data);
+  feed(window(0, 2 ** 20));
+  opened[0]?.write(Buffer.alloc(256 * 1024 + 1));
+  opened[1]?.begin(ok);
+  opened[1]?.write(Buffer.alloc(1));
+  expect((await sent(frameTypes.data)).slice(-2)).toEqual([3, 5]);
+});
+
 test("a frame for each open stream does not close the connection of a slow client", async () => {
   const { opened, socket, connection, frames } = withStreams(1500);
   vi.spyOn(socket, "writableNeedDrain", "get").mockReturnValue(true);

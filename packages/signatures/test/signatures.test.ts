@@ -212,7 +212,7 @@ test("a key of another type is refused before it reaches a thread", () => {
 
 test("if a thread of the pool does not start, its roles hear of that, and later ones can sign", async () => {
   const own = new SignaturePool(1);
-  const run = vi.spyOn(Piscina.prototype, "run");
+  const run = vi.spyOn(Piscina.prototype, "run").mockRejectedValueOnce(new Error("Terminating worker thread"));
   onTestFinished(() => {
     run.mockRestore();
     return own.close();
@@ -222,5 +222,6 @@ test("if a thread of the pool does not start, its roles hear of that, and later 
   expect(await failure).toBeInstanceOf(Error);
   const later = pooledSignatures(own.connect(signingKeys), { failed: fail });
   expect(await sign(later, [bytes("a")])).toHaveLength(1);
+  expect(run.mock.contexts[1]).not.toBe(run.mock.contexts[0]);
   later.close();
 });
