@@ -1,8 +1,9 @@
 import { StorageError } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import fs, { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, ConfigurationError } from "../src/index.ts";
 import { openWhole } from "../src/parts.ts";
 import { filesOf, newFolder } from "./folders.ts";
@@ -75,4 +76,18 @@ test("a folder stays unchanged if it is in use, has no cluster, or cannot be cop
   await expect(takeApart(data, new Map([[1, blocked]]))).rejects.toThrow(StorageError);
   await using cluster = await Cluster.start({ ...options, data });
   expect(await cluster.client().get("key", patient)).toBe("value");
+});
+
+test("the old folder is restored if the disk fails just after it was marked as split", async () => {
+  const data = await folderOfCluster();
+  const marker = join(data, "cluster.json");
+  const before: unknown = JSON.parse(readFileSync(marker, "utf8"));
+  using _sync = vi.spyOn(fs, "fsyncSync").mockImplementation((descriptor) => {
+    if (fs.fstatSync(descriptor).isDirectory() && readFileSync(marker, "utf8").includes("the cellar"))
+      throw new Error("EIO");
+  });
+  syncBuiltinESMExports();
+  onTestFinished(syncBuiltinESMExports);
+  await expect(takeApart(data, new Map([[1, join(newFolder(), "data")]]))).rejects.toThrow("EIO");
+  expect(JSON.parse(readFileSync(marker, "utf8"))).toEqual(before);
 });

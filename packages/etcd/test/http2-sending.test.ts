@@ -96,6 +96,9 @@ test("a connection that announces its end takes calls until the client has answe
   const { connection, feed, frames, opened } = withStreams(0);
   const announced = vi.fn();
   void connection.announceEnd().then(announced);
+  // Timers cannot run before this, however busy the machine is.
+  await new Promise((resolve) => process.nextTick(resolve));
+  expect(announced).not.toHaveBeenCalled();
   const [goAway, ping] = (await frames()).slice(-2);
   expect([goAway?.content, ping?.type]).toEqual([numbers(2 ** 31 - 1, 0), frameTypes.ping]);
   feed(request(3), frame(frameTypes.ping, flags.acknowledged, 0, Buffer.alloc(8)));

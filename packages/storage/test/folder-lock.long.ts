@@ -1,6 +1,7 @@
 import { fork, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, readdirSync, writeFileSync } from "node:fs";
+import fs, { cpSync, readdirSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
@@ -153,4 +154,16 @@ test.runIf(process.platform === "linux")("a copy of a folder in which an earlier
   expect(() => lockFolder(folder)).toThrow(StorageError);
   lockFolder(copy).release();
   log.close();
+});
+
+test("a folder is unlocked even if the file that names its holder cannot be removed", () => {
+  const folder = temporaryFolder();
+  const lock = lockFolder(folder);
+  using _remove = vi.spyOn(fs, "rmSync").mockImplementationOnce(() => {
+    throw new Error("EIO");
+  });
+  syncBuiltinESMExports();
+  onTestFinished(syncBuiltinESMExports);
+  expect(() => lock.release()).toThrow("EIO");
+  expect(() => lockFolder(folder).release()).not.toThrow();
 });

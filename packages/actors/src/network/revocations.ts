@@ -42,10 +42,8 @@ export class Revocations {
     try {
       for (const each of readRevokedFile(this.#options.folder)) this.#byKey.set(each.key, each);
     } catch (failure) {
-      const [why, source] = [
-        `${revokedFile} cannot be read: ${errorMessage(failure)}`,
-        "the revoked keys come from the other nodes",
-      ];
+      const why = `${revokedFile} cannot be read: ${errorMessage(failure)}`;
+      const source = "the revoked keys come from the other nodes";
       if (mayPass(why))
         throw new Error(`${why}; if that happens at each start, remove the file, and ${source}`, { cause: failure });
       this.#tell(`${why}; ${source}`);

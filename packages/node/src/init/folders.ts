@@ -20,7 +20,7 @@ export function writeNewFolder(folder: string, files: Files): Effect.Effect<void
       for (const [name, text] of Object.entries(files)) {
         await writeFile(join(folder, name), text, { flag: "wx", mode: modeOf(name), flush: true });
       }
-      nodeFiles().syncFolder(dirname(folder));
+      for (const each of [folder, dirname(folder)]) nodeFiles().syncFolder(each);
     } catch (cause) {
       await rm(folder, { recursive: true });
       throw cause;
@@ -44,6 +44,7 @@ export function replaceFiles(folder: string, files: Files): Effect.Effect<void, 
       await keepOwner(path, `${path}.new`);
     }
     for (const name of Object.keys(files)) await rename(join(folder, `${name}.new`), join(folder, name));
+    nodeFiles().syncFolder(folder);
   });
 }
 
@@ -58,7 +59,10 @@ async function keepOwner(path: string, replacement: string): Promise<void> {
 }
 
 export function renameFile(folder: string, from: string, to: string): Effect.Effect<void, ConfigurationError> {
-  return attempt(folder, () => rename(join(folder, from), join(folder, to)));
+  return attempt(folder, async () => {
+    await rename(join(folder, from), join(folder, to));
+    nodeFiles().syncFolder(folder);
+  });
 }
 
 export function namesIn(folder: string): Effect.Effect<readonly string[], ConfigurationError> {
@@ -79,10 +83,10 @@ function modeOf(name: string): number {
   return name.endsWith("key.pem") ? 0o600 : 0o644;
 }
 
-/** Changes a folder durably. The work would go on after an interruption, so an interruption waits for it. */
+/** The work would go on after an interruption, so an interruption waits for it. */
 function attempt(folder: string, work: () => Promise<void>): Effect.Effect<void, ConfigurationError> {
   return Effect.tryPromise({
-    try: () => work().then(() => nodeFiles().syncFolder(folder)),
+    try: work,
     catch: (cause) => {
       const why = errorCode(cause) === "EEXIST" ? notOverwritten : showCause(cause);
       return new ConfigurationError({ message: `${folder}: cannot be written: ${why}`, cause });

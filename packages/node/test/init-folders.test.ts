@@ -1,0 +1,31 @@
+import * as Effect from "effect/Effect";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { renameFile, replaceFiles, writeNewFolder } from "../src/init/folders.ts";
+import { failFiles } from "./failing-files.ts";
+import { newFolder } from "./folders.ts";
+
+test("a key stays if its new certificate cannot be written", async () => {
+  const folder = newFolder();
+  writeFileSync(join(folder, "key.pem"), "old");
+  mkdirSync(join(folder, "certificate.pem.new"));
+  const replacing = replaceFiles(folder, { "key.pem": "new", "certificate.pem": "new" });
+  await expect(Effect.runPromise(replacing)).rejects.toThrow("cannot be written");
+  expect(readFileSync(join(folder, "key.pem"), "utf8")).toBe("old");
+});
+
+test.each([/node1$/, /parent$/])("a new folder is removed again if %s cannot be synced", async (path) => {
+  const folder = join(newFolder(), "parent", "node1");
+  failFiles("openSync", path, "EIO");
+  await expect(Effect.runPromise(writeNewFolder(folder, { a: "" }))).rejects.toThrow("cannot sync");
+  expect(existsSync(folder)).toBe(false);
+});
+
+test("replacing and renaming a file fail if the folder cannot be synced", async () => {
+  const folder = join(newFolder(), "node1");
+  mkdirSync(folder);
+  failFiles("openSync", /node1$/, "EIO");
+  for (const change of [replaceFiles(folder, { a: "" }), renameFile(folder, "a", "b")])
+    await expect(Effect.runPromise(change)).rejects.toThrow("cannot sync");
+});
