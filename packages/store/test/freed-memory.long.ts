@@ -185,3 +185,17 @@ test("no slab is emptied once new chunks have filled the gaps", () => {
   gaps.forEach(() => pool.take(maxWords));
   expect(pool.surplus?.byteLength).toBeUndefined();
 });
+
+test("equal pools allocate their next slab at different times, and only once", () => {
+  let slabs = 0;
+  const construct = (Real: typeof ArrayBuffer, [size]: [number]) => ((slabs += 1), new Real(size));
+  vi.stubGlobal("ArrayBuffer", new Proxy(ArrayBuffer, { construct }));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const histories = range(16).map(() => {
+    slabs = 0;
+    const pool = new ChunkPool();
+    return range(16).map(() => pool.take(maxWords) && slabs);
+  });
+  expect(new Set(histories.map(String)).size).toBeGreaterThan(1);
+  expect(new Set(histories.map((counts) => counts.at(-1)))).toEqual(new Set([3]));
+});

@@ -5,6 +5,8 @@
  * the process (`M_MMAP_THRESHOLD` in mallopt(3)). So chunks of the full size are cut from slabs of 32 MiB, which the pool frees itself.
  */
 
+declare const crypto: { getRandomValues(words: Uint32Array): Uint32Array };
+
 /** A chunk of the full size has 2 ** 20 words of 4 bytes. */
 export const placeBits = 20;
 export const maxWords = 1 << placeBits;
@@ -55,6 +57,11 @@ export class ChunkPool {
   readonly #slabs: Slab[] = [];
   /** One empty slab is kept, because new memory makes V8 collect the garbage of the whole thread. */
   #spare: Slab | undefined;
+  /**
+   * The spare slab is allocated when the newest has this many free chunks. It is random, because all replicas would otherwise collect their
+   * garbage in the same slot. Untouched pages take no memory.
+   */
+  readonly #spareAt = (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % slabChunks;
   readonly #small: Chunk[] = [];
 
   /** An empty chunk of at least this many words, up to the full size. */
@@ -101,7 +108,9 @@ export class ChunkPool {
   #takeFull(): Chunk {
     for (const { free } of this.#slabs) {
       const chunk = free.pop();
-      if (chunk !== undefined) return chunk;
+      if (chunk === undefined) continue;
+      if (free.length === this.#spareAt && free === this.#slabs.at(-1)?.free) this.#spare ??= new Slab();
+      return chunk;
     }
     this.#slabs.push(this.#spare ?? new Slab());
     this.#spare = undefined;
