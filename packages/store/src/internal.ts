@@ -17,4 +17,4 @@ export { ChangeInReply, type EncodedChanges } from "./watches/encoded-changes.ts
 export { readEncodedHistory, readHistoryTogether, sharedStart, type HistoryOf } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export type { PageQuery } from "./format/transactions.ts";
-export { examinesAll } from "./revisions/ranges.ts";
+export { examinesAll } from "./revisions/range-order.ts";

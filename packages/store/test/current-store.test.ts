@@ -402,3 +402,25 @@ test("a restored store without accounts still has none", () => {
   store.machine.passOverRevisions(1e15, 1e15 - 1);
   expect(store.query((query) => calls.encodeAccounts(query, undefined), calls.readAccounts).version).toBe(0);
 });
+
+test.for([1, 1499, 7])("ranges across blocks are sorted and filtered, with keys created in steps of %i", (step) => {
+  const store = new Store();
+  const all = Array.from({ length: 1500 }, (_, at) => ({
+    key: 1000 + ((at * step) % 1500),
+    createRevision: 2 + at,
+    value: at % 7,
+  }));
+  for (const { key, value } of all) store.putUnchecked(`${key}`, value);
+  const wanted = all.filter(({ key, createRevision }) => key >= 1300 && key < 2400 && createRevision <= 1200);
+  const range = { key: bytes("1300"), end: bytes("2400"), maxCreateRevision: 1200 };
+  for (const by of ["key", "createRevision", "value"] as const) {
+    for (const sign of [1, -1]) {
+      const sorted = wanted.toSorted((one, other) => sign * (one[by] - other[by]) || one.key - other.key);
+      for (const page of [{ limit: 1 }, { limit: 40, revision: 1400 }, { limit: 2000 }]) {
+        const request = { ...range, ...page, order: { by, descending: sign < 0 } };
+        const { records } = store.query((q) => calls.encodeRange(q, request), calls.readRangePage);
+        expect(records.map(({ key }) => text(key))).toEqual(sorted.slice(0, page.limit).map(({ key }) => `${key}`));
+      }
+    }
+  }
+});

@@ -86,6 +86,14 @@ export class KeyValueState {
     return this.#sorted.range(start, end);
   }
 
+  /** The places of the first `count` keys from `start` on. They must exist. */
+  placesFrom(start: Uint8Array, count: number): Uint32Array {
+    const numbers = this.#sorted.numbersFrom(start, count);
+    const places = new Uint32Array(count);
+    for (let at = 0; at < count; at++) places[at] = this.entries.place(numbers[at] ?? 0);
+    return places;
+  }
+
   /** The number of keys from `start` up to `end`, or up to the last key. */
   countRange(start: Uint8Array, end: Uint8Array | undefined): number {
     return end === undefined ? this.size - this.#sorted.count(emptyKey, start) : this.#sorted.count(start, end);
@@ -100,7 +108,7 @@ export class KeyValueState {
   capture(): Captured {
     const captured = {
       ...this.entries.capture(),
-      numbers: this.#sorted.numbers(this.size),
+      numbers: this.#sorted.numbersFrom(emptyKey, this.size),
       shards: this.#shards.slice(),
       shardSizes: this.#shardSizes.slice(),
     };

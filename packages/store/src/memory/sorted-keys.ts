@@ -130,13 +130,17 @@ export class SortedKeys {
     return Math.max(0, count);
   }
 
-  /** All entries in order. There must be `size` of them. */
-  numbers(size: number): Int32Array {
-    const all = new Int32Array(size);
-    let at = 0;
-    for (const block of this.#blocks) {
-      all.set(block.numbers.subarray(0, block.size), at);
-      at += block.size;
+  /** The first `count` entries from `start` on. They must exist. */
+  numbersFrom(start: Uint8Array, count: number): Int32Array {
+    const all = new Int32Array(count);
+    const first = Math.max(0, this.#blockOf(start, 0, start.length));
+    for (let index = first, at = 0; at < count; index++) {
+      const block = this.#blocks[index];
+      if (block === undefined) break;
+      const from = index === first ? this.#placeIn(block, start, 0, start.length) : 0;
+      const part = block.numbers.subarray(from, Math.min(block.size, from + count - at));
+      all.set(part, at);
+      at += part.length;
     }
     return all;
   }

@@ -9,7 +9,6 @@
 import { copyBytes, joined, type ByteWriter } from "@synod/wire";
 import { headWords, noChunk, wordMask, type Arena, type Chunks } from "./arena.ts";
 import { placeBits, type Chunk } from "./chunk-pool.ts";
-import { compareBytes } from "./sorted-keys.ts";
 
 const twoTo32 = 2 ** 32;
 export const stampAt = headWords + 2;
@@ -161,13 +160,8 @@ export class Versions {
 
   /** A copy of the value. */
   value(place: number): Uint8Array {
-    return this.valueView(place).slice();
-  }
-
-  /** Valid only until the next write. */
-  valueView(place: number): Uint8Array {
     const { chunk, value, valueBytes } = versionAt(this.#arena.chunks, place);
-    return chunk.bytes.subarray(value, value + valueBytes);
+    return chunk.bytes.slice(value, value + valueBytes);
   }
 
   writeKey(place: number, writer: ByteWriter): void {
@@ -183,12 +177,7 @@ export class Versions {
   /** Below 0 when the key comes before these bytes, above 0 when it comes behind them. */
   compareKey(place: number, bytes: Uint8Array, start: number, end: number): number {
     const { chunk, key, keyBytes } = versionAt(this.#arena.chunks, place);
-    const shared = Math.min(keyBytes, end - start);
-    for (let i = 0; i < shared; i++) {
-      const difference = (chunk.bytes[key + i] ?? 0) - (bytes[start + i] ?? 0);
-      if (difference !== 0) return difference;
-    }
-    return keyBytes - (end - start);
+    return compareParts(chunk.bytes, key, keyBytes, bytes, start, end);
   }
 
   /** Compares the keys of two versions. */
@@ -198,9 +187,32 @@ export class Versions {
   };
 
   /** Compares the value with these bytes. */
-  compareValue(place: number, bytes: Uint8Array): number {
-    return compareBytes(this.valueView(place), bytes, 0, bytes.length);
+  compareValue(place: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+    const { chunk, value, valueBytes } = versionAt(this.#arena.chunks, place);
+    return compareParts(chunk.bytes, value, valueBytes, bytes, start, end);
   }
+
+  /** Compares the values of two versions. */
+  readonly byValue = (one: number, other: number): number => {
+    const { chunk, value, valueBytes } = versionAt(this.#arena.chunks, other);
+    return this.compareValue(one, chunk.bytes, value, value + valueBytes);
+  };
+}
+
+function compareParts(
+  own: Uint8Array,
+  at: number,
+  length: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  const shared = Math.min(length, end - start);
+  for (let i = 0; i < shared; i++) {
+    const difference = (own[at + i] ?? 0) - (bytes[start + i] ?? 0);
+    if (difference !== 0) return difference;
+  }
+  return length - (end - start);
 }
 
 /** The even number of words for a version whose key and value have `sizeBytes` bytes together. */

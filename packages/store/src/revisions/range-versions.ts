@@ -51,6 +51,13 @@ export class RangeVersions {
     return mergeSorted(lists, state.entries.versions.byKey);
   }
 
+  /** The same as `places`, and faster for a reader that needs all of them. */
+  allPlaces(): Uint32Array {
+    const { log, state } = this.#revisions;
+    if (this.#unseen !== log.next) return Uint32Array.from(this.places());
+    return state.placesFrom(this.#bounds.start, this.#presentCount);
+  }
+
   /** Undefined as soon as the first keys have more than their share of `maxVersions`. */
   #countByVersions(maxVersions: number): number | undefined {
     if (this.keyCount >= maxVersions) return undefined;

@@ -4,14 +4,14 @@
 import { limits } from "@synod/protocol";
 import type { ByteWriter } from "@synod/wire";
 import { boundsOf } from "./bounds.ts";
+import { examinesAll, inOrder, isFiltered } from "./range-order.ts";
 import { RangeVersions } from "./range-versions.ts";
 import { absent } from "../memory/key-table.ts";
 import type { Revisions } from "./revisions.ts";
-import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { PageQuery, PageRequest } from "../format/transactions.ts";
 import type { KeyRange } from "../format/types.ts";
-import { newStamp, type Stamp } from "../memory/versions.ts";
+import { newStamp } from "../memory/versions.ts";
 
 /** A page of records ends when it has this many bytes. One more record still fits. */
 export const pageBytes = limits.answerBytes / 4;
@@ -19,7 +19,6 @@ export const pageBytes = limits.answerBytes / 4;
 export class Ranges {
   readonly #revisions: Revisions;
   readonly #stamp = newStamp();
-  readonly #other = newStamp();
   /** The number of keys and changes that all reads have examined, except for plain pages, which their size limits. */
   examined = 0;
 
@@ -76,7 +75,7 @@ export class Ranges {
     reply.u32(0);
     if (countOnly === true) return false;
     let [seen, written, endsEarly] = [0, 0, false];
-    for (const place of this.#inOrder(request, range.places())) {
+    for (const place of inOrder(request, range, this.#revisions)) {
       seen += 1;
       if (seen <= skip) continue;
       const isAll = limit > 0 && written === limit;
@@ -120,83 +119,4 @@ export class Ranges {
     reply.u32(stamp.leaseLow);
     reply.u32(stamp.leaseHigh);
   }
-
-  /** The places of a range's versions in the requested order. */
-  #inOrder(request: PageRequest, places: Iterable<number>): Iterable<number> {
-    const { order, limit = 0, skip = 0 } = request;
-    const wanted = isFiltered(request) ? this.#filtered(request, places) : places;
-    if (order === undefined || !isSorted(request)) return wanted;
-    const { by, descending } = order;
-    if (by === "key") return [...wanted].reverse();
-    const sign = descending === true ? -1 : 1;
-    const { versions } = this.#revisions.state.entries;
-    // One more than the limit shows whether the range has more.
-    const count = limit > 0 ? skip + limit + 1 : Infinity;
-    if (by === "value") {
-      const valueOf = (place: number): Uint8Array => versions.valueView(place);
-      return lowest(wanted, count, valueOf, (one, other) => sign * compareBytes(one, other, 0, other.length));
-    }
-    const stampOf = (place: number): number => {
-      this.#revisions.readStamp(place, this.#other);
-      return stamped(by, this.#other);
-    };
-    return lowest(wanted, count, stampOf, (one, other) => sign * (one - other));
-  }
-
-  *#filtered(request: PageRequest, places: Iterable<number>): Generator<number, undefined> {
-    const { minModRevision = 0, minCreateRevision = 0 } = request;
-    const maxModRevision = request.maxModRevision || Infinity;
-    const maxCreateRevision = request.maxCreateRevision || Infinity;
-    const stamp = this.#other;
-    for (const place of places) {
-      this.#revisions.readStamp(place, stamp);
-      if (stamp.modified < minModRevision || stamp.modified > maxModRevision) continue;
-      if (stamp.created < minCreateRevision || stamp.created > maxCreateRevision) continue;
-      yield place;
-    }
-    return undefined;
-  }
-}
-
-/**
- * The `count` places with the lowest ranks, in order; equal ranks keep their order. Each waiter of a lock asks for one key
- * of its whole queue, so the others are not sorted.
- */
-function lowest<Rank>(
-  places: Iterable<number>,
-  count: number,
-  rankOf: (place: number) => Rank,
-  compare: (one: Rank, other: Rank) => number,
-): readonly number[] {
-  let kept: { readonly place: number; readonly rank: Rank }[] = [];
-  const best = () => kept.sort((one, other) => compare(one.rank, other.rank)).slice(0, count);
-  let bound: Rank | undefined;
-  for (const place of places) {
-    const rank = rankOf(place);
-    if ((bound !== undefined && compare(rank, bound) >= 0) || kept.push({ place, rank }) < 2 * count) continue;
-    kept = best();
-    bound = kept.at(-1)?.rank;
-  }
-  return best().map(({ place }) => place);
-}
-
-/** Whether a page may take as long as the whole range. */
-export function examinesAll(request: PageRequest): boolean {
-  return isFiltered(request) || isSorted(request);
-}
-
-/** Whether the order differs from that of the store's index. */
-function isSorted({ order }: PageRequest): boolean {
-  return order !== undefined && (order.by !== "key" || order.descending === true);
-}
-
-function isFiltered(request: PageRequest): boolean {
-  return Boolean(
-    request.minModRevision || request.maxModRevision || request.minCreateRevision || request.maxCreateRevision,
-  );
-}
-
-function stamped(by: "version" | "createRevision" | "modRevision", stamp: Stamp): number {
-  if (by === "version") return stamp.version;
-  return by === "createRevision" ? stamp.created : stamp.modified;
 }
