@@ -2,7 +2,7 @@
  * Runs the drivers of one thread, browser page or simulated process. A host opens the frames that arrive, lets each
  * driver take a turn, and sends the messages of a turn as one frame for each destination.
  */
-import { empty, type Address } from "@synod/protocol";
+import { empty, roleOf, type Address } from "@synod/protocol";
 import type { Endpoint, Transport } from "@synod/transports";
 import { DecodeError, FrameReader, FrameWriter, type Codec, type Reference, type Slab } from "@synod/wire";
 
@@ -67,6 +67,13 @@ export interface HostCounters {
  * go.
  */
 const keptTicks = 1000;
+
+/**
+ * With more destinations, a large frame for a client leaves at once, and its buffer is freed. Otherwise each client would keep a buffer
+ * as large as its largest answer, and the time for sending would not count towards the time slice of the reads.
+ */
+const fewDestinations = 16;
+const largeBytes = 64 * 1024;
 
 /** How often actors of one host may answer each other within a turn before other hosts take theirs. */
 const maxRounds = 16;
@@ -136,6 +143,10 @@ export class Host<Message> {
         // The frame is full, so it is sent, and the message begins the next one.
         this.#leave(endpoint, writer);
         writer.add(from, to, message);
+      }
+      if (this.#outgoing.size > fewDestinations && writer.sizeBytes >= largeBytes && roleOf(to) === "client") {
+        this.#leave(endpoint, writer);
+        this.#outgoing.delete(endpoint);
       }
     }
     if (!this.#scheduled) this.#schedule();

@@ -63,3 +63,13 @@ test.each<[string, (host: Host<multi.Message>) => void]>([
   turn();
   expect(sent).toHaveLength(51);
 });
+
+test("large answers to many clients leave at once and keep no buffers, and later messages follow them", () => {
+  const { host, sent, turn } = newHost();
+  const large = { kind: "Response", reply: new Uint8Array(100_000) } as const;
+  for (let client = 1; client <= 90; client++) host.send(here, addressOf("client", client), large);
+  expect([sent.length, host.destinations]).toEqual([74, 16]);
+  host.send(here, addressOf("client", 90), message);
+  turn();
+  expect([sent.length, new Set(sent).size]).toEqual([91, 90]);
+});
