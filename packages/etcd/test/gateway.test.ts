@@ -66,3 +66,12 @@ test("a page whose code fails is answered with the reason", async () => {
   const answer = await fetch(`http://${failing.endpoint}/metrics`);
   expect([answer.status, await answer.text()]).toEqual([500, "Error: no metrics today\n"]);
 });
+
+test("a request may have a header of 20 KB", async () => {
+  const answer = await fetch(`http://${server.endpoint}/version`, { headers: { cookie: "c".repeat(20_000) } });
+  expect(answer.status).toBe(200);
+});
+
+test("an id with an exponent is refused rather than rounded, although etcd reads it", async () => {
+  expect((await send("lease/grant", '{"TTL":60,"ID":1.234567890123456789e18}')).status).toBe(400);
+});

@@ -42,3 +42,7 @@ export async function enableLogins(server: Served): Promise<string> {
 export async function readError(server: Served, token?: string): Promise<string | undefined> {
   return (await post(server, "kv/range", { key: base64("a") }, token)).error;
 }
+
+/** Passes the answers of a stream's `callJson` to `send` as objects. */
+export const parsing = (send: (answer: unknown) => Promise<void> | undefined) => (pieces: Iterable<Buffer>) =>
+  send(JSON.parse(Buffer.concat([...pieces]).toString()));

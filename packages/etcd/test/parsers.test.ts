@@ -256,7 +256,8 @@ const call: Call = {
 /** The documents with which the gateway answers. */
 async function answers(path: string, body: readonly Buffer[]): Promise<{ code?: number; error?: { code?: number } }[]> {
   let text = "";
-  const answer = { begin: () => undefined, write: (part: string) => void (text += part), end: () => undefined };
+  const write = (parts: string | readonly Buffer[]) => void (text += [parts].flat().join(""));
+  const answer = { begin: () => undefined, write, end: () => undefined };
   await gateway.serve({ method: "POST", path, body: Readable.from(body), call }, answer);
   return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as object]));
 }

@@ -14,6 +14,7 @@ import { Feed } from "../src/watch/feed.ts";
 import { pastChanges } from "../src/watch/past.ts";
 import { Semaphore } from "../src/watch/semaphore.ts";
 import { Watcher } from "../src/watch/watcher.ts";
+import { parsing } from "./json-calls.ts";
 import { startBesideReplica } from "./beside-replica.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
@@ -89,7 +90,7 @@ test("a stream stores the earlier changes of at most 8 watches for a client that
   let events = 0;
   const send = (answer: unknown) => ("events" in Object(answer) ? ((events += 1), room.promise) : undefined);
   const call = { signal: closing.signal, peer: {} } as unknown as Call;
-  const serving = method.callJson(requestsOf(requests()), send, call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), call);
   await expect.poll(() => events).toBeGreaterThanOrEqual(8);
   for (let turn = 0; turn < 200; turn++) await setImmediate();
   expect(events).toBe(8);

@@ -8,6 +8,7 @@ import { requestsOf } from "../src/server/requests.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
 import { Feed } from "../src/watch/feed.ts";
+import { parsing } from "./json-calls.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -46,7 +47,7 @@ test("a stream creates its watches together, and answers in the order of the req
   const send = (answer: unknown): undefined => {
     if (answers.push(answer) === 3) hasAll.resolve();
   };
-  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
   await hasAll.promise;
   expect(answers).toMatchObject([{ watch_id: "7" }, { watch_id: "3" }, { watch_id: "9" }]);
   closing.abort();
@@ -79,7 +80,7 @@ test("each watch gets its progress notification, also if the buffer is full afte
   const send = async (answer: unknown): Promise<void> => {
     if (Object(answer).created !== true) notified.add(Object(answer).watch_id);
   };
-  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
   await expect.poll(() => notified).toEqual(new Set(ids));
   feed.close();
   closing.abort();
@@ -114,7 +115,7 @@ test("a watch without a revision never needs earlier changes, which a compaction
   }
   const answers: unknown[] = [];
   const send = (answer: unknown): undefined => void answers.push(answer);
-  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
   expect(await asked.promise).toBe(10);
   expect(answers).toMatchObject([{ created: true, header: { revision: "9" } }]);
   feed.close();
@@ -289,7 +290,7 @@ test("a request for progress is answered, not too low, if a watch overtakes the 
   }
   const answers: unknown[] = [];
   const send = (answer: unknown): undefined => void (answers.push(answer) === 2 && sent.resolve());
-  const serving = method.callJson(requestsOf(requests()), send, { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
   await expect.poll(() => answers[2]).toEqual({ watch_id: "-1", header: { revision: "7" } });
   feed.close();
   closing.abort();

@@ -126,6 +126,7 @@ function valueFromJson(field: NamedField, value: unknown, level: number): unknow
       // A client in JavaScript rounds MaxInt64 up, unless it is in quotes.
       if (field.kind === "int64" && typeof value !== "string") return clamped(Number(value));
       if (fitted !== number) throw wrong("a whole number of 64 bits");
+      if (typeof value === "number" && !Number.isSafeInteger(value)) throw wrong("a number without an exponent");
       if (field.kind === "id") return BigInt.asUintN(64, number);
       return field.kind === "exactInt64" ? exact(number) : clamped(Number(number));
     }

@@ -5,6 +5,7 @@
 import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
 import { stepBytes, stepCount } from "../in-steps.ts";
 import { steps } from "../step-queue.ts";
+import { JsonResults } from "./json-results.ts";
 import { maxRequestValues, type Call, type Method, type StreamMethod } from "./method.ts";
 import { Received } from "./received.ts";
 import { requestsOf } from "./requests.ts";
@@ -20,9 +21,10 @@ export interface HttpRequest {
 }
 
 export interface HttpAnswer {
-  /** Must be called first, and only once. */
-  begin(status: number, type: string): void;
-  write(text: string): Promise<void> | undefined;
+  /** Must be called first, and only once. A server that closes does not wait for an endless answer, such as a watch. */
+  begin(status: number, type: string, isEndless?: boolean): void;
+  /** Each call is one chunk of HTTP/1.1, because some clients of etcd parse each chunk of a stream as a document. */
+  write(text: string | readonly Buffer[]): Promise<void> | undefined;
   end(): void;
 }
 
@@ -46,6 +48,8 @@ const statuses: Readonly<Record<number, number>> = {
 
 /** The largest body of a request. Base64 makes keys and values a third larger. */
 const mostBodyBytes = 4 * 1024 * 1024;
+/** How many requests of a stream are read before other work runs. */
+const stepRequests = 1000;
 
 /**
  * Answers a GET request with the parameters of its URL. A body that is a string is sent as plain text, and any other one
@@ -116,20 +120,23 @@ async function writeInSteps(pieces: Iterable<string>, answer: HttpAnswer, call: 
   if (part !== "") void answer.write(part);
 }
 
-/** Each answer is a JSON document on its own line, in the field `result`, as in etcd. */
 async function serveStream(method: StreamMethod, request: HttpRequest, answer: HttpAnswer): Promise<void> {
   let hasBegun = false;
-  const write = (document: unknown, status = 200): Promise<void> | undefined => {
-    if (!hasBegun) answer.begin(status, json);
+  const begin = (status: number): void => {
+    if (!hasBegun) answer.begin(status, json, method.isFinite !== true);
     hasBegun = true;
-    return answer.write(`${JSON.stringify(document)}\n`);
   };
+  const results = new JsonResults((document) => {
+    begin(200);
+    return answer.write(document);
+  }, request.call.signal);
   try {
-    await method.callJson(requestsOf(documents(request)), (result) => write({ result }), request.call);
-    if (!hasBegun) answer.begin(200, json);
+    await method.callJson(requestsOf(documents(request)), results.send, request.call).finally(() => results.written);
+    begin(200);
   } catch (failure) {
     const error = errorOf(failure);
-    void write({ error }, statuses[error.code] ?? 500);
+    begin(statuses[error.code] ?? 500);
+    void answer.write(`${JSON.stringify({ error })}\n`);
   }
   answer.end();
 }
@@ -189,6 +196,7 @@ async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, 
   let at = 0;
   let depth = 0;
   let isInString = false;
+  let count = 0;
   for await (const chunk of body) {
     received.add(chunk);
     if (received.bytes.length > mostBodyBytes) throw tooLarge();
@@ -202,6 +210,7 @@ async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, 
       else if (byte === closingBrace && --depth === 0) {
         yield parsed(decoder.decode(received.take(at + 1)));
         at = -1;
+        if (++count % stepRequests === 0) await steps.wait();
       }
     }
     keep?.(received.bytes.length);

@@ -9,13 +9,29 @@ import { StreamCall } from "./grpc.ts";
 import type { Call } from "./method.ts";
 import { peerOf, type Peer } from "./peer.ts";
 
+/** The parts of a longer text are not joined, because many streams may share them. */
+const maxJoinedBytes = 64 * 1024;
+
+const endless = new WeakSet<ServerResponse>();
+
+/** Whether the client waits for the end of the answer: not for a stream of changes, which has no end. */
+export function isAwaited(response: ServerResponse): boolean {
+  return response.writableEnded || !endless.has(response);
+}
+
 export function serveHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
   request.on("error", () => undefined);
   response.on("error", () => undefined);
   const answer: HttpAnswer = {
-    begin: (status, type) => void response.writeHead(status, { "content-type": type }),
-    write: (text) =>
-      response.destroyed || response.writableEnded || response.write(text) ? undefined : roomIn(response),
+    begin(status, type, isEndless) {
+      if (isEndless === true) endless.add(response);
+      response.writeHead(status, { "content-type": type });
+    },
+    write(text) {
+      if (response.destroyed || response.writableEnded) return undefined;
+      if (typeof text !== "string" && !isShort(text)) return writeChunk(response, text);
+      return response.write(typeof text === "string" ? text : Buffer.concat(text)) ? undefined : roomIn(response);
+    },
     end() {
       // The next request of the connection comes only after the rest of a refused body.
       request.resume();
@@ -30,13 +46,19 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
   const [method = "GET", path = "/"] = [stream.header(":method"), stream.header(":path")];
   const answer: HttpAnswer = {
-    begin: (status, type) =>
+    begin(status, type, isEndless) {
+      stream.isFinite = isEndless !== true;
       stream.begin([
         { name: ":status", value: String(status) },
         { name: "content-type", value: type },
-      ]),
-    // The answer to HEAD has no body. Clients of HTTP/2 refuse one.
-    write: (text) => (method === "HEAD" || stream.write(Buffer.from(text)) ? undefined : stream.room()),
+      ]);
+    },
+    write(text) {
+      // The answer to HEAD has no body. Clients of HTTP/2 refuse one.
+      if (method === "HEAD") return undefined;
+      const parts = typeof text === "string" ? [Buffer.from(text)] : isShort(text) ? [Buffer.concat(text)] : text;
+      return parts.map((part) => stream.write(part)).includes(false) ? stream.room() : undefined;
+    },
     end: () => stream.end(),
   };
   const serve = (body: AsyncIterable<Buffer>): void => {
@@ -48,6 +70,24 @@ export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
   if (method === "POST") return serve(body);
   // Other methods have no use for a body. They are answered at its end, when the request is known to be well-formed.
   stream.reader = { data: (part) => stream.taken(part.length), end: () => serve(body), closed: () => undefined };
+}
+
+function isShort(parts: readonly Buffer[]): boolean {
+  return parts.reduce((sum, { length }) => sum + length, 0) <= maxJoinedBytes;
+}
+
+/** Node joins the writes of a corked response in one chunk. Resolves when that was sent, or the connection was closed. */
+function writeChunk(response: ServerResponse, parts: readonly Buffer[]): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off("close", done);
+      resolve();
+    };
+    response.once("close", done);
+    response.cork();
+    parts.forEach((part, at) => response.write(part, at === parts.length - 1 ? done : undefined));
+    response.uncork();
+  });
 }
 
 /** Resolves when everything that was written was sent, or the connection was closed. */

@@ -10,6 +10,7 @@ import { createServer as createTlsServer, Server as TlsServer, type TlsOptions, 
 import { Http2Connection } from "../http2/connection.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { unpooled } from "../unpooled.ts";
+import { isAwaited } from "./http.ts";
 
 /** Whether a connection stays open, closes after the calls that have begun, or closes at once. */
 export type Verdict = "keep" | "drain" | "close";
@@ -56,6 +57,8 @@ const defaultMaxConnections = 10_000;
 
 /** How many requests of an HTTP/1.1 connection may be unanswered (pipelining). One more closes the connection. */
 const maxPipelined = 128;
+/** In bytes, as for HTTP/2. */
+const maxHeaderSize = 64 * 1024;
 
 export class Listener {
   port = 0;
@@ -75,7 +78,7 @@ export class Listener {
   private constructor(options: ListenerOptions) {
     this.#judge = (socket) => options.judge?.verdictOn(socket) ?? "keep";
     // An import would also load the module's WebSocket client, which takes 6 MB in each thread.
-    const http = process.getBuiltinModule("node:http").createServer((request, response) => {
+    const http = process.getBuiltinModule("node:http").createServer({ maxHeaderSize }, (request, response) => {
       const { socket } = request;
       const responses = this.#responses.get(socket) ?? new Set();
       if (responses.size >= maxPipelined) socket.destroy();
@@ -174,9 +177,7 @@ export class Listener {
     }
     for (const [socket, responses] of this.#responses) {
       const response = [...responses].at(-1);
-      if (response === undefined) continue;
-      // A stream of changes has no end to wait for.
-      if (response.headersSent && !response.writableEnded) continue;
+      if (response === undefined || !isAwaited(response)) continue;
       leaving.add(socket);
       if (!response.headersSent) response.setHeader("connection", "close");
       response.once("close", () => socket.destroySoon());

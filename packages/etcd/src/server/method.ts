@@ -7,8 +7,9 @@ import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";
 import { encode, encodeFrame, encodeOnce, joinEncoded } from "../protobuf/encode.ts";
-import { fromJson, toJson } from "../protobuf/json.ts";
+import { fromJson } from "../protobuf/json.ts";
 import type { MessageType } from "../protobuf/message.ts";
+import { streamJson } from "../protobuf/stream-json.ts";
 import type { Peer } from "./peer.ts";
 import { mapped, type Requests } from "./requests.ts";
 
@@ -55,6 +56,9 @@ export type Frame = Buffer | readonly Uint8Array[];
 /** @param owned a part that is freed when it was sent */
 export type SendFrame = (frame: Frame, owned?: Buffer) => Promise<void> | undefined;
 
+/** Other streams may send the same pieces of text, so they must not change. */
+export type SendJson = (pieces: Generator<Buffer, void>) => Promise<void> | undefined;
+
 export interface StreamMethod {
   readonly kind: "stream";
   /** Whether its calls end by themselves, so that a server that closes waits for them. */
@@ -62,7 +66,7 @@ export interface StreamMethod {
   readonly path: string;
   readonly routes: readonly string[];
   readonly callBinary: (requests: Requests<Buffer>, send: SendFrame, call: Call) => Promise<void>;
-  readonly callJson: (requests: Requests<unknown>, send: Send<unknown>, call: Call) => Promise<void>;
+  readonly callJson: (requests: Requests<unknown>, send: SendJson, call: Call) => Promise<void>;
 }
 
 export type Method = UnaryMethod | StreamMethod;
@@ -132,7 +136,7 @@ export function stream<Request, Answer>(
     callJson: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readJson(requestType, request)),
-        (answer, rest, isShared) => send(jsonOf(answerType, answer, rest, isShared)),
+        (answer, rest) => send(streamJson(answerType, answer, rest)),
         call,
       ),
   };
@@ -140,16 +144,6 @@ export function stream<Request, Answer>(
 
 /** A stream that ends by itself, unlike a watch. */
 export const finiteStream: typeof stream = (...method) => ({ ...stream(...method), isFinite: true });
-
-/** JSON streams that send the same bytes decode them only once. */
-const decodedRests = new WeakMap<Buffer, unknown>();
-
-function jsonOf<Answer>(type: MessageType<unknown, Answer>, answer: Answer, rest?: Buffer, isShared = false): unknown {
-  if (rest === undefined) return toJson(type, answer);
-  const decoded = decodedRests.get(rest) ?? decode(type, rest);
-  if (isShared) decodedRests.set(rest, decoded);
-  return toJson(type, { ...(decoded as Answer), ...answer });
-}
 
 /** Makes each call of a method wait first, if `wait` returns a promise. If that rejects, the call fails. */
 export function after(wait: (call: Call) => Promise<void> | undefined, method: Method): Method {

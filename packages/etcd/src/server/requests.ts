@@ -17,10 +17,10 @@ export function requestsOf<Request>(all: AsyncIterable<Request>): Requests<Reque
   };
 }
 
-/** The only request of a call whose answer is a stream. No further one is read. */
+/** The only request of a call whose answer is a stream. Further ones are dropped; unread, they would hide that the client has left. */
 export function firstOf<Request>(requests: Requests<Request>): Promise<Request> {
   return new Promise((resolve, reject) => {
-    const takeOne = (request: Request): Promise<void> => new Promise(() => resolve(request));
+    const takeOne = (request: Request): undefined => void resolve(request);
     requests(takeOne).then(() => reject(new GrpcError(codes.internal, "the call has no request")), reject);
   });
 }

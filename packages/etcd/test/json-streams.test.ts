@@ -1,0 +1,108 @@
+/** Long answers of the JSON gateway. As in etcd 3.7, each answer of a stream is one chunk, and a server that closes ends only endless ones. */
+import { once } from "node:events";
+import { request } from "node:http";
+import { connect as connectHttp2 } from "node:http2";
+import { connect } from "node:net";
+import { json } from "node:stream/consumers";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
+import { encode } from "../src/protobuf/encode.ts";
+import { streamJson } from "../src/protobuf/stream-json.ts";
+import { Gateway } from "../src/server/gateway.ts";
+import { stream } from "../src/server/method.ts";
+import { steps } from "../src/step-queue.ts";
+import { base64 } from "./json-calls.ts";
+import { startSynod } from "./synod-server.ts";
+
+const keys = Array.from({ length: 5000 }, (_, at) => `key number ${at}`);
+const events = encode(WatchResponse, { events: keys.map((key) => ({ kv: { key: Buffer.from(key) } })) });
+const range = { key: base64("a"), range_end: base64("b") };
+
+/** The documents that the gateway writes for a stream with this handler. */
+async function serve(handle: Parameters<typeof stream>[4], body = ""): Promise<readonly unknown[]> {
+  const method = stream("/watch", ["/v3/watch"], WatchRequest, WatchResponse, handle);
+  const call = { header: () => undefined, signal: new AbortController().signal };
+  const given = { method: "POST", path: "/v3/watch", body: [Buffer.from(body)], call };
+  const documents: unknown[] = [];
+  await new Gateway([method], new Map()).serve(given as never, {
+    begin: () => undefined,
+    write: (text) => void documents.push(JSON.parse([text].flat().join(""))),
+    end: () => undefined,
+  });
+  return documents;
+}
+
+function postRaw(port: number, route: string, body: string) {
+  const socket = connect(port, "127.0.0.1");
+  onTestFinished(() => void socket.destroy());
+  socket.write(`POST /v3/${route} HTTP/1.1\r\nhost: a\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  return socket;
+}
+
+test("watches share the text of their events", () => {
+  const [one = [], other = []] = [1, 2].map((id) => [...streamJson(WatchResponse, { watch_id: id }, events)]);
+  expect(one.filter((piece) => !other.includes(piece)).map(String)).toEqual(['{"watch_id":"1","events":[']);
+});
+
+test("a long answer lets other work run, and later answers and errors wait for it", async () => {
+  const busy = vi.spyOn(steps, "admitsAtOnce").mockReturnValue(false);
+  onTestFinished(() => busy.mockRestore());
+  let hasTurned = false;
+  setImmediate(() => (hasTurned = true));
+  const documents = await serve(async (_, send) => {
+    const first = send({}, events);
+    void send({ watch_id: 1 }, events);
+    await first;
+    void send({ watch_id: 2 });
+    throw new Error("it has failed");
+  });
+  const expected = keys.map((key) => ({ kv: { key: base64(key) } }));
+  expect(hasTurned).toBe(true);
+  expect(documents).toEqual([
+    { result: { events: expected } },
+    { result: { watch_id: "1", events: expected } },
+    { result: { watch_id: "2" } },
+    { error: expect.objectContaining({ message: expect.stringContaining("it has failed") }) },
+  ]);
+});
+
+test("other work runs between the many requests of one body", async () => {
+  let [taken, takenAtTurn] = [0, Infinity];
+  setImmediate(() => (takenAtTurn = taken));
+  await serve((requests) => requests(() => void taken++), "{}".repeat(5000));
+  expect([takenAtTurn < taken, taken]).toEqual([true, 5000]);
+});
+
+test("each answer of a watch is one chunk, whatever its size", async () => {
+  await using server = await startSynod();
+  let received = "";
+  const socket = postRaw(server.port, "watch", JSON.stringify({ create_request: range }));
+  socket.on("data", (part) => (received += part));
+  await once(socket, "data");
+  const sizes = [1_500_000, 3, 70_000];
+  await Promise.all(sizes.map((size) => server.store.put("a", "v".repeat(size))));
+  const valueSizes = () =>
+    Array.from(received.matchAll(/^[\da-f]+\r\n([^\r]*)\r$/gm), ([, chunk = ""]) => JSON.parse(chunk))
+      .flatMap(({ result }) => result.events ?? [])
+      .map(({ kv }) => atob(kv.value).length);
+  await expect.poll(valueSizes, { timeout: 20_000 }).toEqual(sizes);
+});
+
+test("the server notices that an observer has left, also if it has sent more than its request", async () => {
+  await using server = await startSynod();
+  const socket = postRaw(server.port, "election/observe", `{"name":"YQ=="}${" ".repeat(300_000)}`);
+  expect(await once(socket.end().resume(), "close")).toEqual([false]);
+});
+
+test.for(["1.1", "2"])("a server that closes completes a list that has begun over HTTP/%s", async (version) => {
+  const server = await startSynod();
+  for (const key of ["a1", "a2", "a3"]) await server.store.put(key, "v".repeat(800_000));
+  const [origin, path] = [`http://${server.endpoint}`, "/v3/kv/range"];
+  const asked =
+    version === "2"
+      ? connectHttp2(origin).request({ ":method": "POST", ":path": path })
+      : request(origin + path, { method: "POST" });
+  const [response] = await once(asked.end(JSON.stringify(range)), "response");
+  const [list] = await Promise.all([json(version === "2" ? asked : response), server[Symbol.asyncDispose]()]);
+  expect(list).toHaveProperty("kvs.length", 3);
+});
