@@ -1,4 +1,5 @@
 /** The server for clients of etcd runs in the thread of its node's roles, and starts again with them. */
+import { Supervisor } from "@synod/actors";
 import { loadNodeConfig, Node } from "@synod/node";
 import { serviceOf } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
@@ -39,6 +40,14 @@ test("after the thread has ended, clients are served at the same address, and fi
   await served(2);
   expect(notices.join("\n")).toContain("ended unexpectedly");
   expect(await call("range", { key: "YQ==" })).toMatchObject({ kvs: [{ value: "MQ==" }] });
+});
+
+test("the server starts when files can be opened again", async () => {
+  const failure = Effect.die(new Error("EMFILE: too many open files, open 'server-thread.js'"));
+  const accept = vi.spyOn(Supervisor.prototype, "accept").mockReturnValueOnce(failure).mockReturnValueOnce(failure);
+  onTestFinished(() => accept.mockRestore());
+  const { notices } = await startNode();
+  expect(notices.filter((each) => each.includes("EMFILE"))).toHaveLength(1);
 });
 
 test("a watch stays open while the disk is full, and gets the write when there is room again", async () => {

@@ -10,7 +10,8 @@ const diskErrors = [
   // Sockets have these codes too, but Node puts a colon after a code only for files.
   /\b(ETIMEDOUT|EHOSTDOWN|ECONNABORTED): /,
   // `rmSync` and SQLite name no code.
-  /Input\/output error|I\/O error|Stale file handle|Read-only file system/,
+  /Input\/output error|I\/O error|Stale file handle|Read-only file system|No space left on device|Disk quota exceeded/,
+  /unable to open database file/,
 ];
 
 /** Whether an error says that a disk could not be read or written. A network volume may come back, and room may be made. */

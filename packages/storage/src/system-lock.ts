@@ -26,15 +26,15 @@ const connections = new Set<DatabaseSync>();
  * @returns a function that releases the lock; undefined if another process has it
  */
 export function takeLock(path: string): (() => void) | undefined {
-  const connection = connect(`${path}.sqlite`);
-  if (connection === undefined) return undefined;
-  let descriptor: number;
+  // This file comes first, because SQLite does not say why it cannot open one.
+  const descriptor = openSync(`${path}.flock`, "a");
+  let connection: DatabaseSync | undefined;
   try {
-    descriptor = openSync(`${path}.flock`, "a");
-  } catch (cause) {
-    connection.close();
-    throw cause;
+    connection = connect(`${path}.sqlite`);
+  } finally {
+    if (connection === undefined) closeFile(descriptor);
   }
+  if (connection === undefined) return undefined;
   connections.add(connection);
   const drop = (): void => {
     closeFile(descriptor);
@@ -50,8 +50,8 @@ function connect(path: string, mayRepair = true): DatabaseSync | undefined {
   const { DatabaseSync } = loadSqlite();
   const connection = new DatabaseSync(path, { timeout: patienceMs });
   try {
-    // Nothing is written to the database, so it needs no journal.
-    connection.exec("PRAGMA journal_mode = OFF; BEGIN EXCLUSIVE");
+    // A journal file would need room on a full disk. SQLite's defensive mode, which Node turns on, ignores OFF.
+    connection.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     return connection;
   } catch (cause) {
     connection.close();

@@ -103,3 +103,10 @@ test("only its owner may read a new data folder", () => {
   lockFolder(folder).release();
   expect(fs.statSync(folder).mode & 0o777).toBe(process.platform === "win32" ? 0o666 : 0o700);
 });
+
+test("a lock needs no room on the disk", () => {
+  const folder = temporaryFolder();
+  failWith("writeFileSync", "ENOSPC");
+  using _held = lockFolder(folder);
+  expect(readdirSync(folder).filter((name) => fs.statSync(join(folder, name)).size > 0)).toEqual([]);
+});

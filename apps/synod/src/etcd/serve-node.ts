@@ -1,5 +1,5 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
-import type { Remote } from "@synod/actors/internal";
+import { mayPass, type Remote } from "@synod/actors/internal";
 import { etcdUrlOf, type Node, type Notice } from "@synod/node";
 import { clusterOf, hasJoined, observationOf, prometheusText, revokedOf, serviceOf } from "@synod/node/internal";
 import { setAwaitsEtcd, statusOf, type PeerOfNode } from "@synod/node/internal";
@@ -21,6 +21,9 @@ const pause = "200 millis";
 /** How long a thread that is blocked may delay the end. The server itself waits up to 4 seconds for its calls. */
 const closing = "5 seconds";
 
+/** Some versions of Node remember that an import has failed, so only a new process may help. */
+const maxAttempts = 60;
+
 type Tell = (message: string, event: Notice["event"]) => void;
 
 interface Serving {
@@ -32,26 +35,40 @@ interface Serving {
 }
 
 /** Serves until the scope closes. The server starts again with each new thread of the node. */
-export const serveNode = Effect.fnUntraced(
-  function* (
-    node: Node,
-    settings: EtcdSettings,
-    tell: Tell,
-    peer?: PeerOfNode,
-  ): Effect.fn.Return<never, ProgramError, Scope.Scope> {
-    const { config } = node;
-    const own = yield* followNodeKeys(config);
-    const shown =
-      config.etcdTls === undefined ? own : yield* followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate"));
-    for (;;) {
-      yield* serveInThread({ node, settings, keys: { own, shown }, peer, tell });
-      setAwaitsEtcd(node, true);
-      yield* Effect.sleep(pause);
-    }
-  },
-  Effect.scoped,
-  Effect.catchDefect(cannotServe),
-);
+export const serveNode = Effect.fnUntraced(function* (
+  node: Node,
+  settings: EtcdSettings,
+  tell: Tell,
+  peer?: PeerOfNode,
+): Effect.fn.Return<never, ProgramError, Scope.Scope> {
+  const { config } = node;
+  const own = yield* retried(followNodeKeys(config), tell);
+  const shown =
+    config.etcdTls === undefined
+      ? own
+      : yield* retried(
+          followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate")),
+          tell,
+        );
+  for (;;) {
+    yield* retried(serveInThread({ node, settings, keys: { own, shown }, peer, tell }), tell);
+    setAwaitsEtcd(node, true);
+    yield* Effect.sleep(pause);
+  }
+}, Effect.scoped);
+
+/** Repeats a step while the disk fails or too many files are open. */
+function retried<Result, Needs>(
+  step: Effect.Effect<Result, ProgramError, Needs>,
+  tell: Tell,
+  attempt = 1,
+): Effect.Effect<Result, ProgramError, Needs> {
+  return Effect.catch(Effect.catchDefect(step, cannotServe), (failure) => {
+    if (!mayPass(failure.message) || attempt === maxAttempts) return Effect.fail(failure);
+    if (attempt === 1) tell(`${failure.message}; it is tried again for a minute`, "waiting");
+    return Effect.delay(retried(step, tell, attempt + 1), "1 second");
+  });
+}
 
 function cannotServe(defect: unknown): Effect.Effect<never, ProgramError> {
   return Effect.fail(new ProgramError({ message: `clients of etcd cannot be served: ${errorMessage(defect)}` }));

@@ -19,13 +19,14 @@ export const runPeer = Effect.fnUntraced(function* (
   let node = 0;
   const tell = (message: string, event: Notice["event"]): void =>
     void process.stderr.write(`${formatNotice({ node, event, message }, format)}\n`);
+  // `beside` must not fail, because the peer would continue without a server.
+  const server = etcd && (yield* Effect.promise(() => import("../etcd/serve-node.ts")));
   const beside = Effect.fnUntraced(function* (started: Node, peer: PeerOfNode) {
     node = started.config.node;
     freeMemoryAfterStart();
-    if (etcd === undefined) return;
+    if (etcd === undefined || server === undefined) return;
     setAwaitsEtcd(started, true);
-    const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
-    const serving = serveNode(started, etcd, tell, peer);
+    const serving = server.serveNode(started, etcd, tell, peer);
     yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
   });
   // The supervisor of the process, such as systemd, can start the peer again.

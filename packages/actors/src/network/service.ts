@@ -35,7 +35,10 @@ export async function startService<Control>(
   // Both ends call and answer over one port. Comlink ignores the messages of the other direction.
   const control = Comlink.wrap<Control>(nodeEndpoint(port));
   Comlink.expose(main, nodeEndpoint(port));
-  await pass(port2);
+  await pass(port2).catch((failure: unknown) => {
+    port.close();
+    throw failure;
+  });
   return { control, ended, close: () => port.close() };
 }
 
