@@ -93,6 +93,8 @@ test("a target that fails does not hide the log of another cluster, and one unre
   const failure = new BackupError("it cannot be read", { cause: new Error("403") });
   const read = vi.spyOn(target, "read").mockRejectedValue(failure);
   await compare();
+  read.mockRejectedValueOnce(new BackupError("it cannot be read: EIO: i/o error, read"));
+  await expect(compare()).rejects.toThrow("EIO: i/o error, read; if only this file stays unreadable, remove it");
   vi.spyOn(target, "list").mockRejectedValueOnce(failure);
   await expect(compare()).rejects.toBe(failure);
 

@@ -14,7 +14,7 @@ import {
   writeNewCluster,
 } from "@synod/node/internal";
 import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
-import { errorMessage } from "@synod/storage";
+import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
@@ -22,7 +22,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { ProgramError, readInput } from "@synod/cli/failure";
@@ -68,6 +68,7 @@ export const restoreCommand = Command.make(
     const named = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
     const cluster = named && (yield* showing(() => clusterOfTarget(named)));
     const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, named));
+    if (named !== undefined && !given.isDryRun) yield* Effect.forEach(foldersOf(named), removeEarlierStates);
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
     const { used, target, file, ...found } = yield* working(async (work) => {
@@ -82,7 +83,7 @@ export const restoreCommand = Command.make(
       // The data folder is not locked yet, so another restore may write there too.
       const own = `restored-state-${randomUUID()}`;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
-      const temporary = given.isDryRun ? undefined : await makeFolder(dirname(file));
+      const temporary = given.isDryRun ? undefined : makeFolder(dirname(file));
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
       if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
@@ -127,14 +128,18 @@ const requireReplaceable = Effect.fnUntraced(function* (path: string) {
   const found = yield* readInput(path, () => statSync(path, { throwIfNoEntry: false }));
   if (found?.isFile() !== true || found.size === 0) return;
   const message = `${path} exists, and is not a backup that could be replaced; name another file with --output`;
-  yield* Effect.mapError(Effect.scoped(readBackup(path)), () => new ProgramError({ message }));
+  yield* Effect.mapError(Effect.scoped(readBackup(path)), (failure) =>
+    failure.cause instanceof StorageError ? failure : new ProgramError({ message }),
+  );
 });
 
-async function makeFolder(path: string): Promise<string> {
-  await mkdir(path, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
-    throw new BackupError(`${path} cannot be made: ${errorMessage(cause)}`, { cause });
-  });
-  return path;
+function makeFolder(path: string): string {
+  try {
+    nodeFiles().createFolder(path);
+    return path;
+  } catch (cause) {
+    throw new BackupError(errorMessage(cause), { cause });
+  }
 }
 
 /** The nodes' own configuration may name the backup and the machines. */
@@ -179,31 +184,24 @@ function writeFolders(file: string, target: Target, used: NewClusterOptions) {
     readBackup(file).pipe(
       Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRollback: true, onProgress })),
       Effect.scoped,
-      Effect.tap(() => Effect.promise(() => removeStates(dirname(file))).pipe(Effect.flatMap(warn))),
-      Effect.ensuring(Effect.promise(() => rm(file, { force: true }))),
+      Effect.ensuring(removeState(file)),
     ),
   );
 }
 
-/**
- * A restore that was killed has left its file, which is as large as the store, or the unfinished one of `writeBackup`. The restore is
- * complete by now, so a file that cannot be removed causes only a warning, which this function returns.
- */
-async function removeStates(folder: string): Promise<readonly string[]> {
-  const names = (await readdir(folder)).filter((name) =>
-    /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name),
+/** A restore that was killed has left its file, or the unfinished one of `writeBackup`. It takes the room that the next one needs. */
+function removeEarlierStates(folder: string) {
+  const isState = (name: string): boolean => /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name);
+  return Effect.flatMap(
+    readInput(folder, () => nodeFiles().list(folder)),
+    (names) => Effect.forEach(names.filter(isState), (name) => removeState(join(folder, name))),
   );
-  const warnings: string[] = [];
-  for (const path of names.map((name) => join(folder, name))) {
-    await rm(path, { force: true }).catch((cause: unknown) =>
-      warnings.push(`${path} is no longer needed, but cannot be removed (${errorMessage(cause)}); remove it by hand`),
-    );
-  }
-  return warnings;
 }
 
-function warn(warnings: readonly string[]): Effect.Effect<void> {
-  return Effect.forEach(warnings, (warning) => Console.error(`warning: ${warning}`), { discard: true });
+function removeState(path: string): Effect.Effect<void> {
+  return Effect.catch(Effect.tryPromise({ try: () => rm(path, { force: true }), catch: errorMessage }), (why) =>
+    Console.error(`warning: ${path} is no longer needed, but cannot be removed (${why}); remove it by hand`),
+  );
 }
 
 interface Found {

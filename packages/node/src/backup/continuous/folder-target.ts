@@ -3,15 +3,18 @@
  * threads of libuv, which also sync the node's log.
  */
 import { errorCode } from "@synod/storage";
+import { syncFolderLater } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { showCause } from "../../config/sources.ts";
 import { BackupError } from "./backup-error.ts";
 import type { Target } from "./target.ts";
 
 export class FolderTarget implements Target {
   readonly #root: string;
+  /** The folder of the last write, which is known to be durable. Any other may be left from a write that failed. */
+  #syncedFolder: string | undefined;
 
   constructor(root: string) {
     this.#root = root;
@@ -35,7 +38,7 @@ export class FolderTarget implements Target {
 
   async write(name: string, pieces: readonly Uint8Array[]): Promise<void> {
     const path = this.show(name);
-    await writeDurably(path, pieces).catch((cause: unknown) => {
+    await this.#writeDurably(path, pieces).catch((cause: unknown) => {
       throw new BackupError(`${path} cannot be written: ${showCause(cause)}`, { cause });
     });
   }
@@ -49,6 +52,20 @@ export class FolderTarget implements Target {
     await this.#ifThere(folder, "removed", (path) => rmdir(path));
   }
 
+  async #writeDurably(path: string, pieces: readonly Uint8Array[]): Promise<void> {
+    const folder = dirname(path);
+    const firstMade = await mkdir(folder, { recursive: true, mode: 0o700 });
+    if (firstMade !== undefined || folder !== this.#syncedFolder) {
+      this.#syncedFolder = undefined;
+      const topLength = Math.min(resolve(this.#root).length, resolve(firstMade ?? path, "..").length);
+      for (let entry = resolve(folder); entry.length > topLength; entry = dirname(entry))
+        await syncFolderLater(dirname(entry));
+      this.#syncedFolder = folder;
+    }
+    await writeFile(path, pieces);
+    await syncFolderLater(folder);
+  }
+
   #ifThere<Result>(name: string, verb: string, use: (path: string) => Promise<Result>): Promise<Result | undefined> {
     return use(this.show(name)).catch((cause: unknown) => {
       if (errorCode(cause) === "ENOENT") return undefined;
@@ -58,8 +75,7 @@ export class FolderTarget implements Target {
 }
 
 /** The files contain the whole state of the cluster, so only their owner may read them. */
-async function writeDurably(path: string, pieces: readonly Uint8Array[]): Promise<void> {
-  const firstMade = await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+async function writeFile(path: string, pieces: readonly Uint8Array[]): Promise<void> {
   const unfinished = `${path}.${randomUUID()}.new`;
   try {
     const file = await open(unfinished, "wx", 0o600);
@@ -74,14 +90,4 @@ async function writeDurably(path: string, pieces: readonly Uint8Array[]): Promis
     await rm(unfinished, { force: true });
     throw failure;
   }
-  for (let entry = path; entry.length >= (firstMade ?? path).length; entry = dirname(entry)) {
-    await syncFolder(dirname(entry));
-  }
-}
-
-async function syncFolder(path: string): Promise<void> {
-  // Windows cannot open a folder.
-  if (process.platform === "win32") return;
-  const folder = await open(path, "r");
-  await folder.sync().finally(() => folder.close());
 }

@@ -2,7 +2,9 @@
  * Keeps a node from continuing the log of another cluster with the same name, such as the one that ran before all nodes were started
  * again from empty folders. A restore would mix the two.
  */
+import { mayPass } from "@synod/actors/internal";
 import { recordsOf, type LogRecords } from "@synod/machines/internal";
+import { errorMessage } from "@synod/storage";
 import type { Archive } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
 import type { LogEntry } from "./names.ts";
@@ -37,10 +39,13 @@ export async function requireOwnLog(archive: Archive, newest: LogEntry, own: Rec
   throw new BackupError(`${archive.show()} has the log of another cluster with the same name: ${otherClusterRemedy}`);
 }
 
-/** A file that is missing, is damaged, has another key or may not be read must not stop the backup. */
+/** A file that is missing, is damaged, has another key or may not be read must not stop the backup. A disk that fails does. */
 async function readIfPossible(archive: Archive, name: string): Promise<Uint8Array | undefined> {
   const [read] = await Promise.allSettled([archive.read(name)]);
-  return read.status === "fulfilled" ? read.value.body : undefined;
+  if (read.status === "fulfilled") return read.value.body;
+  const why = errorMessage(read.reason);
+  if (!mayPass(why)) return undefined;
+  throw new BackupError(`${why}; if only this file stays unreadable, remove it`, { cause: read.reason });
 }
 
 /** Rejects if the target fails. A note that is damaged or has another key says nothing. */

@@ -1,0 +1,27 @@
+import files from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { relative } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
+import { newFolder } from "./folders.ts";
+
+test("each folder above a file is synced, also if a failed write has made it", async () => {
+  const [above, open] = [newFolder(), vi.spyOn(files, "open")];
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    open.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const target = new FolderTarget(`${above}/root/`);
+  const expectSyncs = async (name: string, folders: readonly string[]) => {
+    open.mockClear();
+    await target.write(name, []);
+    const opened = open.mock.calls.flatMap(([path, flags]) => (flags === "r" ? [relative(above, String(path))] : []));
+    expect(opened.toSorted()).toEqual(process.platform === "win32" ? [] : folders);
+  };
+  await expectSyncs("a/1", ["", "root", "root/a"]);
+  await expectSyncs("a/2", ["root/a"]);
+  open.mockRejectedValueOnce(new Error("EIO"));
+  await expect(target.write("b/c/1", [])).rejects.toThrow("EIO");
+  await expectSyncs("b/c/1", ["root", "root/b", "root/b/c"]);
+});

@@ -1,0 +1,2 @@
+/** Names that only Synod's own packages use. They may change in any release. */
+export { syncFolderLater } from "./node-files.ts";
