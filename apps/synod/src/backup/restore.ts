@@ -22,7 +22,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { ProgramError, readInput } from "@synod/cli/failure";
@@ -68,10 +68,9 @@ export const restoreCommand = Command.make(
     const named = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
     const cluster = named && (yield* showing(() => clusterOfTarget(named)));
     const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, named));
-    if (named !== undefined && !given.isDryRun) yield* Effect.forEach(foldersOf(named), removeEarlierStates);
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
-    const { used, target, file, ...found } = yield* working(async (work) => {
+    const { used, target, file, unremoved, ...found } = yield* working(async (work) => {
       const archive = await openArchive(backup, Option.getOrUndefined(given.source));
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
@@ -80,16 +79,17 @@ export const restoreCommand = Command.make(
       // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
       const target =
         named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
-      // The data folder is not locked yet, so another restore may write there too.
+      // The data folder is not locked yet, so another restore may write there too. The earlier one then fails.
       const own = `restored-state-${randomUUID()}`;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
       const temporary = given.isDryRun ? undefined : makeFolder(dirname(file));
+      const unremoved = temporary === undefined || output !== undefined ? [] : await removeEarlierStates(temporary);
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
       if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
       const { point, problems } = replayed;
       return {
-        ...{ target, file },
+        ...{ target, file, unremoved },
         ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
         warnings: [...doubtsAbout(archive, all, target, cluster), ...replayed.warnings],
         used: {
@@ -98,6 +98,7 @@ export const restoreCommand = Command.make(
         },
       };
     });
+    yield* warn(unremoved);
     yield* tell([...showFound(found), ...(target === undefined ? [] : showPlan(target))]);
     const made = target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, used);
     if (given.isDryRun) yield* tell(["nothing was written, because of --dry-run"]);
@@ -184,24 +185,32 @@ function writeFolders(file: string, target: Target, used: NewClusterOptions) {
     readBackup(file).pipe(
       Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRollback: true, onProgress })),
       Effect.scoped,
-      Effect.ensuring(removeState(file)),
+      Effect.ensuring(Effect.promise(() => removeState(file)).pipe(Effect.flatMap(warn))),
     ),
   );
 }
 
 /** A restore that was killed has left its file, or the unfinished one of `writeBackup`. It takes the room that the next one needs. */
-function removeEarlierStates(folder: string) {
-  const isState = (name: string): boolean => /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name);
-  return Effect.flatMap(
-    readInput(folder, () => nodeFiles().list(folder)),
-    (names) => Effect.forEach(names.filter(isState), (name) => removeState(join(folder, name))),
+async function removeEarlierStates(folder: string): Promise<readonly string[]> {
+  const names = await readdir(folder).catch((cause: unknown) => {
+    throw new BackupError(`${folder} cannot be read: ${errorMessage(cause)}`, { cause });
+  });
+  const states = names.filter((name) => /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name));
+  return (await Promise.all(states.map((name) => removeState(join(folder, name))))).flat();
+}
+
+/** Resolves with a warning if the file stays. */
+function removeState(path: string): Promise<readonly string[]> {
+  return rm(path, { force: true }).then(
+    () => [],
+    (cause: unknown) => [
+      `${path} is no longer needed, but cannot be removed (${errorMessage(cause)}); remove it by hand`,
+    ],
   );
 }
 
-function removeState(path: string): Effect.Effect<void> {
-  return Effect.catch(Effect.tryPromise({ try: () => rm(path, { force: true }), catch: errorMessage }), (why) =>
-    Console.error(`warning: ${path} is no longer needed, but cannot be removed (${why}); remove it by hand`),
-  );
+function warn(warnings: readonly string[]): Effect.Effect<void> {
+  return Effect.forEach(warnings, (warning) => Console.error(`warning: ${warning}`), { discard: true });
 }
 
 interface Found {
