@@ -148,7 +148,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         const ahead = slot - replica.appliedSlot;
         if (ahead <= 0 || (ahead > 1 && this.#comparisons !== undefined)) return;
         if (memberships !== undefined) this.#governedBy(memberships);
-        replica.apply(slot, memberships === undefined ? value : noOp, this.#respond);
+        replica.apply(slot, memberships === undefined ? value : noOp, this.#respond, this.#postpone);
         applied?.(slot, value);
         if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
         this.#writing.applied(value.length, delivery.settled !== false);
@@ -203,6 +203,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       ...(failure && { machineFailure: failure.message, halted: halted !== undefined }),
     };
   }
+
+  readonly #postpone = (client: Address, query: Uint8Array): void => this.#reads.add(client, query);
 
   #newComparisons(comparing: Comparing): Comparisons {
     const { replica, learner, later, act } = this.#options;

@@ -1,8 +1,8 @@
 /** Slow queries leave time for the other work of their thread. */
-import { QueryWriter, ReplyReader, type StateMachine } from "@synod/machines";
+import { encodeHistory, newStore, QueryWriter, readHistory, ReplyReader, type StateMachine } from "@synod/machines";
 import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
-import { LearnerStage } from "./learner-stage.ts";
+import { LearnerStage, opened, putValue } from "./learner-stage.ts";
 
 function newNode(spends = false) {
   let nowMs = 0;
@@ -79,4 +79,28 @@ test("a replica that has stopped answers no read that has waited", () => {
   stage.replication.close();
   stage.work();
   expect(answers()).toEqual([[1, 1]]);
+});
+
+test("a large value reaches many watches in slices, and the late ones miss no change", () => {
+  let nowMs = 0;
+  const stage = new LearnerStage({ machine: newStore(), nowMs: () => (nowMs += 5), snapshotBytes: 2 ** 30 });
+  stage.choose(opened());
+  for (let client = 2; client < 202; client++) {
+    const queries = new QueryWriter();
+    queries.begin(1);
+    queries.add((query) => encodeHistory(query, { key: Buffer.from("k"), from: { slot: 2, index: 0 }, mayWait: true }));
+    stage.replication.deliver({ kind: "read", client: addressOf("client", client), query: queries.take() });
+  }
+  stage.work();
+  const firstRevisions = () =>
+    stage.sent.flatMap(({ message }) => {
+      const [reader, found] = [new ReplyReader(), [] as unknown[]];
+      if (message.kind === "Response" && reader.read(message.reply).kind === "read")
+        reader.visit({ reply: (_, page) => found.push(readHistory(page).changes[0]?.revision), refused() {} });
+      return found;
+    });
+  stage.choose(putValue(2, "k", "v".repeat(100_000)), putValue(3, "k", "v"), putValue(4, "other", "v"));
+  expect(firstRevisions().length).toBeLessThan(100);
+  stage.work();
+  expect(firstRevisions()).toEqual(Array(200).fill(2));
 });

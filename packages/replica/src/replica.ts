@@ -44,6 +44,11 @@ const replyBytes = limits.answerBytes;
 const nothing = new Uint8Array(0);
 const noChecks: readonly Check[] = [];
 
+type Postpone = (client: Address, query: Uint8Array) => void;
+
+/** Sending more to the waiting reads of one slot would delay the other roles of the thread. */
+const maxAnsweredBytes = 8 * 1024 * 1024;
+
 export class Replica {
   readonly #machine: StateMachine;
   readonly #node: number;
@@ -104,9 +109,10 @@ export class Replica {
   /**
    * Applies the value of the next slot. Invalid bytes are counted and refused, and change nothing.
    *
+   * @param postpone takes the waiting reads that are left after many bytes of answers, and must pass them to `query`
    * @throws RangeError for any other slot, because values are applied in slot order, each once
    */
-  apply(slot: number, value: Value, respond: Respond): void {
+  apply(slot: number, value: Value, respond: Respond, postpone?: Postpone): void {
     if (slot !== this.#appliedSlot + 1) throw new RangeError(`slot ${slot} after slot ${this.#appliedSlot}`);
     this.#appliedSlot = slot;
     this.#commandsBefore = 0;
@@ -131,7 +137,7 @@ export class Replica {
     this.#recent.add(slot, value, this.#notRun);
     // A halted replica does not know the changes of commands that it has not run. Clients that repeat a read learn that
     // it has halted.
-    if (this.#waiting.size > 0 && this.#halted === undefined) this.#answerWaiting(slot, value, respond);
+    if (this.#waiting.size > 0 && this.#halted === undefined) this.#answerWaiting(slot, value, respond, postpone);
   }
 
   /** Answers a read, which a `QueryWriter` has written, from the present state. */
@@ -329,7 +335,7 @@ export class Replica {
   }
 
   /** Runs those waiting reads again that wait for parts of the state written in this slot. */
-  #answerWaiting(slot: number, value: Value, respond: Respond): void {
+  #answerWaiting(slot: number, value: Value, respond: Respond, postpone: Postpone | undefined): void {
     if (!this.#waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
     const due = new Set<WaitingRead>();
     let hasUnnamed = false;
@@ -339,10 +345,17 @@ export class Replica {
     });
     if (hasUnnamed) this.#waiting.findEach(unnamedWritesOf(this.#machine, slot), due);
     this.#slice.begin();
+    let answeredBytes = 0;
     for (const read of due) {
       this.#waiting.take(read);
+      // It then runs as a new read, because `knownThrough` is valid only until the next slot.
+      if (postpone !== undefined && answeredBytes >= maxAnsweredBytes) {
+        postpone(read.client, read.query);
+        continue;
+      }
       const reply = this.#answer(read.client, read.query, slot - 1, read);
       if (reply !== undefined) respond(read.client, reply, true);
+      answeredBytes += reply?.length ?? 0;
     }
   }
 
