@@ -8,7 +8,7 @@ import { answerTo } from "../src/base/routine.ts";
 import { Changes, pushed, type ChangesParts } from "../src/key-value/changes.ts";
 
 /** Two replicas with the same log: one beside the watch, and one that answers its long polls. */
-function watched() {
+function watched(pause?: Promise<void>) {
   const [local, remote] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
   const followers = new Set<() => boolean>();
   const state = { isLocalUp: true, isLocalTrusted: true, polls: 0, woken: 0, seen: [] as string[] };
@@ -34,12 +34,15 @@ function watched() {
   const ending = new AbortController();
   const see = (each: RevisionChanges) =>
     state.seen.push(`${each.revision} ${each.changes.map(({ record }) => Buffer.from(record.key)).join()}`);
-  const changes = new Changes(pushed({ key: Buffer.from("a"), end: Buffer.from("b"), signal: ending.signal }, see), {
-    session: { submitQuery },
-    localReplica,
-    now: () => 0,
-    revision: () => answerTo((resolve) => resolve(1)),
-  });
+  const changes = new Changes(
+    pushed({ key: Buffer.from("a"), end: Buffer.from("b"), signal: ending.signal }, (each) => (see(each), pause)),
+    {
+      session: { submitQuery },
+      localReplica,
+      now: () => 0,
+      revision: () => answerTo((resolve) => resolve(1)),
+    },
+  );
   const reading = (async () => {
     for await (const each of changes) see(each);
   })();
@@ -117,4 +120,17 @@ test("a request for progress is answered even if it arrives between two changes 
   changes.requestProgress();
   await putting;
   expect(state.seen).toEqual(["2 a1", "3 a2", "3 "]);
+});
+
+test("while the taker pauses, neither changes nor progress overtake the rest of a page", async () => {
+  const pause = Promise.withResolvers<void>();
+  const { state, put, changes, end } = watched(pause.promise);
+  await settled();
+  for (const keys of [["a1"], ["a2", "a3"], ["a4"]]) await put(...keys);
+  changes.requestProgress();
+  await settled();
+  expect(state.seen).toEqual(["2 a1", "3 a2"]);
+  pause.resolve();
+  await expect.poll(() => state.seen).toEqual(["2 a1", "3 a2", "4 a3", "5 a4", "5 "]);
+  await end();
 });

@@ -6,15 +6,18 @@ import { performance } from "node:perf_hooks";
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
-/** After steps have taken this long, the event loop gets a turn. */
-const sliceMs = 10;
-
 export class StepQueue {
+  readonly #sliceMs: number;
   #last: Promise<void> = Promise.resolve();
   #size = 0;
   #sliceEndsMs = -Infinity;
   /** Whether the event loop has had a turn since the slice began. */
   #hasTurned = true;
+
+  /** @param sliceMs after steps have taken this long, the event loop gets a turn */
+  constructor(sliceMs = 10) {
+    this.#sliceMs = sliceMs;
+  }
 
   /** Whether a call may take its first step without waiting, because no other waits, and this turn has time left. */
   admitsAtOnce(): boolean {
@@ -44,7 +47,7 @@ export class StepQueue {
   };
 
   #beginSlice(): void {
-    this.#sliceEndsMs = performance.now() + sliceMs;
+    this.#sliceEndsMs = performance.now() + this.#sliceMs;
     this.#hasTurned = false;
     setImmediate(() => (this.#hasTurned = true));
   }

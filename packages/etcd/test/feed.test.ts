@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
 import { decode } from "../src/protobuf/decode.ts";
 import type { Backing } from "../src/services/backing.ts";
-import { steps } from "../src/step-queue.ts";
+import { StepQueue, steps } from "../src/step-queue.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
@@ -164,6 +164,8 @@ test("a feed whose watches have all left does not subscribe again, and forgets t
 });
 
 test("watches that come and go do not make the feed examine thousands of others each time", async () => {
+  const admits = vi.spyOn(StepQueue.prototype, "admitsAtOnce").mockReturnValue(true);
+  onTestFinished(() => admits.mockRestore());
   const { feed, asked, tell } = newStore();
   for (let left = 9999; left > 0; left--) feed.join(follower("a", "b"));
   const examined = vi.fn(() => false);
@@ -570,4 +572,18 @@ test("a watch that is closed while its earlier changes arrive does not send them
   watcher.close();
   await telling;
   expect(sent).toEqual([]);
+});
+
+test("other work runs while many revisions go to many watches", async () => {
+  const { feed, tell } = newStore();
+  const followers = Array.from({ length: 1000 }, () => follower("a"));
+  for (const each of followers) feed.join(each);
+  const taken = followers.at(-1)?.taken ?? [];
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => 15 * taken.length);
+  onTestFinished(() => clock.mockRestore());
+  const revisions = Array.from({ length: 20 }, (_, at) => 2 + at);
+  await Promise.race(revisions.map((revision) => tell(revision, "a")));
+  expect(taken.length).toBeLessThan(10);
+  await expect.poll(() => taken).toEqual(revisions);
+  feed.close();
 });

@@ -1,10 +1,11 @@
 /** The order in which answers leave an HTTP/2 connection, and how it ends (RFC 9113, sections 6.8 and 6.9). */
-import { expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { flags, frameTypes, numbers, settings } from "../src/http2/frames.ts";
 import { Http2Stream } from "../src/http2/stream.ts";
 import { PutRequest } from "../src/messages/kv.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { finiteStream, stream, unary } from "../src/server/method.ts";
+import { transfers } from "../src/transfers.ts";
 import { fedConnection, post, preface } from "./fed-connection.ts";
 import { frame, settingsFrame } from "./frames.ts";
 
@@ -24,6 +25,12 @@ function withStreams(count: number, windowBytes = 2 ** 30) {
     (await client.frames()).filter((each) => each.type === wanted && each.stream > 1).map((each) => each.stream);
   return { ...client, opened, sent };
 }
+
+// These tests count turns of the event loop, which must not depend on the machine's speed.
+beforeEach(() => {
+  const admits = vi.spyOn(transfers, "admitsAtOnce").mockReturnValue(true);
+  return () => admits.mockRestore();
+});
 
 test("streams that wait send one frame each in turn", async () => {
   const { opened, feed, sent } = withStreams(3);

@@ -10,7 +10,7 @@ import { encode } from "../src/protobuf/encode.ts";
 import { streamJson } from "../src/protobuf/stream-json.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { stream } from "../src/server/method.ts";
-import { steps } from "../src/step-queue.ts";
+import { transfers } from "../src/transfers.ts";
 import { base64 } from "./json-calls.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -40,12 +40,14 @@ function postRaw(port: number, route: string, body: string) {
 }
 
 test("watches share the text of their events", () => {
-  const [one = [], other = []] = [1, 2].map((id) => [...streamJson(WatchResponse, { watch_id: id }, events)]);
+  const [one = [], other = []] = [1, 2].map((id) => [
+    ...streamJson(WatchResponse, { watch_id: id }, events.subarray()),
+  ]);
   expect(one.filter((piece) => !other.includes(piece)).map(String)).toEqual(['{"watch_id":"1","events":[']);
 });
 
 test("a long answer lets other work run, and later answers and errors wait for it", async () => {
-  const busy = vi.spyOn(steps, "admitsAtOnce").mockReturnValue(false);
+  const busy = vi.spyOn(transfers, "admitsAtOnce").mockReturnValue(false);
   onTestFinished(() => busy.mockRestore());
   let hasTurned = false;
   setImmediate(() => (hasTurned = true));

@@ -11,7 +11,8 @@ import { readHistoryNow } from "./replica-history.ts";
 /** After this many milliseconds without a change, a wait ends, because the replica may be cut off. */
 const quietMs = 1000;
 
-export type TakeChanges = (changes: RevisionChanges) => void;
+/** Returns a promise if the next changes must wait. */
+export type TakeChanges = (changes: RevisionChanges) => Promise<void> | undefined;
 
 interface Waiting {
   readonly request: HistoryRequest & { from: ChangePlace };
@@ -47,7 +48,7 @@ export class PushedChanges {
       const page = await new Promise<HistoryPage | undefined>((done) => this.#wait({ request, done }));
       if (page === undefined) break;
       if (!isComplete(page)) return page;
-      this.#pass(page);
+      await this.#pass(page);
     }
     return this.#latest?.next === request.from ? { ...this.#latest, changes: [] } : undefined;
   }
@@ -91,11 +92,12 @@ export class PushedChanges {
     return hasChanges;
   }
 
-  #pass({ changes }: HistoryPage): void {
+  async #pass({ changes }: HistoryPage): Promise<void> {
     for (let start = 0, end = 1; start < changes.length; end++) {
       const revision = changes[start]?.revision ?? 0;
       if (end < changes.length && changes[end]?.revision === revision) continue;
-      this.#take({ revision, changes: changes.slice(start, end) });
+      const pause = this.#take({ revision, changes: changes.slice(start, end) });
+      if (pause !== undefined) await pause;
       start = end;
     }
   }

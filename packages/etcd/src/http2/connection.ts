@@ -25,6 +25,7 @@ import { Output } from "./output.ts";
 import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
+import { largeTransferBytes, paceReads, transfers } from "../transfers.ts";
 import { uint32At } from "../uint32.ts";
 import { unpooled } from "../unpooled.ts";
 
@@ -123,7 +124,10 @@ export class Http2Connection implements StreamConnection {
     this.#open = open;
     this.write(frameTypes.settings, 0, 0, ownSettings);
     this.write(frameTypes.window, 0, 0, numbers(windowBytes - usualWindowBytes));
-    socket.on("data", (chunk: Buffer) => this.#read(chunk));
+    socket.on("data", (chunk: Buffer) => {
+      this.#read(chunk);
+      if (chunk.length >= largeTransferBytes) paceReads(socket);
+    });
     socket.on("drain", () => {
       this.#isSending = false;
       this.#unread = 0;
@@ -146,7 +150,7 @@ export class Http2Connection implements StreamConnection {
   write(type: number, flag: number, stream: number, content: Uint8Array): void {
     // Such frames answer the client's own frames. A client that sends frames without reading could fill the memory.
     if (this.#isSending && ++this.#unread > mostUnread + this.#streams.size) this.socket.destroy();
-    if (this.#output.sizeBytes === 0) nextTick(this.#flush);
+    if (this.#output.sizeBytes === 0) nextTick(this.#flushSoon);
     this.#output.add(type, flag, stream, content);
   }
 
@@ -205,6 +209,11 @@ export class Http2Connection implements StreamConnection {
       setTimeout(resolve, maxRoundTripMs).unref();
     });
   }
+
+  readonly #flushSoon = (): void => {
+    if (this.#output.sizeBytes < largeTransferBytes || transfers.admitsAtOnce()) this.#flush();
+    else void transfers.wait().then(this.#flush);
+  };
 
   readonly #flush = (): void => {
     const { socket, isFull: wasFull } = this;

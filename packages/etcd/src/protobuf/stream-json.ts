@@ -34,7 +34,16 @@ class EncodedList {
   }
 }
 
-const lists = new WeakMap<Buffer, EncodedList>();
+/** By their memory, and their position in it, because each stream may have its own view of the same bytes. */
+const lists = new WeakMap<ArrayBufferLike, Map<string, EncodedList>>();
+
+function listOf(type: MessageType, field: NamedField, encoded: Buffer): EncodedList {
+  const position = `${encoded.byteOffset} ${encoded.length}`;
+  const known = lists.get(encoded.buffer) ?? new Map<string, EncodedList>();
+  const list = known.get(position) ?? new EncodedList(type, field, encoded);
+  lists.set(encoded.buffer, known.set(position, list));
+  return list;
+}
 
 /** The text in pieces, each of which is made when it is needed. @param rest more fields, already encoded; they must not change */
 export function* streamJson<Answer>(
@@ -45,8 +54,7 @@ export function* streamJson<Answer>(
   const textWith = (fields: unknown): string => JSON.stringify(toJson(type, { ...Object(fields), ...answer }));
   const last = type.fields.at(-1);
   if (rest === undefined || last?.isRepeated !== true) return yield Buffer.from(textWith(rest && decode(type, rest)));
-  const list = lists.get(rest) ?? new EncodedList(type, last, rest);
-  lists.set(rest, list);
+  const list = listOf(type, last, rest);
   const head = textWith(list.fields).slice(0, -1);
   yield Buffer.from(`${head}${head === "{" ? "" : ","}"${last.name}":[`);
   yield* list.texts();

@@ -105,7 +105,7 @@ class UnaryRequest implements RequestReader, Outcome {
     if (this.#isRefused) return;
     const stream = this.#stream;
     const first = this.#parts[0];
-    const message = first?.length === this.#length ? first : Buffer.concat(this.#parts, this.#length);
+    const message = first?.length === this.#length ? first : Buffer.concat(this.#parts.splice(0), this.#length);
     if (message.length < headLength || lengthIn(message) !== message.length - headLength) {
       return refuse(stream, new GrpcError(codes.internal, "the call has no whole request"));
     }

@@ -56,8 +56,8 @@ export type Frame = Buffer | readonly Uint8Array[];
 /** @param owned a part that is freed when it was sent */
 export type SendFrame = (frame: Frame, owned?: Buffer) => Promise<void> | undefined;
 
-/** Other streams may send the same pieces of text, so they must not change. */
-export type SendJson = (pieces: Generator<Buffer, void>) => Promise<void> | undefined;
+/** Other streams may send the same pieces of text, so they must not change. @param encodedBytes the size of `rest` */
+export type SendJson = (pieces: Iterable<Buffer>, encodedBytes: number) => Promise<void> | undefined;
 
 export interface StreamMethod {
   readonly kind: "stream";
@@ -136,7 +136,7 @@ export function stream<Request, Answer>(
     callJson: (requests, send, call) =>
       handle(
         mapped(requests, (request) => readJson(requestType, request)),
-        (answer, rest) => send(streamJson(answerType, answer, rest)),
+        (answer, rest) => send(streamJson(answerType, answer, rest), rest?.length ?? 0),
         call,
       ),
   };

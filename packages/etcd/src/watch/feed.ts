@@ -9,6 +9,7 @@ import { setTimeout } from "node:timers/promises";
 import type { Backing } from "../services/backing.ts";
 import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
 import { contains, isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
+import { StepQueue } from "../step-queue.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
@@ -25,6 +26,8 @@ const maxPastReads = 32;
  * A progress report counts as this many changes.
  */
 const minWideChanges = 1000;
+/** Fewer events take too little time to be worth reading the clock. */
+const maxUntimedEvents = 1000;
 
 interface Needs {
   /** The smallest range that contains all watches. */
@@ -46,6 +49,9 @@ export class Feed {
   readonly #closing = new AbortController();
   readonly #followers = new Followers();
   readonly #waiting = new Set<{ readonly revision: number; readonly resolve: () => void }>();
+  readonly #steps = new StepQueue(20);
+  /** An upper bound for the events since the feed last read the clock. */
+  #untimedEvents = 0;
   #position = 0;
   #isRunning = false;
   #subscription: Subscription | undefined;
@@ -104,7 +110,7 @@ export class Feed {
         for await (const changes of subscription.changes) {
           // After the end, changes may be missing that a new watch needs. The next subscription reports them again.
           if (subscription.ending.signal.aborted) break;
-          this.#tell(changes);
+          await this.#tellAndPace(changes);
         }
         if (!subscription.ending.signal.aborted) await this.#recover("the client of the store was closed");
       } catch (failure) {
@@ -129,9 +135,7 @@ export class Feed {
   #subscribe({ range, hasPrevious }: Needs): Subscription {
     const ending = new AbortController();
     const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
-    const take = (changes: RevisionChanges): void => {
-      if (!ending.signal.aborted) this.#tell(changes);
-    };
+    const take = (changes: RevisionChanges) => (ending.signal.aborted ? undefined : this.#tellAndPace(changes));
     const changes = this.#backing.store.changes(pushed(continued(wanted), take));
     if (this.#waiting.size > 0) changes.requestProgress();
     this.#subscription = { range, hasPrevious, changes, ending };
@@ -153,6 +157,15 @@ export class Feed {
     const from = this.#position + 1;
     this.#arrive(now.revision);
     for (const follower of this.#followers.all()) follower.missed(from);
+  }
+
+  /** Returns a promise if other work must run before the next revision. Many revisions for many watches would cause an election. */
+  #tellAndPace(changes: RevisionChanges): Promise<void> | undefined {
+    this.#tell(changes);
+    this.#untimedEvents += this.#followers.size;
+    if (this.#untimedEvents < maxUntimedEvents) return undefined;
+    this.#untimedEvents = 0;
+    return this.#steps.admitsAtOnce() ? undefined : this.#steps.wait();
   }
 
   #tell(changes: RevisionChanges): void {

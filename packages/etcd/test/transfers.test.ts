@@ -1,0 +1,25 @@
+import { setImmediate } from "node:timers/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { transfers } from "../src/transfers.ts";
+import { fedConnection, preface } from "./fed-connection.ts";
+
+test("after the slice of a turn, large reads and writes wait, and small ones do not", async () => {
+  const [small, large] = [fedConnection(), fedConnection()];
+  await setImmediate();
+  const turn = Promise.withResolvers<void>();
+  vi.spyOn(transfers, "admitsAtOnce").mockReturnValue(false);
+  vi.spyOn(transfers, "wait").mockReturnValue(turn.promise);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const writes = [small, large].map(({ socket }) => vi.spyOn(socket, "write"));
+  // The server acknowledges each of these empty settings with as many bytes.
+  const settings = Buffer.from("000000040000000000", "hex");
+  small.feed(preface, settings);
+  large.feed(preface, ...Array(2000).fill(settings));
+  const state = async () => {
+    await setImmediate();
+    return [small, large].map(({ socket }, at) => [socket.isPaused(), writes[at]?.mock.calls.length].join());
+  };
+  expect(await state()).toEqual(["false,1", "true,0"]);
+  turn.resolve();
+  expect(await state()).toEqual(["false,1", "false,1"]);
+});
