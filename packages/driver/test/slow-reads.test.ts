@@ -1,5 +1,14 @@
 /** Slow queries leave time for the other work of their thread. */
-import { encodeHistory, newStore, QueryWriter, readHistory, ReplyReader, type StateMachine } from "@synod/machines";
+import {
+  encodeCompact,
+  encodeHistory,
+  newStore,
+  QueryWriter,
+  readHistory,
+  ReplyReader,
+  RequestWriter,
+  type StateMachine,
+} from "@synod/machines";
 import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { LearnerStage, opened, putValue } from "./learner-stage.ts";
@@ -81,7 +90,7 @@ test("a replica that has stopped answers no read that has waited", () => {
   expect(answers()).toEqual([[1, 1]]);
 });
 
-test("a large value reaches many watches in slices, and the late ones miss no change", () => {
+test("a large value reaches many watches in slices, and the late ones miss no change, even after a compaction", () => {
   let nowMs = 0;
   const stage = new LearnerStage({ machine: newStore(), nowMs: () => (nowMs += 5), snapshotBytes: 2 ** 30 });
   stage.choose(opened());
@@ -100,6 +109,10 @@ test("a large value reaches many watches in slices, and the late ones miss no ch
       return found;
     });
   stage.choose(putValue(2, "k", "v".repeat(100_000)), putValue(3, "k", "v"), putValue(4, "other", "v"));
+  const request = new RequestWriter();
+  request.begin({ client: addressOf("client", 1), replyTo: 1, session: 1, sequence: 4, acknowledged: 4 });
+  request.add((command) => encodeCompact(command, 4));
+  stage.choose(request.take(), putValue(6, "other", "v"));
   expect(firstRevisions().length).toBeLessThan(100);
   stage.work();
   expect(firstRevisions()).toEqual(Array(200).fill(2));

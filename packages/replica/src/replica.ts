@@ -323,7 +323,7 @@ export class Replica {
     const { count, isUrgent } = readCount(reader);
     skipAll(reader, count);
     const before = due ?? (this.#waiting.size === 0 ? undefined : this.#waiting.take({ client, sequence }));
-    this.#recent.begin(before && through);
+    this.#recent.begin(before?.isPostponed === true ? 0 : before && through);
     replies.beginRead(this.#replies, sequence, count);
     this.#run(queryStartBytes, count, true);
     const { awaited: parts } = this.#recent;
@@ -348,8 +348,8 @@ export class Replica {
     let answeredBytes = 0;
     for (const read of due) {
       this.#waiting.take(read);
-      // It then runs as a new read, because `knownThrough` is valid only until the next slot.
       if (postpone !== undefined && answeredBytes >= maxAnsweredBytes) {
+        this.#waiting.add({ ...read, parts: [], isPostponed: true });
         postpone(read.client, read.query);
         continue;
       }

@@ -13,6 +13,8 @@ export interface WaitingRead {
   readonly parts: readonly string[];
   /** How often the read has run without anything new. */
   readonly runs: number;
+  /** Whether it has news, and will run later. It then counts as a read that has waited, but must skip no slot. */
+  readonly isPostponed?: boolean;
 }
 
 /**

@@ -181,8 +181,8 @@ export class Revisions {
    * The place among the changes at which a query continues. A query that has waited may name an old place, but nothing
    * that concerns it has changed since. So the query may continue even if these changes were compacted.
    */
-  placeFor(from: ChangePlace, { knownThrough }: Recent): ChangePlace {
-    if (knownThrough === undefined || this.#slot === undefined) return from;
+  placeFor(from: ChangePlace, { knownThrough = 0 }: Recent): ChangePlace {
+    if (knownThrough === 0 || this.#slot === undefined) return from;
     const known = knownThrough < this.#slot ? this.#before : this.#current;
     return from.slot > known ? from : { slot: known + 1, index: 0 };
   }
