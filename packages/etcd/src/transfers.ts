@@ -2,14 +2,16 @@
 import type { Socket } from "node:net";
 import { StepQueue } from "./step-queue.ts";
 
-/** Smaller transfers, such as renewals, never wait. */
+/** Smaller transfers, such as renewals, wait only for the large ones of their own connection. */
 export const largeTransferBytes = 16 * 1024;
 
-export const transfers = new StepQueue(20);
+/** In one queue, each part of a request would wait for the events of all watches. */
+export const largeReads = new StepQueue(20);
+export const largeWrites = new StepQueue(20);
 
 /** After a large read, pauses the socket if the slice is used up. */
 export function paceReads(socket: Socket): void {
-  if (transfers.admitsAtOnce()) return;
+  if (largeReads.admitsAtOnce()) return;
   socket.pause();
-  void transfers.wait().then(() => socket.resume());
+  void largeReads.wait().then(() => socket.resume());
 }

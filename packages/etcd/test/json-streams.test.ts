@@ -10,7 +10,7 @@ import { encode } from "../src/protobuf/encode.ts";
 import { streamJson } from "../src/protobuf/stream-json.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { stream } from "../src/server/method.ts";
-import { transfers } from "../src/transfers.ts";
+import { largeWrites } from "../src/transfers.ts";
 import { base64 } from "./json-calls.ts";
 import { startSynod } from "./synod-server.ts";
 
@@ -47,7 +47,7 @@ test("watches share the text of their events", () => {
 });
 
 test("a long answer lets other work run, and later answers and errors wait for it", async () => {
-  const busy = vi.spyOn(transfers, "admitsAtOnce").mockReturnValue(false);
+  const busy = vi.spyOn(largeWrites, "admitsAtOnce").mockReturnValue(false);
   onTestFinished(() => busy.mockRestore());
   let hasTurned = false;
   setImmediate(() => (hasTurned = true));

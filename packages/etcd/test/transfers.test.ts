@@ -1,14 +1,15 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { transfers } from "../src/transfers.ts";
+import { largeReads, largeWrites } from "../src/transfers.ts";
 import { fedConnection, preface } from "./fed-connection.ts";
 
 test("after the slice of a turn, large reads and writes wait, and small ones do not", async () => {
   const [small, large] = [fedConnection(), fedConnection()];
   await setImmediate();
-  const turn = Promise.withResolvers<void>();
-  vi.spyOn(transfers, "admitsAtOnce").mockReturnValue(false);
-  vi.spyOn(transfers, "wait").mockReturnValue(turn.promise);
+  const [read, write] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  for (const queue of [largeReads, largeWrites]) vi.spyOn(queue, "admitsAtOnce").mockReturnValue(false);
+  vi.spyOn(largeReads, "wait").mockReturnValue(read.promise);
+  vi.spyOn(largeWrites, "wait").mockReturnValue(write.promise);
   onTestFinished(() => void vi.restoreAllMocks());
   const writes = [small, large].map(({ socket }) => vi.spyOn(socket, "write"));
   // The server acknowledges each of these empty settings with as many bytes.
@@ -20,6 +21,8 @@ test("after the slice of a turn, large reads and writes wait, and small ones do 
     return [small, large].map(({ socket }, at) => [socket.isPaused(), writes[at]?.mock.calls.length].join());
   };
   expect(await state()).toEqual(["false,1", "true,0"]);
-  turn.resolve();
+  read.resolve();
+  expect(await state()).toEqual(["false,1", "false,0"]);
+  write.resolve();
   expect(await state()).toEqual(["false,1", "false,1"]);
 });

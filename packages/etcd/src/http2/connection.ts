@@ -25,7 +25,7 @@ import { Output } from "./output.ts";
 import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
-import { largeTransferBytes, paceReads, transfers } from "../transfers.ts";
+import { largeTransferBytes, paceReads, largeWrites } from "../transfers.ts";
 import { uint32At } from "../uint32.ts";
 import { unpooled } from "../unpooled.ts";
 
@@ -211,8 +211,8 @@ export class Http2Connection implements StreamConnection {
   }
 
   readonly #flushSoon = (): void => {
-    if (this.#output.sizeBytes < largeTransferBytes || transfers.admitsAtOnce()) this.#flush();
-    else void transfers.wait().then(this.#flush);
+    if (this.#output.sizeBytes < largeTransferBytes || largeWrites.admitsAtOnce()) this.#flush();
+    else void largeWrites.wait().then(this.#flush);
   };
 
   readonly #flush = (): void => {

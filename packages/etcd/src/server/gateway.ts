@@ -5,7 +5,7 @@
 import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
 import { stepBytes, stepCount } from "../in-steps.ts";
 import { steps } from "../step-queue.ts";
-import { largeTransferBytes, transfers } from "../transfers.ts";
+import { largeTransferBytes, largeReads } from "../transfers.ts";
 import { JsonResults } from "./json-results.ts";
 import { maxRequestValues, type Call, type Method, type StreamMethod } from "./method.ts";
 import { Received } from "./received.ts";
@@ -156,9 +156,9 @@ async function whole({ body, keep }: HttpRequest): Promise<string> {
     if (received.bytes.length + chunk.length > mostBodyBytes) throw tooLarge();
     received.add(chunk);
     keep?.(received.bytes.length);
-    if (chunk.length >= largeTransferBytes && !transfers.admitsAtOnce()) await transfers.wait();
+    if (chunk.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
   }
-  if (received.bytes.length >= largeTransferBytes && !transfers.admitsAtOnce()) await transfers.wait();
+  if (received.bytes.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
   return received.bytes.toString("utf8");
 }
 

@@ -1,6 +1,6 @@
 /** Writes the answers of a JSON stream in order. Each is a document on its own line, in the field `result`, as in etcd. */
 import type { Signal } from "@synod/client/internal";
-import { largeTransferBytes, transfers } from "../transfers.ts";
+import { largeTransferBytes, largeWrites } from "../transfers.ts";
 import type { SendJson } from "./method.ts";
 
 type Write = (document: readonly Buffer[]) => Promise<void> | undefined;
@@ -30,10 +30,10 @@ export class JsonResults {
 
   async #writeInSteps(pieces: Iterable<Buffer>): Promise<void> {
     const document: Buffer[] = [];
-    if (!transfers.admitsAtOnce()) await transfers.wait();
+    if (!largeWrites.admitsAtOnce()) await largeWrites.wait();
     for (const piece of pieces) {
       document.push(piece);
-      if (!transfers.admitsAtOnce()) await transfers.wait();
+      if (!largeWrites.admitsAtOnce()) await largeWrites.wait();
       if (this.#gone.aborted) return;
     }
     await this.#write([opening, ...document, closing]);

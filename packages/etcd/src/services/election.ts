@@ -17,7 +17,7 @@ import type { Message } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import type { KeyRecord } from "../store.ts";
-import { largeTransferBytes, transfers } from "../transfers.ts";
+import { largeTransferBytes, largeWrites } from "../transfers.ts";
 import { asked, optionsOf } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { keyValueOf } from "./conversions.ts";
@@ -52,7 +52,7 @@ export function electionMethods(backing: Backing): readonly Method[] {
         // After a compaction, the same leader is read again.
         if (record.modRevision === sent?.modRevision && Buffer.compare(record.key, sent.key) === 0) return;
         sent = record;
-        if (record.value.length >= largeTransferBytes) await transfers.wait();
+        if (record.value.length >= largeTransferBytes) await largeWrites.wait();
         await send({ header: backing.header(revision), kv: keyValueOf(record) });
       };
       const signal = abortSignalOf(call.signal);
