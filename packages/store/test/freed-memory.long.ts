@@ -186,14 +186,16 @@ test("no slab is emptied once new chunks have filled the gaps", () => {
   expect(pool.surplus?.byteLength).toBeUndefined();
 });
 
-test("equal pools allocate their next slab at different times, and only once", () => {
+test("threads allocate their next slab at different times, and only once", async () => {
+  const url = new URL("../src/memory/chunk-pool.ts", import.meta.url);
+  const modules = await Promise.all(range(16).map((thread) => import(`${url}?${thread}`)));
   let slabs = 0;
   const construct = (Real: typeof ArrayBuffer, [size]: [number]) => ((slabs += 1), new Real(size));
   vi.stubGlobal("ArrayBuffer", new Proxy(ArrayBuffer, { construct }));
   onTestFinished(() => void vi.unstubAllGlobals());
-  const histories = range(16).map(() => {
+  const histories = modules.map((module) => {
     slabs = 0;
-    const pool = new ChunkPool();
+    const pool = new module.ChunkPool();
     return range(16).map(() => pool.take(maxWords) && slabs);
   });
   expect(new Set(histories.map(String)).size).toBeGreaterThan(1);

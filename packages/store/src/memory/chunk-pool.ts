@@ -12,6 +12,11 @@ export const placeBits = 20;
 export const maxWords = 1 << placeBits;
 const minWords = 256;
 const slabChunks = 8;
+/**
+ * The spare slab is allocated when the newest has this many free chunks. It is random for each thread, because all replicas would otherwise
+ * collect their garbage in the same slot. Untouched pages take no memory.
+ */
+const spareAt = (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % slabChunks;
 /** Above this many free chunks, a slab is emptied. The limit is above one slab, so that small changes of size move nothing. */
 const maxFreeChunks = 12;
 
@@ -57,11 +62,6 @@ export class ChunkPool {
   readonly #slabs: Slab[] = [];
   /** One empty slab is kept, because new memory makes V8 collect the garbage of the whole thread. */
   #spare: Slab | undefined;
-  /**
-   * The spare slab is allocated when the newest has this many free chunks. It is random, because all replicas would otherwise collect their
-   * garbage in the same slot. Untouched pages take no memory.
-   */
-  readonly #spareAt = (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % slabChunks;
   readonly #small: Chunk[] = [];
 
   /** An empty chunk of at least this many words, up to the full size. */
@@ -109,7 +109,7 @@ export class ChunkPool {
     for (const { free } of this.#slabs) {
       const chunk = free.pop();
       if (chunk === undefined) continue;
-      if (free.length === this.#spareAt && free === this.#slabs.at(-1)?.free) this.#spare ??= new Slab();
+      if (free.length === spareAt && free === this.#slabs.at(-1)?.free) this.#spare ??= new Slab();
       return chunk;
     }
     this.#slabs.push(this.#spare ?? new Slab());
