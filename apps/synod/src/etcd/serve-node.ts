@@ -21,7 +21,7 @@ const pause = "200 millis";
 /** How long a thread that is blocked may delay the end. The server itself waits up to 4 seconds for its calls. */
 const closing = "5 seconds";
 
-/** Some versions of Node remember that an import has failed, so only a new process may help. */
+/** After this many attempts the process ends, so that its supervisor can start a new one. */
 const maxAttempts = 60;
 
 type Tell = (message: string, event: Notice["event"]) => void;

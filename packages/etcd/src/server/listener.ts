@@ -8,6 +8,7 @@ import { clearInterval, setInterval, setTimeout } from "node:timers";
 import { setTimeout as wait } from "node:timers/promises";
 import { createServer as createTlsServer, Server as TlsServer, type TlsOptions, type TLSSocket } from "node:tls";
 import { Http2Connection } from "../http2/connection.ts";
+import { mostHeaderBytes as maxHeaderSize } from "../http2/headers.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { unpooled } from "../unpooled.ts";
 import { isAwaited } from "./http.ts";
@@ -57,8 +58,6 @@ const defaultMaxConnections = 10_000;
 
 /** How many requests of an HTTP/1.1 connection may be unanswered (pipelining). One more closes the connection. */
 const maxPipelined = 128;
-/** In bytes, as for HTTP/2. */
-const maxHeaderSize = 64 * 1024;
 
 export class Listener {
   port = 0;

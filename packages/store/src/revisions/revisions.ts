@@ -180,6 +180,8 @@ export class Revisions {
   /**
    * The place among the changes at which a query continues. A query that has waited may name an old place, but nothing
    * that concerns it has changed since. So the query may continue even if these changes were compacted.
+   *
+   * Only the last slot may follow `knownThrough`. So a query that was postponed has 0 there, and keeps its place.
    */
   placeFor(from: ChangePlace, { knownThrough = 0 }: Recent): ChangePlace {
     if (knownThrough === 0 || this.#slot === undefined) return from;
