@@ -255,6 +255,22 @@ describe("a store with data", () => {
   });
 });
 
+describe("a repeated import", () => {
+  test("copies a key again whose lease ends after the keys were compared", async () => {
+    const store = await newStore();
+    const path = await snapshotOf([[2, "leased", "1", 7n]], { leases: [7n] });
+    await imported(store, path);
+    const grant = store.grantLease.bind(store);
+    vi.spyOn(store, "grantLease").mockImplementationOnce(async (...request) => {
+      await store.revokeLease(7n);
+      return grant(...request);
+    });
+    const notices = await imported(store, path);
+    expect(await stateOf(store)).toEqual([5, "leased=1 5 5 1"]);
+    expect(notices).toContain("everything is copied again");
+  });
+});
+
 test("a damaged file changes nothing, and a database without a checksum is imported with a notice", async () => {
   const store = await newStore();
   const bytes = readFileSync(await snapshotOf([[2, "balance", "amount=1000"]]));

@@ -76,7 +76,7 @@ export class Importer implements Disposable {
     tell: (copied: number, keys: number) => void,
     download?: () => Promise<void>,
   ): Promise<Imported> {
-    const { imported: last, quotaBytes } = await this.#status();
+    const { imported: last, quotaBytes, revision: revisionBefore } = await this.#status();
     await download?.();
     using snapshot = new EtcdSnapshot(path);
     const hasChecksum = await verifyChecksum(path);
@@ -90,7 +90,7 @@ export class Importer implements Disposable {
       throw new ImportRefused(`${sizes}: raise the quota`);
     }
     const isKnownEtcd = last?.source === this.#position.source;
-    const plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, isKnownEtcd);
+    let plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, isKnownEtcd);
     if (!plan.isSameEtcd) {
       await this.leases.requireNoCollision(leases, (id, key) => histories.get(nameOf(key))?.lease === id);
     }
@@ -100,6 +100,11 @@ export class Importer implements Disposable {
     await this.#addAccounts(accounts);
     await this.leases.add(leases);
     await this.leases.add(Array.from(usedLeases, endedLease));
+    // A lease that expired before its first renewal has deleted keys that the plan counts as copied.
+    if (plan.continues && (await this.#status()).revision !== revisionBefore) {
+      plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, plan.isSameEtcd);
+      if (!plan.continues) await this.#begin(plan, last);
+    }
     const counted = new Counted(contents, this.through);
     await this.write(this.#missing(snapshot, plan, counted), revision, () => tell(counted.keys, keys));
     if (this.#position.offset === 0) await this.#compact(contents.compacted);
