@@ -102,6 +102,12 @@ async function imported(store: EtcdStore, path: string): Promise<string> {
   return notices.join("\n");
 }
 
+/** Imports only the first batch of a snapshot. */
+async function interrupt(store: EtcdStore, path: string): Promise<void> {
+  const stop = new AbortController();
+  await expect(importFromEtcd(path, store, () => stop.abort(), { signal: stop.signal })).rejects.toThrow("cancelled");
+}
+
 const history: readonly Change[] = [
   [2, "b", "1"],
   [3, "a", "1"],
@@ -180,11 +186,7 @@ describe("a new store", () => {
     const store = await newStore();
     const large = ["a", "b", "c", "d"].map((key): Change => [3, key, "x".repeat(700_000)]);
     const path = await snapshotOf([[2, "first", "1"], ...large, [4, "last", "1"]]);
-    for (let attempts = 0; attempts < 3; attempts++) {
-      const stop = new AbortController();
-      const tell = (): void => stop.abort();
-      await expect(importFromEtcd(path, store, tell, { signal: stop.signal })).rejects.toThrow("cancelled");
-    }
+    for (let attempts = 0; attempts < 3; attempts++) await interrupt(store, path);
     expect(await imported(store, path)).toBe("");
     const copies = large.map(([, key]) => `${key}=xxxxxxxxxx 3 3 1`);
     expect(await stateOf(store)).toEqual([4, ...copies, "first=1 2 2 1", "last=1 4 4 1"]);
@@ -268,6 +270,15 @@ describe("a repeated import", () => {
     const notices = await imported(store, path);
     expect(await stateOf(store)).toEqual([5, "leased=1 5 5 1"]);
     expect(notices).toContain("everything is copied again");
+  });
+
+  const large = ["a", "b"].map((key): Change => [2, key, "x".repeat(700_000)]);
+
+  test("deletes a key of a first revision that was copied in part", async () => {
+    const store = await newStore();
+    await interrupt(store, await snapshotOf(large));
+    expect(await imported(store, await snapshotOf([...large, [3, "a"]]))).toBe("");
+    expect(await stateOf(store)).toEqual([3, "b=xxxxxxxxxx 2 2 1"]);
   });
 });
 

@@ -28,6 +28,8 @@ interface KeyHistory {
   lease: bigint;
   /** The fingerprint of the version that the last import has left in the store, if the snapshot has that version. */
   imported: number | undefined;
+  /** The fingerprint of the version in the next revision, which the last import may have copied in part. */
+  next: number | undefined;
 }
 
 export interface Contents {
@@ -57,12 +59,14 @@ export async function contentsOf(snapshot: EtcdSnapshot, last: Position | undefi
     if (last !== undefined && modRevision <= last.through) {
       imported = kind === "put" ? fingerprintOf(record, last.offset) : undefined;
     }
+    const isNext = last !== undefined && modRevision === last.through + 1 && kind === "put";
     histories.set(name, {
       firstRevision: before?.firstRevision ?? modRevision,
       lastRevision: modRevision,
       sizeBytes: kind === "put" ? key.length + value.length : 0,
       lease,
       imported,
+      next: isNext ? fingerprintOf(record, last.offset) : before?.next,
     });
     revision = Math.max(revision, modRevision);
     if (++count % changesPerTurn === 0) await setImmediate();
@@ -121,6 +125,7 @@ export async function planOf(
         if (isSkipped(history)) lacking -= 1;
       }
       if (record.modRevision === through + offset + 1) unfinished.set(name, fingerprintOf(record, 0));
+      if (history?.next !== undefined && history.next === unfinished.get(name)) hasMatch = true;
       if (history?.sizeBytes === 0) deleted.push({ name, isImported });
       const existedAtCompaction = history !== undefined && history.firstRevision <= compacted;
       if (compacted <= through || existedAtCompaction) continue;
