@@ -280,6 +280,31 @@ describe("a repeated import", () => {
     expect(await imported(store, await snapshotOf([...large, [3, "a"]]))).toBe("");
     expect(await stateOf(store)).toEqual([3, "b=xxxxxxxxxx 2 2 1"]);
   });
+
+  test("names a key of a revision that was copied in part, if etcd has compacted its deletion", async () => {
+    const store = await newStore();
+    await interrupt(store, await snapshotOf(large));
+    const newer = await snapshotOf([...large, [3, "a"]], { compacted: 3 });
+    expect(await imported(store, newer)).toContain('may have written them: "a"');
+  });
+
+  test.each([0, 5])(
+    "names a deleted key that only an earlier import has copied, compacted to %i",
+    async (compacted) => {
+      const store = await newStore();
+      const first: readonly Change[] = [
+        [2, "a", "x".repeat(300_000)],
+        [3, "b", "1"],
+        [4, "c", "1"],
+      ];
+      const path = await snapshotOf(first);
+      await imported(store, path);
+      await put(store, "b", "changed");
+      await interrupt(store, path);
+      const newer = await snapshotOf([...first, [5, "c"]], { compacted });
+      expect(await imported(store, newer)).toContain('may have written them: "c"');
+    },
+  );
 });
 
 test("a damaged file changes nothing, and a database without a checksum is imported with a notice", async () => {

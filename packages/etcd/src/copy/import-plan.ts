@@ -91,7 +91,7 @@ export interface Plan {
   readonly ownKeys: ReadonlySet<string>;
   /** Keys that the store got during the last import, and whose deletion etcd may have compacted since. */
   readonly staleKeys: readonly string[];
-  /** Keys that etcd lacks, and that changed after the last imported revision. They stay, because a client may have written them. */
+  /** Other keys whose deletion etcd may have compacted. They stay, because either a client or an import has written them. */
   readonly doubtfulKeys: readonly string[];
   /** Whether the last import has written this change, although it was interrupted before the end of its revision. */
   isWritten(record: KeyRecord): boolean;
@@ -130,7 +130,7 @@ export async function planOf(
       const existedAtCompaction = history !== undefined && history.firstRevision <= compacted;
       if (compacted <= through || existedAtCompaction) continue;
       if (isFromLastImport) staleKeys.push(name);
-      else if (record.createRevision > offset && record.createRevision <= through + offset) doubtfulKeys.push(name);
+      else if (last !== undefined && history === undefined) doubtfulKeys.push(name);
     }
   }
   const isSameEtcd = last !== undefined && (isKnownEtcd || hasMatch);
@@ -140,7 +140,7 @@ export async function planOf(
     continues,
     ownKeys: new Set(deleted.filter(({ isImported }) => !(isSameEtcd && isImported)).map(({ name }) => name)),
     staleKeys: isSameEtcd ? staleKeys : staleKeys.filter((name) => !histories.has(name)),
-    doubtfulKeys: isSameEtcd ? doubtfulKeys.filter((name) => !histories.has(name)) : [],
+    doubtfulKeys,
     isWritten: (record) =>
       continues &&
       record.modRevision === through + 1 &&

@@ -177,6 +177,7 @@ export class Importer implements Disposable {
     if (staleKeys.length > 0)
       this.#notice((deletes ? deletedKeys : isSameEtcd ? remainingKeys : unknownKeys)(staleKeys));
     if (doubtfulKeys.length > 0) this.#notice(remainingKeys(doubtfulKeys));
+    if (ownKeys.size > 0) this.#notice(keptKeys([...ownKeys]));
     if (deletes) for (const name of staleKeys) yield deletionOf(name, through + 1);
     for (const change of snapshot.changes()) {
       if (change.record.modRevision <= through) continue;
@@ -284,6 +285,8 @@ const keptAccounts = (names: readonly string[]): string =>
   `the cluster keeps its own version of ${names.length} accounts that differ from etcd's or that etcd lacks; change or delete them with etcdctl: ${names.slice(0, maxShownAccounts).join(", ")}`;
 const unknownKeys = (names: readonly string[]): string =>
   `${names.length} keys of the last import remain in the cluster, although this etcd does not have them: ${shown(names)}`;
+const keptKeys = (names: readonly string[]): string =>
+  `${names.length} keys that etcd has deleted remain in the cluster, because other clients may have written them: ${shown(names)}`;
 const deletedKeys = (names: readonly string[]): string =>
   `etcd has compacted changes that were not copied yet; deleting ${names.length} keys that it no longer has: ${shown(names)}`;
 const remainingKeys = (names: readonly string[]): string =>
