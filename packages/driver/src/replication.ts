@@ -278,6 +278,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const incoming = this.#incoming;
     if (incoming?.slot !== slot) return this.#options.learner.refused();
     incoming.parts.push(bytes);
+    this.#comparisons?.partArrived();
     if (offset + bytes.length < sizeBytes) return;
     this.#incoming = undefined;
     this.#install(incoming);

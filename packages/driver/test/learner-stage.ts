@@ -25,6 +25,7 @@ import {
   type StorageError,
 } from "@synod/storage";
 import { ByteReader, ByteWriter, newCodec } from "@synod/wire";
+import type { Comparing } from "../src/comparison/comparisons.ts";
 import { Driver, Replication, type SnapshotRefusal } from "../src/index.ts";
 
 const codec = newCodec<multi.Message>(multi.layout);
@@ -40,6 +41,7 @@ export interface LearnerStageOptions {
   readonly snapshotSlots?: number;
   readonly snapshotPartBytes?: number;
   readonly nowMs?: () => number;
+  readonly comparing?: Comparing;
 }
 
 /** The value of slot 1: it opens session 1. */
@@ -114,6 +116,7 @@ export class LearnerStage {
       snapshotBytes,
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),
       ...(options.nowMs && { nowMs: options.nowMs }),
+      ...(options.comparing && { comparing: options.comparing, memberships: multi.firstMemberships(configuration) }),
       snapshotPartBytes: options.snapshotPartBytes ?? partBytes,
     });
   }

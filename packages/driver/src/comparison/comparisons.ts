@@ -165,6 +165,11 @@ export class Comparisons {
     return slot >= (this.#repair?.slot ?? Infinity);
   }
 
+  /** A part of a snapshot has arrived. A repair must not ask for a newer one now, which would replace it at its source. */
+  partArrived(): void {
+    if (this.#repair !== undefined) this.#repair.askedAt = this.#options.nowMs();
+  }
+
   /**
    * A snapshot has replaced the state. A replica that differed stays silent until it agrees at a slot after `appliedSlot`,
    * which it had reached before.

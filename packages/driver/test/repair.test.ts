@@ -1,0 +1,42 @@
+import { addressOf } from "@synod/protocol";
+import { expect, test } from "vitest";
+import { LearnerStage, opened, putValue } from "./learner-stage.ts";
+
+const stepMs = 100;
+
+/** Three replicas, of which the third has another state. */
+function newReplicas(snapshotPartBytes: number) {
+  let nowMs = 0;
+  const proposed: Uint8Array[] = [];
+  const propose = (to: number, entry: Uint8Array): void => void (to === 1 && proposed.push(entry));
+  const newStage = (node: number, letter: string): LearnerStage => {
+    const comparing = { node, propose, nowMs: () => nowMs, intervalMs: 1000 };
+    const stage = new LearnerStage({ node, comparing, snapshotPartBytes });
+    stage.choose(opened(), putValue(2, "key", letter.repeat(2000)));
+    return stage;
+  };
+  const wrong = newStage(3, "b");
+  const stages = [newStage(1, "a"), newStage(2, "a"), wrong];
+  /** In each step, the proposed entries are chosen, and the network carries one part of a snapshot. */
+  const step = (): void => {
+    nowMs += stepMs;
+    const values = proposed.splice(0);
+    for (const stage of stages) {
+      stage.choose(...values);
+      stage.work();
+      stage.replication.tick?.();
+    }
+    const next = wrong.sent.findIndex(({ message }) => message.kind === "FetchSnapshot");
+    const asked = wrong.sent.splice(0, next + 1).at(-1);
+    if (asked === undefined) return;
+    const source = stages.find((_, at) => addressOf("learner", at + 1) === asked.to);
+    for (const { message } of source?.take(addressOf("learner", 3), asked.message) ?? []) wrong.take(asked.to, message);
+  };
+  return { wrong, step };
+}
+
+test.each([2, 20])("a replica that differs is repaired by a snapshot that takes %i seconds to arrive", (seconds) => {
+  const { wrong, step } = newReplicas(200 / seconds);
+  for (let ms = 0; ms < 120_000 && wrong.replication.status()["snapshotsInstalled"] === 0; ms += stepMs) step();
+  expect(wrong.get("key")?.[0]).toBe("a");
+});
