@@ -111,3 +111,14 @@ test("a repair continues with new members if the majority has been replaced", ()
   comparisons.tick();
   expect(seen.fetchedFrom).toEqual([4]);
 });
+
+test("a replica that differs and is behind does not make the others write a snapshot each second", () => {
+  const { comparisons, seen, compare } = newNode();
+  compare(6, false, false);
+  seen.isBehind = true;
+  for (; seen.nowMs < 5000; seen.nowMs += 1000) comparisons.tick();
+  expect(seen.proposals).toBe(3);
+  seen.isBehind = false;
+  comparisons.tick();
+  expect(seen.proposals).toBe(6);
+});

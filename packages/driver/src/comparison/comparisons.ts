@@ -266,7 +266,9 @@ export class Comparisons {
     const sources = known.length > 0 ? known : this.#others;
     const source = sources[repair.fetches % sources.length];
     if (isRefused || source === undefined) return;
-    if (now >= repair.askedAt + (repair.slot === undefined ? againMs : askAgainMs)) {
+    // A replica that is behind would not see its own entry, and each new snapshot trims the logs that it still needs.
+    const isLost = repair.slot === undefined && !this.#snapshots.isBehind();
+    if (now >= repair.askedAt + (isLost ? againMs : askAgainMs)) {
       repair.askedAt = now;
       this.#propose({ step: "snapshot" }, this.#snapshots.voters());
     }
