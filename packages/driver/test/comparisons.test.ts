@@ -122,3 +122,24 @@ test("a replica that differs and is behind does not make the others write a snap
   comparisons.tick();
   expect(seen.proposals).toBe(6);
 });
+
+test("a repaired replica asks for one comparison soon, even if its digests are slow", () => {
+  const { replica, comparisons, seen, compare, askForSnapshot } = newNode();
+  replica.commandSlot = 3;
+  replica.machine.snapshot = () => {
+    seen.nowMs += 500;
+    return [];
+  };
+  const proposalsAfter = (ms: number): number => {
+    Object.assign(seen, { nowMs: seen.nowMs + ms, proposals: 0 });
+    comparisons.tick();
+    return seen.proposals;
+  };
+  compare(6, false, false);
+  askForSnapshot(9);
+  comparisons.installed(9, 10);
+  expect(proposalsAfter(1000)).toBe(3);
+  compare(12);
+  comparisons.applied(13, [{ step: "digest", node: 1, slot: 12, digest: 0, fingerprint: 0 }]);
+  expect([proposalsAfter(1000), proposalsAfter(98_000), proposalsAfter(1000)]).toEqual([0, 0, 3]);
+});

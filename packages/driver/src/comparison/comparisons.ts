@@ -251,7 +251,10 @@ export class Comparisons {
     const hasChanged = commandSlot > (last?.slot ?? 0);
     const leastMs = this.doubt === undefined ? intervalMs : Math.min(intervalMs, againMs);
     const waitMs = isUnverified || hasChanged ? leastMs : idleIntervalMs;
-    const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, this.#digests.lastMs / timeShare);
+    // A repaired replica is silent until its next comparison, which for a large state would be minutes away.
+    const isRepaired = this.doubt !== undefined && (last?.slot ?? 0) < this.#judged;
+    const pauseMs = isRepaired && this.#digests.canBegin ? 0 : this.#digests.lastMs / timeShare;
+    const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
     if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
     if (!awaitsSending && this.#snapshots.isBehind()) return;
