@@ -23,6 +23,7 @@ test.each([0, 64, 999])(
       {
         hasKeys: async () => false,
         leases: { add: async () => undefined, has: () => false },
+        deleteIfOlder: async () => undefined,
         put: async (batch) => {
           if (batch.some(({ key }) => String(key) === `${bad}`)) throw new Error("refused");
         },

@@ -103,6 +103,26 @@ test("a lease that is shorter than the export keeps its keys", async () => {
   expect(await etcd.ctl("get a")).toBe("a\nv");
 });
 
+test("a lock keeps its order when the holder's lease has ended in etcd between two exports", async () => {
+  await using synod = await startSynod();
+  for (const id of [3n, 1n, 2n]) {
+    await synod.store.grantLease({ id, ttlSeconds: 3600 });
+    await put(synod, `lock/${id}`, "", id);
+  }
+  await put(synod, "other/1", "", 1n);
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await exportToEtcd(synod.store, connection);
+  await etcd.ctl("lease revoke 3");
+  await exportToEtcd(synod.store, connection);
+  const listed = await etcd.ctl("get a z --keys-only --sort-by CREATE");
+  expect(listed.split(/\s+/)).toEqual(["other/1", "lock/3", "lock/1", "lock/2"]);
+
+  const before = await etcd.ctl("get a z -w json");
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl("get a z -w json")).toBe(before);
+});
+
 test("a role loses no permission, and another lease with the same id is refused", async () => {
   await using synod = await startSynod();
   const etcd = await RealEtcd.start();

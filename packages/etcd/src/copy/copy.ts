@@ -18,6 +18,8 @@ export interface CopyTarget {
   readonly leases: Pick<RenewedLeases, "add" | "has">;
   /** Writes keys in one revision. Writes nothing if all of them already have the same values. */
   put(records: readonly KeyRecord[], isCompared: boolean): Promise<void>;
+  /** Deletes a key if it was created before the other one. */
+  deleteIfOlder(key: Uint8Array, other: Uint8Array): Promise<void>;
 }
 
 /** A transaction of etcd has at most 128 comparisons, and each key needs two. */
@@ -57,8 +59,21 @@ export async function copy(
   await severalAtOnce(batchesOf(leased.filter((record) => !isOfLock(record))), put);
   // The key that was created first holds the lock. So these keys keep their order, and share no revision.
   const ofLocks = leased.filter(isOfLock).sort((one, other) => one.createRevision - other.createRevision);
-  for (const record of ofLocks) await put([record]);
+  const lastKeys = new Map<string, Uint8Array>();
+  for (const record of ofLocks) {
+    const lock = lockOf(record);
+    const ahead = lastKeys.get(lock);
+    // The key ahead may have expired after an earlier copy, and was created again just now.
+    if (isCompared && ahead !== undefined) await target.deleteIfOlder(record.key, ahead);
+    await put([record]);
+    lastKeys.set(lock, record.key);
+  }
   return copied;
+}
+
+function lockOf({ key }: KeyRecord): string {
+  const name = Buffer.from(key).toString("latin1");
+  return name.slice(0, name.lastIndexOf("/"));
 }
 
 /** The locks and elections of etcd's clients name each key after its lease, in hexadecimal or decimal digits. */

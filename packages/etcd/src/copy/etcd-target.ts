@@ -10,7 +10,15 @@ import {
   RoleRequest,
 } from "../messages/auth.ts";
 import { HeaderOnly } from "../messages/cluster.ts";
-import { Compare, PutRequest, RangeRequest, RangeResponse, TxnRequest, type RequestOp } from "../messages/kv.ts";
+import {
+  Compare,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  type RequestOp,
+} from "../messages/kv.ts";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -76,6 +84,15 @@ export function etcdKeys(etcd: EtcdConnection): Omit<CopyTarget, "leases"> {
         Promise.reject(withKey(failure, records)),
       );
       if (!isWritten) throw new Error("the copy of a lease has ended before its keys were written");
+    },
+    deleteIfOlder: async (key, other) => {
+      const { kvs } = await etcd.call("/etcdserverpb.KV/Range", RangeRequest, RangeResponse, { key: other });
+      const revision = kvs[0]?.create_revision ?? 0;
+      await etcd.call("/etcdserverpb.KV/Txn", TxnRequest, HeaderOnly, {
+        compare: [{ ...Compare.empty, result: "LESS", target: "CREATE", key, create_revision: revision }],
+        success: [{ ...noOperation, request_delete_range: { ...DeleteRangeRequest.empty, key } }],
+        failure: [],
+      });
     },
   };
 }
