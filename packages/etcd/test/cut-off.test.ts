@@ -5,7 +5,8 @@
 import { once } from "node:events";
 import { StoreError } from "@synod/client";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { clusterSource, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { clusterSource, EtcdConnection, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { awaitNewestWrites } from "../src/internal.ts";
 import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -142,4 +143,15 @@ test("the status says that there is no leader, and has details only if the node 
   await read(true);
   hasMajority = false;
   expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 2 } });
+});
+
+test("an import from a member without a majority says that writes may be missing", async () => {
+  hasMajority = true;
+  using source = await EtcdConnection.open({ endpoints: [`127.0.0.1:${server.port}`] });
+  const notices: string[] = [];
+  await awaitNewestWrites(source, (text) => notices.push(text));
+  expect(notices).toEqual([]);
+  hasMajority = false;
+  await awaitNewestWrites(source, (text) => notices.push(text));
+  expect(notices).toEqual([expect.stringContaining("may lack the newest writes")]);
 });

@@ -11,6 +11,7 @@ import {
   type EtcdStore,
 } from "@synod/etcd";
 import {
+  awaitNewestWrites,
   exportSnapshot,
   followEtcd,
   ImportRefused,
@@ -172,7 +173,11 @@ const temporarySnapshot = Effect.fnUntraced(function* (
     (made) => Effect.promise(() => rm(made, { recursive: true, force: true })),
   );
   const path = join(folder, "snapshot.db");
-  return { path, download: () => downloadSnapshot(etcd, path, (bytes) => show(`received ${bytes} bytes`)) };
+  const download = async (): Promise<void> => {
+    await awaitNewestWrites(etcd, noticeAbove(show));
+    await downloadSnapshot(etcd, path, (bytes) => show(`received ${bytes} bytes`));
+  };
+  return { path, download };
 });
 
 const loginsAreOff =

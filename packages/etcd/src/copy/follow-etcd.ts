@@ -6,11 +6,11 @@ import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import { RangeRequest, RangeResponse } from "../messages/kv.ts";
 import { LeaseLeasesRequest, LeaseLeasesResponse } from "../messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../messages/watch.ts";
 import { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "../remote/connection.ts";
 import { leaseIn } from "../remote/lease.ts";
+import { presentHeader } from "../remote/present-header.ts";
 import { changeOf } from "../snapshot/read-snapshot.ts";
 import { inGroups } from "../in-groups.ts";
 import { endedLease } from "../snapshot/read-store.ts";
@@ -213,8 +213,7 @@ class Follower {
   /** Reads etcd's revision linearizably, which also shows that the member has a leader. */
   async #revisionOf(etcd: EtcdConnection): Promise<number> {
     const { through } = this.#importer;
-    const request = { key: Uint8Array.of(0), count_only: true };
-    const { header } = await etcd.call("/etcdserverpb.KV/Range", RangeRequest, RangeResponse, request, answerMs);
+    const header = await presentHeader(etcd, answerMs);
     const { revision = 0, cluster_id: clusterId = 0n } = header ?? {};
     this.#clusterId ??= clusterId;
     if (clusterId === this.#clusterId && revision >= through) return revision;

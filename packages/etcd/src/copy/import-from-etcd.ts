@@ -1,11 +1,29 @@
 /** Copies an etcd into a store: its keys with their history, leases, users and roles. */
 import { open } from "node:fs/promises";
+import { GrpcError } from "../errors.ts";
 import { Nothing, SnapshotResponse } from "../messages/cluster.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
+import { presentHeader } from "../remote/present-header.ts";
 import { NoBoltFile } from "../snapshot/bolt-reader.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import type { EtcdStore } from "../store.ts";
 import { Importer, type Imported, type ImportOptions } from "./importer.ts";
+
+const maxCatchUpMs = 10_000;
+
+/**
+ * Waits until the connected member has all acknowledged writes, because its snapshot contains only what it has itself. A failure is only a
+ * notice, so that the data of an etcd without a majority can still be copied.
+ */
+export async function awaitNewestWrites(etcd: EtcdConnection, onNotice: (text: string) => void): Promise<void> {
+  try {
+    await presentHeader(etcd, maxCatchUpMs);
+  } catch (failure) {
+    if (!(failure instanceof GrpcError)) throw failure;
+    const problem = `etcd at ${etcd.endpoint} may lack the newest writes, because a linearizable read failed (${failure.message})`;
+    onNotice(`${problem}; if another member has a majority, import again from that one`);
+  }
+}
 
 /**
  * Writes a snapshot of an etcd to a new file that only its owner can read. Rejects with a GrpcError, or with NoBoltFile
