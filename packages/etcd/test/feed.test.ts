@@ -7,7 +7,7 @@ import { StepQueue, steps } from "../src/step-queue.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
-import { Semaphore } from "../src/watch/semaphore.ts";
+import { Semaphore } from "../src/semaphore.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 import { countAlive } from "./garbage.ts";
 

@@ -12,7 +12,7 @@ import { watchMethods } from "../src/services/watch.ts";
 import { steps } from "../src/step-queue.ts";
 import { Feed } from "../src/watch/feed.ts";
 import { pastChanges } from "../src/watch/past.ts";
-import { Semaphore } from "../src/watch/semaphore.ts";
+import { Semaphore } from "../src/semaphore.ts";
 import { Watcher } from "../src/watch/watcher.ts";
 import { parsing } from "./json-calls.ts";
 import { startBesideReplica } from "./beside-replica.ts";

@@ -2,7 +2,6 @@ import type { Http2Stream, RequestReader } from "./stream.ts";
 
 /** The body of a request. The client may send more as the parts are read. Reading fails if the stream closes before the request is complete. */
 export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
-  readonly isStreaming = true;
   readonly #stream: Http2Stream;
   #parts: Buffer[] = [];
   #taken = 0;

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { nextTick } from "node:process";
 import { clearTimeout, setTimeout } from "node:timers";
 import { whenAborted } from "../close-signal.ts";
+import { smallRequestBytes } from "../large-requests.ts";
 import { BlockedStreams } from "./blocked-streams.ts";
 import { ConnectionError, errorCodes, protocolError } from "./errors.ts";
 import { checkControlFrame, checkSetting, checkWindow, headerBlockOf, withoutPadding } from "./frame-rules.ts";
@@ -72,7 +73,7 @@ const maxRoundTripMs = 500;
 
 const ownSettings = settingsOf([
   [settings.streams, maxStreams],
-  [settings.windowBytes, streamWindowBytes],
+  [settings.windowBytes, smallRequestBytes],
   [settings.headerBytes, mostHeaderBytes],
 ]);
 
@@ -87,7 +88,7 @@ export class Http2Connection implements StreamConnection {
   readonly #open: (stream: Http2Stream) => void;
   readonly #streams = new Map<number, Http2Stream>();
   readonly #blocked = new BlockedStreams(this);
-  readonly #windows = new RequestWindows(this);
+  readonly #windows = new RequestWindows();
   readonly #reader = new HeaderReader();
   /** The last valid headers without a length. The reader returns the same list for a repeated request. */
   #checked: readonly Header[] | undefined;
@@ -160,7 +161,7 @@ export class Http2Connection implements StreamConnection {
 
   block(stream: Http2Stream, needs: "socket" | "window"): void {
     this.#blocked.add(stream, needs);
-    this.#windows.release(stream);
+    if (stream.hasRequest) this.#windows.release(stream);
     if (this.#pongs.length > 0) this.#pong();
   }
 
@@ -340,6 +341,7 @@ export class Http2Connection implements StreamConnection {
     const isCrowded = this.#streams.size + this.cancelledCalls >= maxStreams || this.heldBytes > mostHeldBytes;
     // The code tells the client that nothing has happened, so that it repeats the call.
     if (isCrowded || this.#isBacklogged() || this.#isLeaving) return this.reset(id, errorCodes.refusedStream);
+    // Only the full window is enforced, because a client may send before it has read the settings.
     const windows = { receive: streamWindowBytes, send: this.#streamWindow };
     const stream = new Http2Stream(this, id, headers, windows, streamBytes + headerFactor * block.length);
     stream.missingBytes = declaredBytes;
@@ -405,7 +407,7 @@ export class Http2Connection implements StreamConnection {
       return this.reset(id, errorCodes.enhanceYourCalm);
     }
     if ((flag & flags.endStream) !== 0) stream.requested();
-    else this.#windows.received(stream, this.#streams);
+    else this.#windows.received(stream);
   }
 
   #takeSettings(flag: number, content: Buffer): void {

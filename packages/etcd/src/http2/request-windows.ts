@@ -1,65 +1,56 @@
 /**
- * Backpressure for many large requests on one connection. Clients send all their requests in turns, so none of them is
- * complete before all are stored. Once a connection holds too much, its streams get small windows (RFC 9113, section
- * 6.9.2), and only a few large requests at a time get the full window back.
+ * Makes large requests wait by flow control (RFC 9113, section 5.2). Each stream begins with a small window, and gets the full
+ * one in its turn. Otherwise a client would interleave all its requests, and none would be complete before all are stored.
  */
-import { frameTypes, numbers, settings, settingsOf } from "./frames.ts";
-import type { Http2Stream, StreamConnection } from "./stream.ts";
+import { admitLargeRequest, smallRequestBytes } from "../large-requests.ts";
+import { Semaphore } from "../semaphore.ts";
+import { frameTypes, numbers } from "./frames.ts";
+import type { Http2Stream } from "./stream.ts";
 
-/** How many bytes a client may send on a stream before they are read. Every request fits. */
+/** The full window: how many bytes a client may send on a stream before they are read. Every request fits. */
 export const streamWindowBytes = 4 * 1024 * 1024;
-const smallWindowBytes = 32 * 1024;
-/** From this many stored bytes on, the connection uses small windows. */
-const crowdedBytes = 48 * 1024 * 1024;
-/** How many large requests are then received and handled at the same time. */
-const maxLargeRequests = 16;
+/** The share of one connection, so that another client does not wait for all of its requests. */
+const maxRunningBytes = 16 * 1024 * 1024;
 
 export class RequestWindows {
-  readonly #connection: StreamConnection;
-  #areSmall = false;
-  /** Streams that have their full window back. */
-  readonly #widened = new WeakSet<Http2Stream>();
-  readonly #running = new Set<Http2Stream>();
-  readonly #waiting = new Set<Http2Stream>();
+  readonly #running = new Semaphore(maxRunningBytes);
+  /** Streams that have their full window, or wait for it. */
+  readonly #large = new WeakSet<Http2Stream>();
+  readonly #releases = new Map<Http2Stream, () => void>();
 
-  constructor(connection: StreamConnection) {
-    this.#connection = connection;
-  }
-
-  /** A part of a request has arrived. @param all the streams of the connection */
-  received(stream: Http2Stream, all: ReadonlyMap<number, Http2Stream>): void {
-    if (this.#areSmall) return this.#consider(stream);
-    if (this.#connection.heldBytes < crowdedBytes) return;
-    this.#areSmall = true;
-    this.#connection.write(frameTypes.settings, 0, 0, settingsOf([[settings.windowBytes, smallWindowBytes]]));
-    for (const each of all.values()) this.#consider(each);
+  /** A part of a request has arrived, and more will follow. */
+  received(stream: Http2Stream): void {
+    const receivedBytes = streamWindowBytes - stream.receiveWindow;
+    if (receivedBytes <= smallRequestBytes / 2 || this.#large.has(stream)) return;
+    this.#large.add(stream);
+    const missingBytes = stream.reader.missingBytes ?? stream.missingBytes;
+    // A request without a length, such as a stream of renewals, may never end.
+    if (missingBytes === undefined) widen(stream);
+    else this.#admit(stream, Math.min(receivedBytes + missingBytes, streamWindowBytes));
   }
 
   /** A request was answered or cancelled. */
   release(stream: Http2Stream): void {
-    this.#waiting.delete(stream);
-    if (this.#running.delete(stream)) this.#admit();
+    this.#releases.get(stream)?.();
   }
 
-  #consider(stream: Http2Stream): void {
-    if (stream.isClosed || stream.hasRequest || this.#widened.has(stream)) return;
-    if (stream.reader.isStreaming === true) return this.#widen(stream);
-    if (streamWindowBytes - stream.receiveWindow < smallWindowBytes) return;
-    this.#waiting.add(stream);
-    this.#admit();
+  #admit(stream: Http2Stream, sizeBytes: number): void {
+    let leaveServer: (() => void) | undefined;
+    const leaveConnection = this.#running.acquire(sizeBytes, () => {
+      leaveServer = admitLargeRequest(
+        sizeBytes,
+        () => widen(stream),
+        () => stream.hasRequest,
+      );
+    });
+    this.#releases.set(stream, () => {
+      this.#releases.delete(stream);
+      leaveServer?.();
+      leaveConnection();
+    });
   }
+}
 
-  #admit(): void {
-    for (const stream of this.#waiting) {
-      if (this.#running.size >= maxLargeRequests) return;
-      this.#waiting.delete(stream);
-      this.#running.add(stream);
-      this.#widen(stream);
-    }
-  }
-
-  #widen(stream: Http2Stream): void {
-    this.#widened.add(stream);
-    this.#connection.write(frameTypes.window, 0, stream.id, numbers(streamWindowBytes - smallWindowBytes));
-  }
+function widen({ connection, id, hasRequest }: Http2Stream): void {
+  if (!hasRequest) connection.write(frameTypes.window, 0, id, numbers(streamWindowBytes - smallRequestBytes));
 }

@@ -36,8 +36,8 @@ export interface StreamConnection {
 
 /** Receives a request. */
 export interface RequestReader {
-  /** Whether it reads the parts as they arrive, and does not collect them. */
-  readonly isStreaming?: boolean;
+  /** How many more bytes it expects, if it collects one message. */
+  readonly missingBytes?: number;
   /**
    * A part of the request has arrived. The client may send as many bytes again after the reader has called `taken` of
    * the stream.

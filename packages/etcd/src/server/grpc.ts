@@ -91,13 +91,21 @@ class UnaryRequest implements RequestReader, Outcome {
     this.#stream = stream;
   }
 
+  get missingBytes(): number {
+    return Math.max(0, headLength + this.#declaredLength - this.#length);
+  }
+
+  get #declaredLength(): number {
+    return lengthIn(Buffer.concat(this.#parts.slice(0, headLength), headLength));
+  }
+
   data(part: Buffer): void {
     if (this.#isRefused) return;
     this.#length += part.length;
     this.#parts.push(part);
     if (this.#length > mostMessageBytes + headLength) {
       this.#isRefused = true;
-      refuse(this.#stream, tooLarge(lengthIn(Buffer.concat(this.#parts.slice(0, headLength)))));
+      refuse(this.#stream, tooLarge(this.#declaredLength));
     }
   }
 
@@ -162,7 +170,6 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
 
 /** Passes on the messages of a stream as they arrive. The client may send more as they are taken. */
 class StreamRequests implements RequestReader {
-  readonly isStreaming = true;
   readonly #stream: Http2Stream;
   readonly #received = new Received();
   /** The sizes of the parts that have arrived while no message could be taken. */

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { CloseSignal } from "../close-signal.ts";
 import { RequestBody } from "../http2/body.ts";
 import type { Http2Stream } from "../http2/stream.ts";
+import { admitLargeRequest, smallRequestBytes } from "../large-requests.ts";
 import type { Gateway, HttpAnswer } from "./gateway.ts";
 import { StreamCall } from "./grpc.ts";
 import type { Call } from "./method.ts";
@@ -40,7 +41,13 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
   };
   const { method = "GET", url = "/" } = request;
   const body = request.iterator({ destroyOnReturn: false });
-  void gateway.serve({ method, path: url, body, call: new RequestCall(request, response) }, answer);
+  const call = new RequestCall(request, response);
+  const serve = (): void => void gateway.serve({ method, path: url, body, call }, answer);
+  const sizeBytes = Number(request.headers["content-length"] ?? 0);
+  if (sizeBytes <= smallRequestBytes) return serve();
+  // Node stops reading the socket while nobody reads the body.
+  const release = admitLargeRequest(sizeBytes, serve, () => request.complete);
+  response.once("close", release);
 }
 
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {

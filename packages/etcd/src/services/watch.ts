@@ -13,7 +13,7 @@ import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
-import { Semaphore } from "../watch/semaphore.ts";
+import { Semaphore } from "../semaphore.ts";
 import { StartRevisions } from "../watch/start-revisions.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf, maxTimerMs } from "./asking.ts";

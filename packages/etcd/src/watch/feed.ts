@@ -13,7 +13,7 @@ import { StepQueue } from "../step-queue.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
-import { Semaphore } from "./semaphore.ts";
+import { Semaphore } from "../semaphore.ts";
 
 /** How long to wait after an error before the store is asked again, in milliseconds. */
 const retryMs = 200;

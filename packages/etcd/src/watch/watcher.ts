@@ -13,7 +13,7 @@ import type { Events } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 import { pastAtOnce, pastChanges, type PastRequest } from "./past.ts";
-import type { Semaphore } from "./semaphore.ts";
+import type { Semaphore } from "../semaphore.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
