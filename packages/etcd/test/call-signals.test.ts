@@ -109,6 +109,7 @@ test("a call that has ended gives an AbortSignal that is aborted", async () => {
 test.for(["before", "after"])("over HTTP/1.1, a signal that is first used %s the end is aborted", async (when) => {
   const request = new IncomingMessage(new Socket());
   const response = new ServerResponse(request);
+  response.assignSocket(request.socket);
   const { call } = await new Promise<HttpRequest>((serve) =>
     serveHttp1({ serve } as unknown as Gateway, request, response),
   );

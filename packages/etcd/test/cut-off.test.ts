@@ -115,6 +115,12 @@ test("calls and streams that require a leader are refused", async () => {
   expect(await client.send("/etcdserverpb.KV/Range", request, hasLeader)).toMatchObject({ status: "0" });
 });
 
+test("a large request that requires a leader is refused before it has arrived", async () => {
+  const stream = client.open("/etcdserverpb.KV/Range", hasLeader);
+  stream.write(encodeFrame(RangeRequest, { key: Buffer.alloc(100_000) }).subarray(0, 32 * 1024));
+  expect(await answerOf(stream)).toMatchObject({ status: "14", text: "etcdserver: no leader" });
+});
+
 test("a stream that requires a leader ends, and another one stays open without reporting progress", async () => {
   hasMajority = true;
   const [strict, other] = [hasLeader, {}].map((headers) => client.open("/etcdserverpb.Watch/Watch", headers));

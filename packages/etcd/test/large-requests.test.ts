@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { syncBuiltinESMExports } from "node:module";
+import { connect } from "node:net";
 import timers from "node:timers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/frames.ts";
@@ -18,9 +19,9 @@ const frameBytes = 16 * 1024;
 const firstPart = Buffer.concat([Buffer.of(0), numbers(mebibyte - 5)], frameBytes);
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  vi.spyOn(timers, "setTimeout").mockImplementation(setTimeout);
-  vi.spyOn(timers, "clearTimeout").mockImplementation(clearTimeout);
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  vi.spyOn(timers, "setInterval").mockImplementation(setInterval);
+  vi.spyOn(timers, "clearInterval").mockImplementation(clearInterval);
   syncBuiltinESMExports();
 });
 afterEach(() => {
@@ -92,6 +93,15 @@ test.each([
   expect(await counts()).toEqual([16, 16, 0]);
 });
 
+test("calls without an answer stop counting for their connection, but incomplete requests do not", async () => {
+  const client = clientWith(20);
+  vi.advanceTimersByTime(60_000);
+  client.complete(1);
+  expect(await client.admitted()).toHaveLength(16);
+  vi.advanceTimersByTime(11_000);
+  expect(await client.admitted()).toHaveLength(17);
+});
+
 test("large requests of HTTP/1.1 wait for the same limit, and small ones pass them", async () => {
   const [first] = [clientWith(16), clientWith(16)];
   const gateway = new Gateway([], new Map());
@@ -116,4 +126,25 @@ test("large requests of HTTP/1.1 wait for the same limit, and small ones pass th
   expect(serve.mock.calls.map(([{ path }]) => path)).toEqual(["/small", "/large"]);
   // The time stands still, so only their answers can make room for these.
   for (let count = 0; count < 20; count++) await send("/large", mebibyte);
+});
+
+test("a small request does not pass a large one of the same HTTP/1.1 connection", async () => {
+  const [first] = [clientWith(16), clientWith(16)];
+  const gateway = new Gateway([], new Map());
+  const serve = vi.spyOn(gateway, "serve");
+  const listener = await Listener.open({
+    host: "127.0.0.1",
+    port: 0,
+    onStream: () => undefined,
+    onRequest(request, response) {
+      serveHttp1(gateway, request, response);
+      if (request.url === "/small") void first.close();
+    },
+  });
+  onTestFinished(() => listener.close());
+  const socket = connect(listener.port, "127.0.0.1");
+  socket.write(`POST /large HTTP/1.1\r\nhost: a\r\ncontent-length: 40000\r\n\r\n${" ".repeat(40_000)}`);
+  socket.write("POST /small HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
+  expect((await socket.toArray()).join("").match(/HTTP.1.1 404/g)).toHaveLength(2);
+  expect(serve.mock.calls.map(([{ path }]) => path)).toEqual(["/large", "/small"]);
 });

@@ -103,10 +103,19 @@ class UnaryRequest implements RequestReader, Outcome {
     if (this.#isRefused) return;
     this.#length += part.length;
     this.#parts.push(part);
-    if (this.#length > mostMessageBytes + headLength) {
-      this.#isRefused = true;
-      refuse(this.#stream, tooLarge(this.#declaredLength));
+    if (this.#length > mostMessageBytes + headLength) this.#refuseEarly(tooLarge(this.#declaredLength));
+    else if (this.#parts.length === 2) {
+      this.#method
+        .precondition?.(new StreamCall(this.#stream))
+        ?.catch((failure: unknown) => this.#refuseEarly(failure));
     }
+  }
+
+  #refuseEarly(failure: unknown): void {
+    // A complete request has begun its call, which may take effect.
+    if (this.#stream.hasRequest) return;
+    this.#isRefused = true;
+    refuse(this.#stream, failure);
   }
 
   end(): void {

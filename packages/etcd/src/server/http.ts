@@ -1,10 +1,11 @@
 /** Connects the gateway to HTTP/1.1 and HTTP/2. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { nextTick } from "node:process";
 import { CloseSignal } from "../close-signal.ts";
 import { RequestBody } from "../http2/body.ts";
 import type { Http2Stream } from "../http2/stream.ts";
-import { admitLargeRequest, smallRequestBytes } from "../large-requests.ts";
+import { LargeRequests, smallRequestBytes } from "../large-requests.ts";
 import type { Gateway, HttpAnswer } from "./gateway.ts";
 import { StreamCall } from "./grpc.ts";
 import type { Call } from "./method.ts";
@@ -23,6 +24,12 @@ export function isAwaited(response: ServerResponse): boolean {
 export function serveHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
   request.on("error", () => undefined);
   response.on("error", () => undefined);
+  // Pipelined requests that may write run one after the other (RFC 9112, section 9.3.2). Each gets the socket in its turn.
+  if (response.socket === null) response.once("socket", () => nextTick(answerHttp1, gateway, request, response));
+  else answerHttp1(gateway, request, response);
+}
+
+function answerHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
   const answer: HttpAnswer = {
     begin(status, type, isEndless) {
       if (isEndless === true) endless.add(response);
@@ -46,7 +53,7 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
   const sizeBytes = Number(request.headers["content-length"] ?? 0);
   if (sizeBytes <= smallRequestBytes) return serve();
   // Node stops reading the socket while nobody reads the body.
-  const release = admitLargeRequest(sizeBytes, serve, () => request.complete);
+  const release = new LargeRequests().admit({ sizeBytes, receive: serve, hasArrived: () => request.complete });
   response.once("close", release);
 }
 

@@ -45,6 +45,8 @@ export interface UnaryMethod {
   readonly path: string;
   /** The paths in the JSON gateway, such as "/v3/kv/range". */
   readonly routes: readonly string[];
+  /** Rejects if the call would fail with any request. A large one then need not wait for its turn. */
+  readonly precondition?: (call: Call) => Promise<void> | undefined;
   readonly callBinary: (request: Buffer, call: Call, outcome: Outcome) => void;
   /** Resolves with the pieces of the answer's text. */
   readonly callJson: (request: unknown, call: Call) => Promise<Iterable<string>>;

@@ -109,12 +109,13 @@ export class Leader {
 /** Makes a method refuse calls that require a leader while there is none, and end such streams when it stays away. */
 export function requiringLeader(leader: Leader, method: Method): Method {
   if (method.kind === "unary") {
-    return after((call) => {
+    const precondition = (call: Call) => {
       const isPresent = !requiresLeader(call) || leader.isPresent();
       return isPresent === true
         ? undefined
         : isPresent.then((is) => (is ? undefined : Promise.reject(etcdError("noLeader"))));
-    }, method);
+    };
+    return after(precondition, { ...method, precondition });
   }
   const stream =
     <Requests, Send>(handle: (requests: Requests, send: Send, call: Call) => Promise<void>) =>
