@@ -10,7 +10,7 @@ export const smallRequestBytes = 32 * 1024;
 /** A request counts at most this much, because a larger one is refused. */
 const maxCountedBytes = 4 * 1024 * 1024;
 /** A request that has arrived counts at most this long, because a campaign may wait forever. */
-const maxAnswerSeconds = 10;
+const maxAnswerSeconds = 11;
 /** The share of one connection, so that another client does not wait for all of its requests. */
 const maxConnectionBytes = 16 * 1024 * 1024;
 
@@ -44,7 +44,7 @@ export class LargeRequests {
     function eachSecond(): void {
       // A slow or frozen client must not keep other connections waiting.
       if (!hasArrived()) leaveThread?.();
-      else if (++unansweredSeconds > maxAnswerSeconds) release();
+      else if (++unansweredSeconds >= maxAnswerSeconds) release();
     }
 
     function release(): void {

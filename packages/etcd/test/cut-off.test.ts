@@ -121,6 +121,13 @@ test("a large request that requires a leader is refused before it has arrived", 
   expect(await answerOf(stream)).toMatchObject({ status: "14", text: "etcdserver: no leader" });
 });
 
+test("a request above 2 MiB is refused before it has arrived", async () => {
+  const stream = client.open("/etcdserverpb.KV/Range");
+  stream.write(encodeFrame(RangeRequest, { key: Buffer.alloc(3_000_000) }).subarray(0, 32 * 1024));
+  const text = "grpc: received message larger than max (3000005 vs. 2097152)";
+  expect(await answerOf(stream)).toMatchObject({ status: "8", text });
+});
+
 test("a stream that requires a leader ends, and another one stays open without reporting progress", async () => {
   hasMajority = true;
   const [strict, other] = [hasLeader, {}].map((headers) => client.open("/etcdserverpb.Watch/Watch", headers));

@@ -5,12 +5,14 @@ import { syncBuiltinESMExports } from "node:module";
 import { connect } from "node:net";
 import timers from "node:timers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { etcdError } from "../src/errors.ts";
 import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/frames.ts";
+import type { Http2Stream } from "../src/http2/stream.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { serveHttp1 } from "../src/server/http.ts";
 import { Listener } from "../src/server/listener.ts";
-import type { Method, Outcome } from "../src/server/method.ts";
+import type { Method, Outcome, UnaryMethod } from "../src/server/method.ts";
 import { fedConnection, post, preface } from "./fed-connection.ts";
 import { frame, settingsFrame } from "./frames.ts";
 
@@ -31,12 +33,21 @@ afterEach(() => {
 });
 
 /** A client that has sent the first 32 KiB of some requests of 1 MiB. */
-function clientWith(count: number, headers = post("/put")) {
+function clientWith(
+  count: number,
+  headers = post("/put"),
+  precondition: UnaryMethod["precondition"] = () => undefined,
+) {
   const calls: Outcome[] = [];
+  const streams: Http2Stream[] = [];
   const methods = new Map([
-    ["/put", { kind: "unary", callBinary: (_request, _call, outcome) => void calls.push(outcome) } as Method],
+    [
+      "/put",
+      { kind: "unary", precondition, callBinary: (_request, _call, outcome) => void calls.push(outcome) } as Method,
+    ],
   ]);
   const { feed, frames, socket } = fedConnection((stream) => {
+    streams.push(stream);
     if (stream.header(":path") === "/put") serveGrpc(methods, stream);
   });
   const close = async () => void (socket.destroyed || (await once(socket.destroy(), "close")));
@@ -49,7 +60,7 @@ function clientWith(count: number, headers = post("/put")) {
   const cancel = (id: number) => feed(frame(frameTypes.reset, 0, id, numbers(8)));
   const admitted = async () =>
     (await frames()).filter(({ type, stream }) => type === frameTypes.window && stream > 0).map(({ stream }) => stream);
-  return { ids, calls, frames, complete, cancel, admitted, close };
+  return { ids, calls, streams, frames, complete, cancel, admitted, close };
 }
 
 test("streams begin with a window of 32 KiB", async () => {
@@ -65,6 +76,23 @@ test("the next request of a connection is admitted when one is answered or cance
   client.calls[0]?.answered(Buffer.alloc(5));
   client.cancel(3);
   expect((await client.admitted()).slice(16)).toEqual([35, 37]);
+});
+
+test("an answer that waits for its client ends the turn of a complete request, but not of an incomplete one", async () => {
+  const client = clientWith(20, post("/json", `content-length ${mebibyte}`));
+  client.streams[16]?.write(Buffer.alloc(mebibyte));
+  client.complete(1);
+  client.streams[0]?.write(Buffer.alloc(mebibyte));
+  expect((await client.admitted()).slice(16)).toEqual([33]);
+  await client.close();
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test("a precondition that fails late does not refuse a call that has begun, and may take effect", async () => {
+  const client = clientWith(2, post("/put"), () => Promise.reject(etcdError("noLeader")));
+  client.complete(1);
+  const answers = (await client.frames()).filter(({ type }) => type === frameTypes.headers);
+  expect(answers.map(({ stream }) => stream)).toEqual([3]);
 });
 
 test("a third connection waits until another closes, but a request without a length does not", async () => {

@@ -104,11 +104,13 @@ class UnaryRequest implements RequestReader, Outcome {
     this.#length += part.length;
     this.#parts.push(part);
     if (this.#length > mostMessageBytes + headLength) this.#refuseEarly(tooLarge(this.#declaredLength));
-    else if (this.#parts.length === 2) {
-      this.#method
-        .precondition?.(new StreamCall(this.#stream))
-        ?.catch((failure: unknown) => this.#refuseEarly(failure));
-    }
+    else if (this.#parts.length === 2) this.#checkEarly();
+  }
+
+  /** A request in several parts may have to wait for its turn, which is useless if it will be refused. */
+  #checkEarly(): void {
+    if (this.#declaredLength > mostMessageBytes) return this.#refuseEarly(tooLarge(this.#declaredLength));
+    this.#method.precondition?.(new StreamCall(this.#stream))?.catch((failure: unknown) => this.#refuseEarly(failure));
   }
 
   #refuseEarly(failure: unknown): void {
