@@ -1,18 +1,18 @@
 /** Large requests wait at their clients: 16 MiB of a connection and 32 MiB of all connections are under way at a time. */
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { request } from "node:http";
 import { syncBuiltinESMExports } from "node:module";
 import { connect } from "node:net";
 import timers from "node:timers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { etcdError } from "../src/errors.ts";
 import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/frames.ts";
 import type { Http2Stream } from "../src/http2/stream.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { serveHttp1 } from "../src/server/http.ts";
 import { Listener } from "../src/server/listener.ts";
-import type { Method, Outcome, UnaryMethod } from "../src/server/method.ts";
+import type { Method, Outcome } from "../src/server/method.ts";
+import { requiringLeader, type Leader } from "../src/services/leader.ts";
 import { fedConnection, post, preface } from "./fed-connection.ts";
 import { frame, settingsFrame } from "./frames.ts";
 
@@ -32,18 +32,19 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
+const leaderThat = (isPresent: () => boolean) => ({ isPresent: () => isPresent() || Promise.resolve(false) }) as Leader;
+
 /** A client that has sent the first 32 KiB of some requests of 1 MiB. */
-function clientWith(
-  count: number,
-  headers = post("/put"),
-  precondition: UnaryMethod["precondition"] = () => undefined,
-) {
+function clientWith(count: number, headers = post("/put"), leader = leaderThat(() => true)) {
   const calls: Outcome[] = [];
   const streams: Http2Stream[] = [];
   const methods = new Map([
     [
       "/put",
-      { kind: "unary", precondition, callBinary: (_request, _call, outcome) => void calls.push(outcome) } as Method,
+      requiringLeader(leader, {
+        kind: "unary",
+        callBinary: (_request, _call, outcome) => void calls.push(outcome),
+      } as Method),
     ],
   ]);
   const { feed, frames, socket } = fedConnection((stream) => {
@@ -60,7 +61,9 @@ function clientWith(
   const cancel = (id: number) => feed(frame(frameTypes.reset, 0, id, numbers(8)));
   const admitted = async () =>
     (await frames()).filter(({ type, stream }) => type === frameTypes.window && stream > 0).map(({ stream }) => stream);
-  return { ids, calls, streams, frames, complete, cancel, admitted, close };
+  const answered = async () =>
+    (await frames()).filter(({ type }) => type === frameTypes.headers).map(({ stream }) => stream);
+  return { ids, answered, calls, streams, frames, complete, cancel, admitted, close };
 }
 
 test("streams begin with a window of 32 KiB", async () => {
@@ -88,11 +91,31 @@ test("an answer that waits for its client ends the turn of a complete request, b
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("a precondition that fails late does not refuse a call that has begun, and may take effect", async () => {
-  const client = clientWith(2, post("/put"), () => Promise.reject(etcdError("noLeader")));
+test("without a leader, incomplete requests fail after 7 seconds, but not a call that has begun, and may take effect", async () => {
+  const client = clientWith(
+    20,
+    post("/put"),
+    leaderThat(() => false),
+  );
+  vi.advanceTimersByTime(6999);
+  expect(await client.answered()).toEqual([]);
+  vi.advanceTimersByTime(1);
   client.complete(1);
-  const answers = (await client.frames()).filter(({ type }) => type === frameTypes.headers);
-  expect(answers.map(({ stream }) => stream)).toEqual([3]);
+  expect(await client.answered()).toEqual(client.ids.slice(1));
+  // Only the turn of the first call is left.
+  expect(vi.getTimerCount()).toBe(1);
+});
+
+test("waiting calls that require a leader fail within a second of its loss, and new ones at once", async () => {
+  let isPresent = true;
+  const [headers, leader] = [post("/put", "hasleader true"), leaderThat(() => isPresent)];
+  const client = clientWith(20, headers, leader);
+  vi.advanceTimersByTime(2000);
+  expect(await client.answered()).toEqual([]);
+  isPresent = false;
+  expect(await clientWith(1, headers, leader).answered()).toEqual([1]);
+  vi.advanceTimersByTime(1000);
+  expect(await client.answered()).toEqual(client.ids);
 });
 
 test("a third connection waits until another closes, but a request without a length does not", async () => {
@@ -130,49 +153,83 @@ test("calls without an answer stop counting for their connection, but incomplete
   expect(await client.admitted()).toHaveLength(17);
 });
 
-test("large requests of HTTP/1.1 wait for the same limit, and small ones pass them", async () => {
+/** Serves HTTP/1.1 while other clients have all turns. `calls` lists the routes that have run. */
+async function busyGateway(leader = leaderThat(() => true)) {
   const [first] = [clientWith(16), clientWith(16)];
-  const gateway = new Gateway([], new Map());
-  const serve = vi.spyOn(gateway, "serve");
-  const arrived = Promise.withResolvers<void>();
+  const calls: string[] = [];
+  const methods = ["/large", "/small"].map((path) =>
+    requiringLeader(leader, {
+      kind: "unary",
+      path,
+      routes: [path],
+      callBinary: () => undefined,
+      callJson: () => Promise.resolve([String(calls.push(path))]),
+    }),
+  );
+  const gateway = new Gateway(methods, new Map());
+  const arrivals = new EventEmitter();
   const listener = await Listener.open({
     host: "127.0.0.1",
     port: 0,
     onStream: () => undefined,
-    onRequest: (...both) => arrived.resolve(serveHttp1(gateway, ...both)),
+    onRequest(arrived, response) {
+      serveHttp1(gateway, arrived, response);
+      arrivals.emit(arrived.url ?? "", response);
+    },
   });
   onTestFinished(() => listener.close());
   const send = async (path: string, sizeBytes: number) => {
-    const sent = request(`http://127.0.0.1:${listener.port}${path}`, { method: "POST" }).end(Buffer.alloc(sizeBytes));
-    await once((await once(sent, "response"))[0].resume(), "end");
+    const sent = request(`http://127.0.0.1:${listener.port}${path}`, { method: "POST" }).end(" ".repeat(sizeBytes));
+    const [[answer]] = await Promise.all([once(sent, "response"), once(sent, "finish")]);
+    return (await answer.toArray()).join("");
   };
+  return { port: listener.port, calls, arrivals, send, makeRoom: first.close };
+}
+
+const largePost = (header = "") =>
+  `POST /large HTTP/1.1\r\nhost: a\r\n${header}content-length: 40000\r\n\r\n${" ".repeat(40_000)}`;
+const lastPost = "POST /small HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
+
+test("large requests of HTTP/1.1 wait for the same limit, and small and oversized ones pass them", async () => {
+  const { calls, arrivals, send, makeRoom } = await busyGateway();
   const large = send("/large", 32 * 1024 + 1);
-  await arrived.promise;
+  await once(arrivals, "/large");
   await send("/small", 32 * 1024);
-  await first.close();
+  expect(await send("/large", 4 * mebibyte + 1)).toContain("the request is larger than 4194304 bytes");
+  await makeRoom();
   await large;
-  expect(serve.mock.calls.map(([{ path }]) => path)).toEqual(["/small", "/large"]);
+  expect(calls).toEqual(["/small", "/large"]);
   // The time stands still, so only their answers can make room for these.
   for (let count = 0; count < 20; count++) await send("/large", mebibyte);
 });
 
 test("a small request does not pass a large one of the same HTTP/1.1 connection", async () => {
-  const [first] = [clientWith(16), clientWith(16)];
-  const gateway = new Gateway([], new Map());
-  const serve = vi.spyOn(gateway, "serve");
-  const listener = await Listener.open({
-    host: "127.0.0.1",
-    port: 0,
-    onStream: () => undefined,
-    onRequest(request, response) {
-      serveHttp1(gateway, request, response);
-      if (request.url === "/small") void first.close();
-    },
-  });
-  onTestFinished(() => listener.close());
-  const socket = connect(listener.port, "127.0.0.1");
-  socket.write(`POST /large HTTP/1.1\r\nhost: a\r\ncontent-length: 40000\r\n\r\n${" ".repeat(40_000)}`);
-  socket.write("POST /small HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
-  expect((await socket.toArray()).join("").match(/HTTP.1.1 404/g)).toHaveLength(2);
-  expect(serve.mock.calls.map(([{ path }]) => path)).toEqual(["/large", "/small"]);
+  const { port, calls, arrivals, makeRoom } = await busyGateway();
+  const socket = connect(port, "127.0.0.1");
+  socket.write(largePost() + lastPost);
+  await once(arrivals, "/small");
+  await makeRoom();
+  expect((await socket.toArray()).join("").match(/HTTP.1.1 200/g)).toHaveLength(2);
+  expect(calls).toEqual(["/large", "/small"]);
+});
+
+test("a waiting JSON request that lacks its leader never runs, and its connection serves the next one", async () => {
+  const { port, calls } = await busyGateway(leaderThat(() => false));
+  const timersBefore = vi.getTimerCount();
+  const socket = connect(port, "127.0.0.1");
+  socket.write(largePost("grpc-metadata-hasleader: true\r\n") + lastPost);
+  expect((await socket.toArray()).join("")).toMatch(/HTTP.1.1 503.*etcdserver: no leader.*HTTP.1.1 200/s);
+  expect([calls, vi.getTimerCount()]).toEqual([["/small"], timersBefore]);
+});
+
+test("a waiting JSON request ends with its connection", async () => {
+  const { port, calls, arrivals, send } = await busyGateway();
+  const timersBefore = vi.getTimerCount();
+  const socket = connect(port, "127.0.0.1");
+  socket.write(largePost());
+  const [response] = await once(arrivals, "/large");
+  socket.destroy();
+  await once(response, "close");
+  await send("/small", 1);
+  expect([calls, vi.getTimerCount()]).toEqual([["/small"], timersBefore]);
 });

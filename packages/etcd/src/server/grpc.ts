@@ -85,6 +85,7 @@ class UnaryRequest implements RequestReader, Outcome {
   readonly #parts: Buffer[] = [];
   #length = 0;
   #isRefused = false;
+  #stopWatching: (() => void) | undefined;
 
   constructor(method: UnaryMethod, stream: Http2Stream) {
     this.#method = method;
@@ -110,7 +111,10 @@ class UnaryRequest implements RequestReader, Outcome {
   /** A request in several parts may have to wait for its turn, which is useless if it will be refused. */
   #checkEarly(): void {
     if (this.#declaredLength > mostMessageBytes) return this.#refuseEarly(tooLarge(this.#declaredLength));
-    this.#method.precondition?.(new StreamCall(this.#stream))?.catch((failure: unknown) => this.#refuseEarly(failure));
+    if (this.missingBytes === 0) return;
+    this.#stopWatching = this.#method.whileArriving?.(new StreamCall(this.#stream), (failure) =>
+      this.#refuseEarly(failure),
+    );
   }
 
   #refuseEarly(failure: unknown): void {
@@ -121,6 +125,7 @@ class UnaryRequest implements RequestReader, Outcome {
   }
 
   end(): void {
+    this.#stopWatching?.();
     if (this.#isRefused) return;
     const stream = this.#stream;
     const first = this.#parts[0];
@@ -156,7 +161,9 @@ class UnaryRequest implements RequestReader, Outcome {
     refuse(this.#stream, failure);
   }
 
-  closed(): void {}
+  closed(): void {
+    this.#stopWatching?.();
+  }
 }
 
 async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<void> {

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
-import { CloseSignal } from "../close-signal.ts";
+import { CloseSignal, whenAborted } from "../close-signal.ts";
 import { RequestBody } from "../http2/body.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { LargeRequests, smallRequestBytes } from "../large-requests.ts";
@@ -47,14 +47,20 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
     },
   };
   const { method = "GET", url = "/" } = request;
-  const body = request.iterator({ destroyOnReturn: false });
   const call = new RequestCall(request, response);
-  const serve = (): void => void gateway.serve({ method, path: url, body, call }, answer);
+  void gateway.serve({ method, path: url, body: bodyInTurn(request, call), call }, answer);
+}
+
+/** A large body waits at its client, because Node stops reading the socket while nobody reads the body. */
+async function* bodyInTurn(request: IncomingMessage, { signal }: Call): AsyncGenerator<Buffer, void> {
   const sizeBytes = Number(request.headers["content-length"] ?? 0);
-  if (sizeBytes <= smallRequestBytes) return serve();
-  // Node stops reading the socket while nobody reads the body.
-  const release = new LargeRequests().admit({ sizeBytes, receive: serve, hasArrived: () => request.complete });
-  response.once("close", release);
+  if (sizeBytes > smallRequestBytes) {
+    const turn = Promise.withResolvers<void>();
+    const release = new LargeRequests().admit({ sizeBytes, receive: turn.resolve, hasArrived: () => request.complete });
+    await Promise.race([turn.promise, whenAborted(signal).then(release)]);
+    if (signal.aborted) throw signal.reason;
+  }
+  yield* request.iterator({ destroyOnReturn: false });
 }
 
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {

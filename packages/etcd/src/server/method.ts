@@ -45,8 +45,8 @@ export interface UnaryMethod {
   readonly path: string;
   /** The paths in the JSON gateway, such as "/v3/kv/range". */
   readonly routes: readonly string[];
-  /** Rejects if the call would fail with any request. A large one then need not wait for its turn. */
-  readonly precondition?: (call: Call) => Promise<void> | undefined;
+  /** Watches a call whose request is incomplete, and calls `refuse` if it is useless to wait for the rest. Returns a function that stops this. */
+  readonly whileArriving?: (call: Call, refuse: (failure: GrpcError) => void) => () => void;
   readonly callBinary: (request: Buffer, call: Call, outcome: Outcome) => void;
   /** Resolves with the pieces of the answer's text. */
   readonly callJson: (request: unknown, call: Call) => Promise<Iterable<string>>;

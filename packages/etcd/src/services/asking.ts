@@ -9,7 +9,7 @@ import type { CallOptions } from "../store.ts";
  * How long a call of the store may take, in milliseconds: as long as the client waits, but not longer than etcd would
  * try.
  */
-const longestMs = 7000;
+export const longestMs = 7000;
 
 /** Node treats a longer delay as 0. */
 export const maxTimerMs = 2 ** 31 - 1;

@@ -5,8 +5,9 @@
  */
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
-import { etcdError } from "../errors.ts";
+import { etcdError, type GrpcError } from "../errors.ts";
 import { after, type Call, type Method } from "../server/method.ts";
+import { longestMs } from "./asking.ts";
 import { within } from "./within.ts";
 
 /** How long a result is valid, and how often it is checked for streams, in milliseconds: etcd's election timeout. */
@@ -109,19 +110,35 @@ export class Leader {
 /** Makes a method refuse calls that require a leader while there is none, and end such streams when it stays away. */
 export function requiringLeader(leader: Leader, method: Method): Method {
   if (method.kind === "unary") {
-    const precondition = (call: Call) => {
+    const check = (call: Call) => {
       const isPresent = !requiresLeader(call) || leader.isPresent();
       return isPresent === true
         ? undefined
         : isPresent.then((is) => (is ? undefined : Promise.reject(etcdError("noLeader"))));
     };
-    return after(precondition, { ...method, precondition });
+    return after(check, { ...method, whileArriving: (call, refuse) => refuseWithout(leader, call, refuse) });
   }
   const stream =
     <Requests, Send>(handle: (requests: Requests, send: Send, call: Call) => Promise<void>) =>
     (requests: Requests, send: Send, call: Call): Promise<void> =>
       requiresLeader(call) ? whileLed(leader, () => handle(requests, send, call)) : handle(requests, send, call);
   return { ...method, callBinary: stream(method.callBinary), callJson: stream(method.callJson) };
+}
+
+/** Without a leader, the large requests ahead of this one would time out a few at a time, which can take minutes. */
+function refuseWithout(leader: Leader, call: Call, refuse: (failure: GrpcError) => void): () => void {
+  let waitedMs = 0;
+  const check = async (): Promise<void> => {
+    const isRequired = requiresLeader(call);
+    if (!isRequired && waitedMs < longestMs) return;
+    if (!(await leader.isPresent())) refuse(etcdError(isRequired ? "noLeader" : "timeout"));
+  };
+  const timer = setInterval(() => {
+    waitedMs += validMs;
+    void check();
+  }, validMs).unref();
+  void check();
+  return () => clearInterval(timer);
 }
 
 async function whileLed(leader: Leader, serve: () => Promise<void>): Promise<void> {
