@@ -8,6 +8,7 @@ import { performance } from "node:perf_hooks";
 import type { Endpoint } from "../transport.ts";
 import { chainOf } from "./chain.ts";
 import type { AnySocket } from "./port-socket.ts";
+import type { ReadBudget } from "./read-budget.ts";
 import {
   chunksOf,
   creditChunk,
@@ -28,6 +29,8 @@ export interface ConnectionOptions {
   readonly pathBytes: number;
   /** The largest frame that the other end may send. */
   readonly frameBytes: number;
+  /** Shared by the connections of clients in other processes. */
+  readonly readBudget?: ReadBudget | undefined;
   /** A frame has arrived. The receiver confirms it with `taken`. */
   readonly arrived: (frame: Uint8Array, connection: Connection) => void;
   /** Bytes of a frame have arrived, and more will follow. The first ones came `sinceMs` ago. */
@@ -108,6 +111,7 @@ export class Connection {
         this.close(failure.message);
       }
       if (!reader.isIncomplete) return;
+      options.readBudget?.spend(this.#socket, chunk.length);
       const now = performance.now();
       this.#beganAt ??= now;
       options.receiving?.(now - this.#beganAt);
@@ -176,7 +180,7 @@ export class Connection {
    */
   tick(): void {
     if (this.#pauseTicks > 0) this.#pauseTicks -= 1;
-    else this.#silentTicks += 1;
+    else if (!this.#socket.isPaused()) this.#silentTicks += 1;
     if (this.#silentTicks > patienceTicks) return this.close("nothing has arrived from the other end");
     if (this.#isQuiet || this.#untoldBytes > 0) this.#tellTaken();
     this.#isQuiet = true;

@@ -17,6 +17,7 @@ import { Dialler, usualPauseMs } from "./dialler.ts";
 import { askGate, type Admission, type Gate, type Peer } from "./gate.ts";
 import { Refused } from "./hello.ts";
 import { PortSocket, type AnySocket } from "./port-socket.ts";
+import { ReadBudget } from "./read-budget.ts";
 import { callerOf, secureContextOf, showPlace, unbelievedOf, type Place, type TlsKeys } from "./sockets.ts";
 import { Trust } from "./trust.ts";
 
@@ -73,6 +74,7 @@ export class NetworkTransport implements Transport {
   readonly #pathBytes: number;
   readonly #paths = new Map<Endpoint, Connection>();
   readonly #diallers = new Map<string, Dialler>();
+  readonly #readBudget = new ReadBudget();
   readonly #trust: Trust;
   #tls: TlsKeys | undefined;
   readonly #callers: Callers;
@@ -330,6 +332,7 @@ export class NetworkTransport implements Transport {
       instance,
       pathBytes: pathBytes ?? this.#pathBytes,
       frameBytes: frameBytes ?? limits.frameBytes,
+      readBudget: roleOf(endpoint) === "client" && !(socket instanceof PortSocket) ? this.#readBudget : undefined,
       arrived: (frame, from) => {
         if (this.#take === undefined) this.#early.push([frame, from]);
         else this.#deliver(this.#take, frame, from);

@@ -1,0 +1,52 @@
+/** A node reads the large frames of many clients over several turns of the event loop. */
+import { addressOf, limits } from "@synod/protocol";
+import { Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
+import { expect, test, vi } from "vitest";
+import { Connection } from "../src/network/connection.ts";
+import { ReadBudget } from "../src/network/read-budget.ts";
+import { chunksOf } from "../src/network/stream.ts";
+
+/** Each connection gets a frame of its size, in two chunks and in the same turn. */
+async function receive(sizes: readonly number[]) {
+  const readBudget = new ReadBudget();
+  const arrived: number[] = [];
+  const ends = sizes.map((sizeBytes, client) => {
+    const socket = new Socket();
+    vi.spyOn(socket, "write").mockReturnValue(true);
+    const connection = new Connection({
+      socket,
+      readBudget,
+      endpoint: addressOf("client", client + 1),
+      instance: "test",
+      pathBytes: limits.pathBytes,
+      frameBytes: limits.clientFrameBytes,
+      arrived: () => void arrived.push(client),
+      heard: () => undefined,
+      closed: () => undefined,
+    });
+    return { socket, connection, sizeBytes };
+  });
+  await setImmediate();
+  for (const { socket, sizeBytes } of ends) {
+    const bytes = Buffer.concat(chunksOf(new Uint8Array(sizeBytes)).filter((chunk) => chunk !== undefined));
+    socket.push(bytes.subarray(0, -1));
+    socket.push(bytes.subarray(-1));
+  }
+  return { arrived, ends };
+}
+
+test("large frames above the budget arrive in later turns, in order, and a small one passes them", async () => {
+  const { arrived } = await receive([1e6, 1e6, 1e6, 1e6, 2000]);
+  expect(arrived).toEqual([0, 1, 4]);
+  await setImmediate();
+  expect(arrived).toEqual([0, 1, 4, 2]);
+  await setImmediate();
+  expect(arrived).toEqual([0, 1, 4, 2, 3]);
+});
+
+test("a connection that waits for its turn does not count as silent", async () => {
+  const { ends } = await receive([1e6, 1e6, 1e6]);
+  for (const { connection } of ends) for (let tick = 0; tick < 6; tick++) connection.tick();
+  expect(ends.map(({ socket }) => socket.destroyed)).toEqual([true, true, false]);
+});
