@@ -1,7 +1,7 @@
 import { addressOf, everyReplica, limits } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import {
   encodeAppend,
   encodeGet,
@@ -485,4 +485,15 @@ test("a replica that could not finish a slot halts, and gives no snapshot of its
   expect(() => replica.apply(1, Buffer.concat([open(1), open(2)]), respond)).toThrow("the socket is closed");
   expect(replica.halted?.message).toContain("the socket is closed");
   expect(() => replica.snapshot()).toThrow("the socket is closed");
+});
+
+test("a trial snapshot that fails is ended, so that the machine can release what it has captured", () => {
+  const machine = new KeyValueMachine();
+  const parts = machine.snapshot();
+  vi.spyOn(machine, "snapshot").mockReturnValue(parts);
+  vi.spyOn(parts, "next").mockImplementationOnce(() => {
+    throw new Error("cannot be saved");
+  });
+  expect(() => new Replica({ machine, node: 1 }).trySnapshot()).toThrow("cannot be saved");
+  expect(parts.next().done).toBe(true);
 });

@@ -216,8 +216,11 @@ export class Replica {
   /** Tests with the first part of a snapshot whether the machine can save its state. @throws MachineError */
   trySnapshot(): void {
     const parts = this.#saving(() => this.#machine.snapshot()[Symbol.iterator]());
-    this.#saving(() => parts.next());
-    this.#saving(() => parts.return?.());
+    try {
+      this.#saving(() => parts.next());
+    } finally {
+      this.#saving(() => parts.return?.());
+    }
   }
 
   /**
