@@ -129,6 +129,7 @@ export class FileSnapshots implements SnapshotStore {
       this.#removeSnapshots((other) => other !== slot);
     } catch (cause) {
       if (!(cause instanceof StorageError)) throw cause;
+      this.#discard(path);
       return cause;
     }
     return undefined;

@@ -104,6 +104,7 @@ describe("a failure", () => {
       return "io";
     };
     expect(save(store, 9, content.subarray(0, 10))).toMatchObject({ reason: "io" });
+    expect(files.list("data").filter((name) => name.endsWith(".new"))).toEqual([]);
     expect(store.latest()?.slot).toBe(7);
     expect(store.read(7, 0, content.length)).toEqual(content);
     expect(save(store, 9, content)).toBeUndefined();
