@@ -2,7 +2,7 @@
 import { makeNodeFolder, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
@@ -21,7 +21,12 @@ const authority = newAuthority(cluster);
 function lookAtFiles(): () => void {
   const { watchFile } = fs;
   const looks: (() => void)[] = [];
-  Object.assign(fs, { watchFile: (_path: string, _options: unknown, changed: () => void) => looks.push(changed) });
+  Object.assign(fs, {
+    watchFile: (_path: string, _options: unknown, changed: () => void) => {
+      looks.push(changed);
+      return new EventEmitter();
+    },
+  });
   syncBuiltinESMExports();
   onTestFinished(() => {
     Object.assign(fs, { watchFile });
@@ -117,4 +122,11 @@ test("a client repeats the reading with which it begins to follow its files", as
   onTestFinished(new FileKeys(newKeys(), [], read).watch(renewed));
   await vi.waitFor(() => expect(renewed).toHaveBeenCalledWith(expect.objectContaining(later)), soon);
   expect(warn.mock.calls).toEqual([[expect.stringContaining("not valid yet"), "SynodWarning"]]);
+});
+
+test("many connections follow the same file without a warning", () => {
+  using warn = vi.spyOn(process, "emitWarning");
+  const paths = [newFile("certificate.pem", "")];
+  for (let count = 0; count < 20; count++) onTestFinished(watchFiles(paths, () => undefined));
+  expect(warn).not.toHaveBeenCalled();
 });

@@ -32,7 +32,8 @@ export function watchFiles(
     }
   };
   const changed = (): void => attempt(true);
-  for (const path of given) watchFile(path, { interval: lookMs, persistent: false }, changed);
+  // Node has one watcher for each path, and would warn of a leak from the eleventh connection on.
+  for (const path of given) watchFile(path, { interval: lookMs, persistent: false }, changed).setMaxListeners(0);
   if (mayHaveChanged) changed();
   return () => {
     clearTimeout(retry);
