@@ -1,11 +1,13 @@
 /** A node reads the large frames of many clients over several turns of the event loop. */
 import { addressOf, limits } from "@synod/protocol";
+import { endpointOfNode } from "@synod/transports/network";
 import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Connection } from "../src/network/connection.ts";
 import { ReadBudget } from "../src/network/read-budget.ts";
 import { chunksOf } from "../src/network/stream.ts";
+import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 
 /** Each connection gets a frame of its size, in two chunks and in the same turn. */
 async function receive(sizes: readonly number[]) {
@@ -49,4 +51,18 @@ test("a connection that waits for its turn does not count as silent", async () =
   const { ends } = await receive([1e6, 1e6, 1e6]);
   for (const { connection } of ends) for (let tick = 0; tick < 6; tick++) connection.tick();
   expect(ends.map(({ socket }) => socket.destroyed)).toEqual([true, true, false]);
+});
+
+test.each([
+  { name: "a client count", endpoint: addressOf("client", 1), counts: true },
+  { name: "another node do not count", endpoint: endpointOfNode(2), counts: false },
+])("the frames of $name", async ({ endpoint, counts }) => {
+  using spend = vi.spyOn(ReadBudget.prototype, "spend");
+  const [server, sender] = [newNetworkEnd(endpointOfNode(1)), newNetworkEnd(endpoint)];
+  onTestFinished(() => [server, sender].forEach((end) => end.close()));
+  const arrived = new Promise<number>((resolve) => server.receive(({ length }) => resolve(length)));
+  sender.dial(await server.listen(loopback));
+  await until(() => sender.connected.size === 1);
+  sender.send(endpointOfNode(1), new Uint8Array(1e6));
+  expect([await arrived, spend.mock.calls.length > 0]).toEqual([1e6, counts]);
 });
