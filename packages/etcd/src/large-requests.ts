@@ -7,8 +7,8 @@ import { Semaphore } from "./semaphore.ts";
 
 /** A request of up to this size never waits. */
 export const smallRequestBytes = 32 * 1024;
-/** The largest JSON request. Base64 makes keys and values a third larger. A larger one is not stored, so it does not wait either. */
-export const maxBodyBytes = 4 * 1024 * 1024;
+/** A request counts at most this much, because a larger one is refused. */
+const maxCountedBytes = 4 * 1024 * 1024;
 /** A request that has arrived counts at most this long, because a campaign may wait forever. */
 const maxAnswerSeconds = 11;
 /** The share of one connection, so that another client does not wait for all of its requests. */
@@ -29,17 +29,11 @@ export class LargeRequests {
 
   /** Receives the request in its turn. Call the returned function when it was answered or cancelled. */
   admit({ sizeBytes, receive, hasArrived }: LargeRequest): () => void {
-    if (sizeBytes > maxBodyBytes) {
-      receive();
-      return () => undefined;
-    }
+    const weight = Math.min(sizeBytes, maxCountedBytes);
     let timer: NodeJS.Timeout | undefined;
     let leaveThread: (() => void) | undefined;
     let unansweredSeconds = 0;
-    const leaveConnection = this.#ofConnection.acquire(
-      sizeBytes,
-      () => (leaveThread = ofThread.acquire(sizeBytes, start)),
-    );
+    const leaveConnection = this.#ofConnection.acquire(weight, () => (leaveThread = ofThread.acquire(weight, start)));
     return release;
 
     function start(): void {

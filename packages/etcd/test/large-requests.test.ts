@@ -9,7 +9,7 @@ import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/f
 import type { Http2Stream } from "../src/http2/stream.ts";
 import { Gateway } from "../src/server/gateway.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
-import { serveHttp1 } from "../src/server/http.ts";
+import { serveHttp1, serveHttp2 } from "../src/server/http.ts";
 import { Listener } from "../src/server/listener.ts";
 import type { Method, Outcome } from "../src/server/method.ts";
 import { requiringLeader, type Leader } from "../src/services/leader.ts";
@@ -43,6 +43,7 @@ function clientWith(count: number, headers = post("/put"), leader = leaderThat((
       "/put",
       requiringLeader(leader, {
         kind: "unary",
+        routes: ["/v3/put"] as readonly string[],
         callBinary: (_request, _call, outcome) => void calls.push(outcome),
       } as Method),
     ],
@@ -50,6 +51,7 @@ function clientWith(count: number, headers = post("/put"), leader = leaderThat((
   const { feed, frames, socket } = fedConnection((stream) => {
     streams.push(stream);
     if (stream.header(":path") === "/put") serveGrpc(methods, stream);
+    if (stream.header(":path") === "/v3/put") serveHttp2(new Gateway([...methods.values()], new Map()), stream);
   });
   const close = async () => void (socket.destroyed || (await once(socket.destroy(), "close")));
   onTestFinished(close);
@@ -116,6 +118,17 @@ test("waiting calls that require a leader fail within a second of its loss, and 
   expect(await clientWith(1, headers, leader).answered()).toEqual([1]);
   vi.advanceTimersByTime(1000);
   expect(await client.answered()).toEqual(client.ids);
+});
+
+test("refused JSON requests get their window at once and only once, and their answer when they are complete", async () => {
+  const client = clientWith(
+    20,
+    post("/v3/put", "hasleader true", `content-length ${mebibyte}`),
+    leaderThat(() => false),
+  );
+  expect([await client.admitted(), await client.answered()]).toEqual([client.ids, []]);
+  client.complete(39);
+  await expect.poll(client.answered).toEqual([39]);
 });
 
 test("a third connection waits until another closes, but a request without a length does not", async () => {

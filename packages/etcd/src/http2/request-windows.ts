@@ -39,6 +39,11 @@ export class RequestWindows {
   }
 }
 
-function widen({ connection, id, hasRequest }: Http2Stream): void {
-  if (!hasRequest) connection.write(frameTypes.window, 0, id, numbers(streamWindowBytes - smallRequestBytes));
+const widened = new WeakSet<Http2Stream>();
+
+/** Gives a stream its full window. */
+export function widen(stream: Http2Stream): void {
+  if (stream.hasRequest || stream.isClosed || widened.has(stream)) return;
+  widened.add(stream);
+  stream.connection.write(frameTypes.window, 0, stream.id, numbers(streamWindowBytes - smallRequestBytes));
 }

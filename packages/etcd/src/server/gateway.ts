@@ -4,7 +4,7 @@
  */
 import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
 import { stepBytes, stepCount } from "../in-steps.ts";
-import { maxBodyBytes, smallRequestBytes } from "../large-requests.ts";
+import { smallRequestBytes } from "../large-requests.ts";
 import { steps } from "../step-queue.ts";
 import { largeTransferBytes, largeReads } from "../transfers.ts";
 import { JsonResults } from "./json-results.ts";
@@ -20,6 +20,8 @@ export interface HttpRequest {
   readonly call: Call;
   /** Is told how many bytes of the body are stored. */
   readonly keep?: (sizeBytes: number) => void;
+  /** Lets a large body arrive without waiting for its turn, because it will not be stored. */
+  readonly skipTurn?: () => void;
 }
 
 export interface HttpAnswer {
@@ -48,6 +50,8 @@ const statuses: Readonly<Record<number, number>> = {
   [codes.unauthenticated]: 401,
 };
 
+/** The largest body of a request. Base64 makes keys and values a third larger. */
+const mostBodyBytes = 4 * 1024 * 1024;
 /** How many requests of a stream are read before other work runs. */
 const stepRequests = 1000;
 
@@ -94,7 +98,7 @@ export class Gateway {
     try {
       if (method === undefined) throw new GrpcError(codes.notFound, "Not Found");
       if (method.kind === "stream" || verb !== "POST") throw new GrpcError(codes.unimplemented, "Method Not Allowed");
-      const given = await bodyFor(method, request);
+      const given = await whole(request, method);
       const pieces = await method.callJson(given.trim() === "" ? {} : parsed(given), call);
       answer.begin(200, json);
       await writeInSteps(pieces, answer, call);
@@ -149,36 +153,36 @@ function errorOf(failure: unknown) {
   return { error: message, code, message, details: [] };
 }
 
-function bodyFor(method: UnaryMethod, request: HttpRequest): Promise<string> {
-  const sizeBytes = Number(request.call.header("content-length") ?? 0);
-  if (sizeBytes <= smallRequestBytes) return whole(request);
-  if (sizeBytes > maxBodyBytes) return refuseOversized(request);
-  const refusal = Promise.withResolvers<never>();
-  const stopWatching = method.whileArriving?.(request.call, refusal.reject);
-  return Promise.race([whole(request), refusal.promise]).finally(stopWatching);
-}
-
-/** Some clients read the answer only after they have sent everything, and would miss it if the connection closed much earlier. */
-async function refuseOversized({ body }: HttpRequest): Promise<never> {
-  let droppedBytes = 0;
-  for await (const { length } of body) if ((droppedBytes += length) > maxBodyBytes) break;
-  throw tooLarge();
-}
-
-async function whole({ body, keep }: HttpRequest): Promise<string> {
+/** A refused body is read and dropped, because some clients miss an answer that comes while they still send. */
+async function whole({ body, call, keep, skipTurn }: HttpRequest, method: UnaryMethod): Promise<string> {
+  let refusal: GrpcError | undefined;
+  const refuse = (failure: GrpcError): void => {
+    refusal ??= failure;
+    skipTurn?.();
+  };
+  const declaredBytes = Number(call.header("content-length") ?? 0);
+  if (declaredBytes > mostBodyBytes) refuse(tooLarge());
+  const stopWatching = declaredBytes > smallRequestBytes ? method.whileArriving?.(call, refuse) : undefined;
   const received = new Received();
-  for await (const chunk of body) {
-    if (received.bytes.length + chunk.length > maxBodyBytes) throw tooLarge();
-    received.add(chunk);
-    keep?.(received.bytes.length);
-    if (chunk.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
+  let arrivedBytes = 0;
+  try {
+    for await (const chunk of body) {
+      arrivedBytes += chunk.length;
+      if (arrivedBytes > mostBodyBytes) throw tooLarge();
+      if (refusal === undefined) received.add(chunk);
+      keep?.(received.bytes.length);
+      if (chunk.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
+    }
+  } finally {
+    stopWatching?.();
   }
+  if (refusal !== undefined) throw refusal;
   if (received.bytes.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
   return received.bytes.toString("utf8");
 }
 
 function tooLarge(): GrpcError {
-  return new GrpcError(codes.resourceExhausted, `the request is larger than ${maxBodyBytes} bytes`);
+  return new GrpcError(codes.resourceExhausted, `the request is larger than ${mostBodyBytes} bytes`);
 }
 
 /** Each value follows one of these signs. Base64 has none of them. */
@@ -217,7 +221,7 @@ async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, 
   let count = 0;
   for await (const chunk of body) {
     received.add(chunk);
-    if (received.bytes.length > maxBodyBytes) throw tooLarge();
+    if (received.bytes.length > mostBodyBytes) throw tooLarge();
     for (; at < received.bytes.length; at++) {
       const byte = received.bytes[at];
       if (isInString) {

@@ -2,8 +2,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
-import { CloseSignal, whenAborted } from "../close-signal.ts";
+import { CloseSignal } from "../close-signal.ts";
 import { RequestBody } from "../http2/body.ts";
+import { widen } from "../http2/request-windows.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { LargeRequests, smallRequestBytes } from "../large-requests.ts";
 import type { Gateway, HttpAnswer } from "./gateway.ts";
@@ -47,20 +48,25 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
     },
   };
   const { method = "GET", url = "/" } = request;
+  const body = request.iterator({ destroyOnReturn: false });
   const call = new RequestCall(request, response);
-  void gateway.serve({ method, path: url, body: bodyInTurn(request, call), call }, answer);
+  const sizeBytes = Number(request.headers["content-length"] ?? 0);
+  if (sizeBytes <= smallRequestBytes) return void gateway.serve({ method, path: url, body, call }, answer);
+  const { promise: turn, resolve: receive } = Promise.withResolvers<void>();
+  const release = new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete });
+  response.once("close", release).once("close", receive);
+  void gateway.serve({ method, path: url, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
 }
 
-/** A large body waits at its client, because Node stops reading the socket while nobody reads the body. */
-async function* bodyInTurn(request: IncomingMessage, { signal }: Call): AsyncGenerator<Buffer, void> {
-  const sizeBytes = Number(request.headers["content-length"] ?? 0);
-  if (sizeBytes > smallRequestBytes) {
-    const turn = Promise.withResolvers<void>();
-    const release = new LargeRequests().admit({ sizeBytes, receive: turn.resolve, hasArrived: () => request.complete });
-    await Promise.race([turn.promise, whenAborted(signal).then(release)]);
-    if (signal.aborted) throw signal.reason;
-  }
-  yield* request.iterator({ destroyOnReturn: false });
+/** The body waits at its client, because Node stops reading the socket while nobody reads the body. */
+async function* bodyAfter(
+  turn: Promise<void>,
+  body: AsyncIterable<Buffer>,
+  { signal }: Call,
+): AsyncGenerator<Buffer, void> {
+  await turn;
+  if (signal.aborted) throw signal.reason;
+  yield* body;
 }
 
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
@@ -82,7 +88,14 @@ export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
     end: () => stream.end(),
   };
   const serve = (body: AsyncIterable<Buffer>): void => {
-    const request = { method, path, body, call: new StreamCall(stream), keep: (bytes: number) => stream.keep(bytes) };
+    const request = {
+      method,
+      path,
+      body,
+      call: new StreamCall(stream),
+      keep: (bytes: number) => stream.keep(bytes),
+      skipTurn: () => widen(stream),
+    };
     stream.beginCall();
     void gateway.serve(request, answer).then(() => stream.endCall());
   };
