@@ -9,7 +9,7 @@ import { ReadBudget } from "../src/network/read-budget.ts";
 import { chunksOf } from "../src/network/stream.ts";
 import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 
-/** Each connection gets a frame of its size, in two chunks and in the same turn. */
+/** Each connection gets a frame of its size, in three chunks and in the same turn. */
 async function receive(sizes: readonly number[]) {
   const readBudget = new ReadBudget();
   const arrived: number[] = [];
@@ -32,23 +32,30 @@ async function receive(sizes: readonly number[]) {
   await setImmediate();
   for (const { socket, sizeBytes } of ends) {
     const bytes = Buffer.concat(chunksOf(new Uint8Array(sizeBytes)).filter((chunk) => chunk !== undefined));
-    socket.push(bytes.subarray(0, -1));
-    socket.push(bytes.subarray(-1));
+    for (const chunk of [bytes.subarray(0, 100), bytes.subarray(100, 200), bytes.subarray(200)]) socket.push(chunk);
   }
-  return { arrived, ends };
+  return { arrived, ends, readBudget };
 }
 
 test("large frames above the budget arrive in later turns, in order, and a small one passes them", async () => {
-  const { arrived } = await receive([1e6, 1e6, 1e6, 1e6, 2000]);
+  const { arrived } = await receive([1.1e6, 1.1e6, 1.1e6, 1.1e6, 65_536, 1.1e6]);
   expect(arrived).toEqual([0, 1, 4]);
   await setImmediate();
-  expect(arrived).toEqual([0, 1, 4, 2]);
-  await setImmediate();
   expect(arrived).toEqual([0, 1, 4, 2, 3]);
+  await setImmediate();
+  expect(arrived).toEqual([0, 1, 4, 2, 3, 5]);
+});
+
+test("a new large frame does not pass those that wait", async () => {
+  const { arrived, readBudget } = await receive(Array.from({ length: 30 }, () => 220_000));
+  await setImmediate();
+  const late = new Socket();
+  readBudget.spend(late, 220_000);
+  expect([arrived.length, late.isPaused()]).toEqual([20, true]);
 });
 
 test("a connection that waits for its turn does not count as silent", async () => {
-  const { ends } = await receive([1e6, 1e6, 1e6]);
+  const { ends } = await receive([1.1e6, 1.1e6, 1.1e6]);
   for (const { connection } of ends) for (let tick = 0; tick < 6; tick++) connection.tick();
   expect(ends.map(({ socket }) => socket.destroyed)).toEqual([true, true, false]);
 });

@@ -110,8 +110,8 @@ export class Connection {
         if (!(failure instanceof StreamError)) throw failure;
         this.close(failure.message);
       }
-      if (!reader.isIncomplete) return;
-      options.readBudget?.spend(this.#socket, chunk.length);
+      if (reader.missingBytes === 0) return;
+      if (this.#beganAt === undefined) options.readBudget?.spend(this.#socket, reader.missingBytes);
       const now = performance.now();
       this.#beganAt ??= now;
       options.receiving?.(now - this.#beganAt);

@@ -86,9 +86,9 @@ export class StreamReader {
     this.#frameBytes = frameBytes;
   }
 
-  /** Whether only a part of a frame or text has arrived. */
-  get isIncomplete(): boolean {
-    return this.#missing > 0;
+  /** The rest of a frame or text of which only a part has arrived. */
+  get missingBytes(): number {
+    return this.#missing;
   }
 
   /** May free the chunk. @throws StreamError */
