@@ -12,6 +12,7 @@ import { serveGrpc } from "../src/server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "../src/server/http.ts";
 import { Listener } from "../src/server/listener.ts";
 import type { Method, Outcome } from "../src/server/method.ts";
+import { Received } from "../src/server/received.ts";
 import { requiringLeader, type Leader } from "../src/services/leader.ts";
 import { fedConnection, post, preface } from "./fed-connection.ts";
 import { frame, settingsFrame } from "./frames.ts";
@@ -245,4 +246,20 @@ test("a waiting JSON request ends with its connection", async () => {
   await once(response, "close");
   await send("/small", 1);
   expect([calls, vi.getTimerCount()]).toEqual([["/small"], timersBefore]);
+});
+
+test("a refused JSON request is not stored, and does not run if the leader returns before its end", async () => {
+  using store = vi.spyOn(Received.prototype, "add");
+  const { port, calls } = await busyGateway(leaderThat(vi.fn(() => true).mockReturnValueOnce(false)));
+  const socket = connect(port, "127.0.0.1");
+  socket.write(largePost("grpc-metadata-hasleader: true\r\nconnection: close\r\n"));
+  expect((await socket.toArray()).join("")).toContain("etcdserver: no leader");
+  expect([calls, store.mock.calls.length]).toEqual([[], 0]);
+});
+
+test("a waiting body is not passed on after its answer has ended", async () => {
+  using serve = vi.spyOn(Gateway.prototype, "serve");
+  const { send } = await busyGateway();
+  expect(await send("/unknown", 40_000)).toBe("Not Found\n");
+  await expect(serve.mock.lastCall?.[0].body[Symbol.asyncIterator]().next()).rejects.toThrow("the call has ended");
 });
