@@ -303,17 +303,31 @@ test.each([
   expect(readdirSync(data)).not.toContain("recovery.ready");
 });
 
-test.each([
+const reads = [
   ["a log", "openSync", /\.log$/],
   ["a snapshot", "openSync", /\.snapshot$/],
   ["a survivor", "readFileSync", /places\.json$/],
-] as const)("a lack of file descriptors does not leave %s out", async (_, name, paths) => {
+] as const;
+const readErrors = ["EMFILE", "EIO", "EACCES"].flatMap((code) => reads.map((read) => [code, ...read] as const));
+
+test.each(readErrors)("%s does not leave %s out", async (code, _, name, paths) => {
   const node = await nodeWith(1, [accept(1, 1, "a")]);
   const snapshots = join(node.data, "node-1", "learner", "snapshots");
   mkdirSync(snapshots, { recursive: true });
   writeFileSync(join(snapshots, "0000000000000001.snapshot"), "");
-  failFiles(name, paths, "EMFILE");
-  await expect(plan(node)).rejects.toThrow("EMFILE");
+  failFiles(name, paths, code);
+  // The refusal for a lack of usable data would quote the code too.
+  await expect(plan(node)).rejects.toThrow(new RegExp(`^(?!.*(is lost|is left out)).*${code}`));
+});
+
+test("a segment that stays unreadable counts as lost in a copy without it", async () => {
+  const node = await nodeWith(1, [accept(1, 1, "a")], [accept(2, 1, "b")], [accept(3, 1, "c")]);
+  failFiles("openSync", /data.node-1.*02\.log$/, "EIO");
+  await expect(plan(node)).rejects.toThrow("name a copy of the folder");
+  const data = join(newFolder(), "copy");
+  cpSync(node.data, data, { recursive: true, filter: (path) => !path.endsWith("02.log") });
+  const { findings } = await Effect.runPromise(planRecovery({ nodes: [node] }, { from: [data] }));
+  expect(findings).toMatchObject({ isComplete: false, gaps: [[2, 2]] });
 });
 
 test("a read error does not make a target look as if it had no data, or no keys", async () => {

@@ -1,5 +1,6 @@
 /** Finds out what a new cluster can take from the folders of survivors, and what may be lost. */
 import { keyValueModule } from "@synod/actors";
+import { isDiskError } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { checkOptions, loadMachineIdentity } from "@synod/cluster/parts";
@@ -56,12 +57,15 @@ export interface Recovery {
   readonly latestGeneration: number;
 }
 
+const diskRemedy = "try again; if a file stays unreadable, name a copy of the folder without it with --from";
+
 export function planRecovery(target: Target, options: RecoveryOptions = {}): Effect.Effect<Recovery, NodeError> {
   const warnings: string[] = [];
   // Damaged files are often the reason why nothing can be recovered.
-  return Effect.mapError(examine(target, options, warnings), (failure) =>
-    warnings.length === 0 ? failure : refuse([...warnings, failure.message].join("; ")),
-  );
+  return Effect.mapError(examine(target, options, warnings), (failure) => {
+    const parts = [...warnings, failure.message, ...(isDiskError(failure.message) ? [diskRemedy] : [])];
+    return parts.length === 1 ? failure : refuse(parts.join("; "));
+  });
 }
 
 const examine = Effect.fnUntraced(function* (

@@ -1,5 +1,4 @@
 /** Computes the state that the survivors have together: their newest snapshot, and every value that they accepted after it. */
-import { lacksFiles } from "@synod/actors/internal";
 import { importDefinitions, importMachine, keyValueModule, type MachineModule, type Plan } from "@synod/actors";
 import { splitMemberships } from "@synod/driver";
 import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
@@ -11,7 +10,7 @@ import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/stor
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";
-import type { Survivor } from "./survivors.ts";
+import { isUnreadable, type Survivor } from "./survivors.ts";
 
 export interface Replayed {
   readonly replica: Replica;
@@ -105,8 +104,7 @@ function restoreNewest(replica: Replica, survivors: readonly Survivor[], { warn,
       replica.restore(parts, slot);
       return memberships;
     } catch (failure) {
-      if (!(failure instanceof StorageError) || failure.reason === "version" || lacksFiles(failure.message))
-        throw failure;
+      if (!(failure instanceof StorageError) || failure.reason === "version" || isUnreadable(failure)) throw failure;
       warn(`a snapshot is left out: ${failure.message}`);
     } finally {
       file?.close();

@@ -1,6 +1,6 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
 import { roleFolder, type AnyMessage, type Plan } from "@synod/actors";
-import { lacksFiles } from "@synod/actors/internal";
+import { mayPass } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
@@ -38,7 +38,7 @@ export const findSurvivors = Effect.fnUntraced(function* (
     if (paths.length > 0) yield* lock(data);
     for (const path of paths) {
       const folder = yield* Effect.catch(readNodeFolder(path), (failure) =>
-        lacksFiles(failure.message) ? Effect.fail(failure) : Effect.succeed(failure.message),
+        isUnreadable(failure) ? Effect.fail(failure) : Effect.succeed(failure.message),
       );
       if (typeof folder === "object") found.push(folder);
       else warn(`${path} is left out: ${folder ?? "it is not the complete folder of a single node"}`);
@@ -55,6 +55,11 @@ export const findSurvivors = Effect.fnUntraced(function* (
     warn(`${path} is left out: it is from before the recovery that made ${first.path}`);
   return [first, ...others.filter(({ generation }) => generation === first.generation)] as const;
 });
+
+/** Such an error says nothing about the contents of a file, which may have the only copy of a write. */
+export function isUnreadable({ message }: Error): boolean {
+  return mayPass(message) || /\bEACCES\b/.test(message);
+}
 
 /** A failing disk is often mounted read-only. No node runs on it then, so it needs no lock. */
 function lock(data: string) {
@@ -87,8 +92,7 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
       log.restore(entry);
     },
     (failure) => {
-      // A lack of file descriptors says nothing about the log.
-      if (lacksFiles(failure.message)) throw failure;
+      if (isUnreadable(failure)) throw failure;
       isDamaged = true;
       log.lose();
       warn(`a part of a log is lost: ${failure.message}`);
