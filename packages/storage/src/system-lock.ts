@@ -13,7 +13,8 @@ import { closeFile } from "./node-files.ts";
 
 /** SQLite's primary result code for "another connection has the lock". */
 const busy = 5;
-const notADatabase = 26;
+/** The codes for "malformed", which SQLite also gives for a read that fails with EIO, and for "not a database". */
+const damaged = [11, 26];
 /** How long to try. Two processes that start at the same moment may block each other for an instant. */
 const patienceMs = 100;
 
@@ -57,7 +58,7 @@ function connect(path: string, mayRepair = true): DatabaseSync | undefined {
     connection.close();
     const result = typeof cause === "object" && cause !== null && "errcode" in cause ? Number(cause.errcode) : 0;
     if ((result & 0xff) === busy) return undefined;
-    if (result !== notADatabase || !mayRepair) throw cause;
+    if (!damaged.includes(result) || !mayRepair) throw cause;
     // The file has no content that matters, and nobody has its lock.
     truncateSync(path);
     return connect(path, false);

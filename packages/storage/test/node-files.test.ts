@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { runInNewContext } from "node:vm";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { errorCode, errorMessage, FileLog, lockFolder, nodeFiles } from "@synod/storage";
@@ -109,4 +110,14 @@ test("a lock needs no room on the disk", () => {
   failWith("writeFileSync", "ENOSPC");
   using _held = lockFolder(folder);
   expect(readdirSync(folder).filter((name) => fs.statSync(join(folder, name)).size > 0)).toEqual([]);
+});
+
+test("a lock is taken after a failed read, which SQLite reports as damage", () => {
+  const exec = vi.spyOn(DatabaseSync.prototype, "exec").mockImplementationOnce(() => {
+    throw Object.assign(new Error("database disk image is malformed"), { errcode: 11 });
+  });
+  onTestFinished(() => exec.mockRestore());
+  const folder = temporaryFolder();
+  using _held = lockFolder(folder);
+  expect(() => lockFolder(folder)).toThrow("in use");
 });
