@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { newFolder } from "./folders.ts";
 
-test("each folder above a file is synced, also if a failed write has made it", async () => {
+test.each([0, 1])("each folder above a file is synced, also if a failed write has made it (%i)", async (failures) => {
   const [above, open] = [newFolder(), vi.spyOn(files, "open")];
   syncBuiltinESMExports();
   onTestFinished(() => {
@@ -19,6 +19,10 @@ test("each folder above a file is synced, also if a failed write has made it", a
     const opened = open.mock.calls.flatMap(([path, flags]) => (flags === "r" ? [relative(above, String(path))] : []));
     expect(opened.toSorted()).toEqual(process.platform === "win32" ? [] : folders);
   };
+  for (let count = 0; count < failures; count++) {
+    open.mockRejectedValueOnce(new Error("EIO"));
+    await expect(target.write("a/1", [])).rejects.toThrow("EIO");
+  }
   await expectSyncs("a/1", ["", "root", "root/a"]);
   await expectSyncs("a/2", ["root/a"]);
   open.mockRejectedValueOnce(new Error("EIO"));

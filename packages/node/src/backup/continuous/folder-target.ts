@@ -15,6 +15,8 @@ export class FolderTarget implements Target {
   readonly #root: string;
   /** The folder of the last write, which is known to be durable. Any other may be left from a write that failed. */
   #syncedFolder: string | undefined;
+  /** The length of the path of the highest folder that has a new entry and is not synced yet. */
+  #unsyncedLength = Infinity;
 
   constructor(root: string) {
     this.#root = root;
@@ -57,10 +59,12 @@ export class FolderTarget implements Target {
     const firstMade = await mkdir(folder, { recursive: true, mode: 0o700 });
     if (firstMade !== undefined || folder !== this.#syncedFolder) {
       this.#syncedFolder = undefined;
-      const topLength = Math.min(resolve(this.#root).length, resolve(firstMade ?? path, "..").length);
+      this.#unsyncedLength = Math.min(this.#unsyncedLength, resolve(firstMade ?? path, "..").length);
+      const topLength = Math.min(resolve(this.#root).length, this.#unsyncedLength);
       for (let entry = resolve(folder); entry.length > topLength; entry = dirname(entry))
         await syncFolderLater(dirname(entry));
       this.#syncedFolder = folder;
+      this.#unsyncedLength = Infinity;
     }
     await writeFile(path, pieces);
     await syncFolderLater(folder);
