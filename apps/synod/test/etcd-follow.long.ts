@@ -1,7 +1,8 @@
-/** `synod import --follow`, with a cluster that serves etcd's protocol in the place of etcd. */
+/** `synod import` and its `--follow`, with a cluster that serves etcd's protocol in the place of etcd. */
+import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
@@ -26,6 +27,25 @@ test("it reports how far it is, and copies the last changes when it is stopped",
   expect({ code, stderr }).toEqual({ code: 130, stderr: expect.stringMatching(/^caught up at revision 2;.*\n$/) });
   expect(JSON.parse(following.rest().at(-1) ?? "")).toEqual({ revision: 3, behind: 0, stopped: true });
   expect(await runHere(["get", "city", ...target])).toMatchObject({ stdout: "Graz\n" });
+});
+
+test("without --follow, it asks for the snapshot only after a linearizable read has been answered", async () => {
+  const [port, etcdPort] = await freePorts(2);
+  const target = await startNode(port, etcdPort);
+  const call = vi.spyOn(EtcdConnection.prototype, "call");
+  let answered: readonly string[] = [];
+  const realStream = EtcdConnection.prototype.stream;
+  const stream = vi.spyOn(EtcdConnection.prototype, "stream");
+  onTestFinished(() => [call, stream].forEach((spy) => spy.mockRestore()));
+  stream.mockImplementation(function (this: EtcdConnection, ...given) {
+    if (given[0].endsWith("/Snapshot"))
+      answered = call.mock.calls.flatMap(([path], at) =>
+        call.mock.settledResults[at]?.type === "fulfilled" ? [path] : [],
+      );
+    return Reflect.apply(realStream, this, given);
+  });
+  expect(await runHere(["import", "--from-etcd", `127.0.0.1:${etcdPort}`, ...target])).toMatchObject({ code: 0 });
+  expect(answered).toContain("/etcdserverpb.KV/Range");
 });
 
 test("it refuses a file", async () => {
