@@ -3,11 +3,13 @@
  * https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
 import type { Signal } from "@synod/client/internal";
+import { clearTimeout, setTimeout } from "node:timers";
 import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
 import { free, isWorthFreeing } from "../protobuf/answer-parts.ts";
+import { maxTimerMs } from "../services/asking.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
@@ -175,14 +177,19 @@ async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<vo
     if (owned !== undefined && isWorthFreeing(owned)) stream.whenSent(() => free([owned]));
     return hasRoom === true ? undefined : stream.room();
   };
+  const call = new StreamCall(stream);
+  const { timeoutMs = Infinity } = call;
+  // A client that is frozen or cut off does not cancel its call at its deadline.
+  const timer = timeoutMs > maxTimerMs ? undefined : setTimeout(refuse, timeoutMs, stream, expired);
   stream.beginCall();
   try {
-    await method.callBinary(requests.each, send, new StreamCall(stream));
+    await method.callBinary(requests.each, send, call);
     stream.begin(responseHeaders);
     stream.end(succeeded);
   } catch (failure) {
     refuse(stream, failure);
   }
+  clearTimeout(timer);
   stream.endCall();
 }
 
@@ -262,6 +269,7 @@ interface Taker {
 
 /** Go's client ends most streams in this way, and a new error for each would cost more than its call. */
 const cancelled = new GrpcError(codes.cancelled, "the request was cancelled");
+const expired = new GrpcError(codes.deadlineExceeded, "context deadline exceeded");
 
 function lengthIn(frame: Buffer): number {
   return frame.length < headLength ? 0 : uint32At(frame, 1);
