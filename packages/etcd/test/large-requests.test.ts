@@ -263,3 +263,19 @@ test("a waiting body is not passed on after its answer has ended", async () => {
   expect(await send("/unknown", 40_000)).toBe("Not Found\n");
   await expect(serve.mock.lastCall?.[0].body[Symbol.asyncIterator]().next()).rejects.toThrow("the call has ended");
 });
+
+test.each([
+  ["/unknown", 404],
+  ["/large", 429],
+])("a client that sends `Connection: close` to %s can finish its body, and then reads %i", async (path, status) => {
+  const { port } = await busyGateway();
+  const body = Buffer.alloc(32 * mebibyte);
+  const socket = connect(port, "127.0.0.1");
+  socket.write(`POST ${path} HTTP/1.1\r\nhost: a\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n`);
+  const sent = new Promise((resolve) => socket.write(body, resolve));
+  // Some clients stop sending when an error begins, and would wait for its end forever.
+  await once(socket, "readable");
+  expect(socket.writableLength).toBe(0);
+  expect(await sent).toBeFalsy();
+  expect((await socket.toArray()).join("")).toContain(`HTTP/1.1 ${status}`);
+});

@@ -31,9 +31,14 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
 }
 
 function answerHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
+  const sizeBytes = Number(request.headers["content-length"] ?? 0);
+  let awaitsBody = false;
   const answer: HttpAnswer = {
     begin(status, type, isEndless) {
       if (isEndless === true) endless.add(response);
+      // Closing a socket while its client still sends resets it, and the error is lost (RFC 9112, section 9.6).
+      awaitsBody = status >= 400 && sizeBytes > smallRequestBytes && !response.shouldKeepAlive && !request.complete;
+      if (awaitsBody) response.cork();
       response.writeHead(status, { "content-type": type });
     },
     write(text) {
@@ -44,13 +49,13 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
     end() {
       // The next request of the connection comes only after the rest of a refused body.
       request.resume();
-      response.end();
+      if (awaitsBody) request.once("end", () => response.end());
+      else response.end();
     },
   };
   const { method = "GET", url = "/" } = request;
   const body = request.iterator({ destroyOnReturn: false });
   const call = new RequestCall(request, response);
-  const sizeBytes = Number(request.headers["content-length"] ?? 0);
   if (sizeBytes <= smallRequestBytes) return void gateway.serve({ method, path: url, body, call }, answer);
   const { promise: turn, resolve: receive } = Promise.withResolvers<void>();
   const release = new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete });
