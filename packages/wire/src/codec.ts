@@ -7,7 +7,8 @@
  * lists need a further check.
  */
 import type { Fields, Layout, Shape } from "@synod/protocol";
-import { twoTo32, type ByteReader, type ByteWriter } from "./bytes.ts";
+import { referredBytes, twoTo32, type ByteReader, type ByteWriter } from "./bytes.ts";
+import { copyBytes } from "./copying.ts";
 import { DecodeError } from "./decode-error.ts";
 
 export interface Codec<Message> {
@@ -126,7 +127,9 @@ function writeRow(writer: ByteWriter, start: number, { fields }: RowLayout, row:
       if (value.length >= writer.refersFrom) writer.refer(value, at);
       else {
         writer.reserve(value.length);
-        writer.memory.set(value, at);
+        // A long request lies in shared memory, from which `set` copies byte by byte.
+        if (value.length < referredBytes) writer.memory.set(value, at);
+        else copyBytes(value, 0, value.length, writer.memory, at);
         at += value.length;
       }
     } else if (shape === "flag") {
