@@ -9,12 +9,19 @@ import { codes, GrpcError, unexpected } from "../errors.ts";
 import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
 import { free, isWorthFreeing } from "../protobuf/answer-parts.ts";
-import { maxTimerMs } from "../services/asking.ts";
 import { uint32At } from "../uint32.ts";
 import { peerOf, type Peer } from "./peer.ts";
 import { Received } from "./received.ts";
 import type { Requests, Take } from "./requests.ts";
-import type { Call, Method, Outcome, SendFrame, StreamMethod, UnaryMethod } from "./method.ts";
+import {
+  maxTimerMs,
+  type Call,
+  type Method,
+  type Outcome,
+  type SendFrame,
+  type StreamMethod,
+  type UnaryMethod,
+} from "./method.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
 export const mostMessageBytes = 2 * 1024 * 1024;

@@ -13,6 +13,9 @@ import { streamJson } from "../protobuf/stream-json.ts";
 import type { Peer } from "./peer.ts";
 import { mapped, type Requests } from "./requests.ts";
 
+/** Node treats a longer delay as 0. */
+export const maxTimerMs = 2 ** 31 - 1;
+
 /** The properties of a call other than its messages. */
 export interface Call {
   /** A header of HTTP or gRPC metadata, by its name in lower case. */

@@ -11,9 +11,6 @@ import type { CallOptions } from "../store.ts";
  */
 export const longestMs = 7000;
 
-/** Node treats a longer delay as 0. */
-export const maxTimerMs = 2 ** 31 - 1;
-
 export function optionsOf({ timeoutMs = longestMs }: Call): CallOptions {
   return { deadlineMs: Math.min(timeoutMs, longestMs) };
 }

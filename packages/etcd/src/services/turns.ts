@@ -6,9 +6,9 @@ import { LeaseQueue, type QueueEntry } from "@synod/client/internal";
 import { clearTimeout, setTimeout } from "node:timers";
 import { abortSignalOf } from "../close-signal.ts";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import type { Call } from "../server/method.ts";
+import { maxTimerMs, type Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
-import { asked, cancelled, maxTimerMs, optionsOf, requireWanted } from "./asking.ts";
+import { asked, cancelled, optionsOf, requireWanted } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { unpooled } from "../unpooled.ts";
 

@@ -8,7 +8,7 @@ import { WatchRequest, WatchResponse, type WatchCreateRequest } from "../message
 import type { Draft, Message } from "../protobuf/message.ts";
 import { afterFirst, split } from "../protobuf/split.ts";
 import { mostMessageBytes } from "../server/grpc.ts";
-import { stream, type Call, type Method, type Send } from "../server/method.ts";
+import { maxTimerMs, stream, type Call, type Method, type Send } from "../server/method.ts";
 import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
@@ -16,7 +16,7 @@ import type { Feed } from "../watch/feed.ts";
 import { Semaphore } from "../semaphore.ts";
 import { StartRevisions } from "../watch/start-revisions.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
-import { grpcErrorOf, maxTimerMs } from "./asking.ts";
+import { grpcErrorOf } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
 import type { Backing } from "./backing.ts";
 
