@@ -1,6 +1,8 @@
 import { newStore } from "@synod/machines";
+import * as Effect from "effect/Effect";
+import * as Fiber from "effect/Fiber";
 import { expect, test } from "vitest";
-import { Cancelled, KeyValueClient } from "../src/index.ts";
+import { Cancelled, KeyValue, KeyValueClient } from "../src/index.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -22,4 +24,16 @@ test.each<[string, Wait, boolean]>([
   await expect(waiting).rejects.toThrow(Cancelled);
   await after(200);
   expect(store.size).toBe(keys);
+});
+
+test("an effect that is interrupted at a barrier leaves no key, although its client closes at once", async () => {
+  const store = newStore();
+  const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
+  const close = Effect.sync(() => client.close());
+  const fiber = Effect.runFork(Effect.ensuring(KeyValue.over(client).barrier("a", { size: 2 }), close));
+  await after(200);
+  expect(store.size).toBe(1);
+  await Effect.runPromise(Fiber.interrupt(fiber));
+  await after(200);
+  expect(store.size).toBe(0);
 });

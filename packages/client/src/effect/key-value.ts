@@ -3,7 +3,7 @@
  */
 import { StoreError } from "@synod/machines";
 import * as Context from "effect/Context";
-import type * as Effect from "effect/Effect";
+import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
@@ -141,10 +141,15 @@ export class KeyValue extends Context.Service<
     lock: (key, options) => heldInScope((signal) => client.lock(key, { ...options, signal }), call),
     semaphore: (key, options) => heldInScope((signal) => client.semaphore(key, { ...options, signal }), storeCall),
     barrier: (key, options) =>
-      refusable<number, StoreError | BarrierMissed>(
-        (signal) => client.barrier(key, { ...options, signal }),
-        [StoreError, BarrierMissed],
-      ),
+      Effect.suspend(() => {
+        let passing: Promise<number> | undefined;
+        const pass = refusable<number, StoreError | BarrierMissed>(
+          (signal) => (passing = client.barrier(key, { ...options, signal })),
+          [StoreError, BarrierMissed],
+        );
+        // The cancelled call must send the removal of its key before a finalizer closes the client.
+        return Effect.onInterrupt(pass, () => Effect.promise(() => Promise.allSettled([passing])));
+      }),
     register: (name, value, options) =>
       heldInScope((signal) => client.register(name, value, { ...options, signal }), storeCall),
     holder: (key) => call((signal) => client.holder(key, { signal })),
