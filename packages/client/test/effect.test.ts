@@ -23,6 +23,7 @@ import {
   type CallOptions,
   type QueryOptions,
 } from "../src/index.ts";
+import { scheduleOf } from "../src/effect/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 /** A client whose puts behave as the test says. */
@@ -79,6 +80,20 @@ test("interrupting an effect cancels its call", async () => {
       yield* Fiber.interrupt(fiber);
     }),
   );
+  expect(signal?.aborted).toBe(true);
+});
+
+test.each(["effect", "option"])("the start of a schedule with a signal is cancelled by its %s", (cancelledBy) => {
+  const own = new AbortController();
+  let signal: AbortSignal | undefined;
+  const schedule = (_name: string, options: CallOptions): Promise<never> => {
+    signal = options.signal;
+    return new Promise(() => undefined);
+  };
+  const start = scheduleOf({ schedule }, "a", { everyMs: 1, signal: own.signal }, () => Effect.void);
+  const fiber = Effect.runFork(Effect.scoped(start));
+  if (cancelledBy === "option") own.abort();
+  else Effect.runFork(Fiber.interrupt(fiber));
   expect(signal?.aborted).toBe(true);
 });
 

@@ -63,8 +63,9 @@ export function scheduleOf<Needs>(
   handler: (run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>,
 ): Effect.Effect<{ readonly remove: Effect.Effect<void, Failure> }, Failure, Needs | Scope.Scope> {
   return Effect.flatMap(promising(handler), (run) =>
-    heldInScope(async (signal) => {
-      const schedule = await cluster.schedule(name, { signal, ...options }, run);
+    heldInScope(async (interrupted) => {
+      const signal = options.signal ? AbortSignal.any([interrupted, options.signal]) : interrupted;
+      const schedule = await cluster.schedule(name, { ...options, signal }, run);
       return { schedule, release: () => schedule.close() };
     }, call),
   ).pipe(Effect.map(({ schedule }) => ({ remove: call((signal) => schedule.remove({ signal })) })));
