@@ -258,6 +258,16 @@ describe("a store with data", () => {
 });
 
 describe("a repeated import", () => {
+  test("revokes the lease of a copied key if it has ended in etcd, and no other lease", async () => {
+    const store = await newStore();
+    const puts = [7n, 8n].map((lease): Change => [2, `${lease}`, "1", lease]);
+    await imported(store, await snapshotOf(puts, { leases: [7n, 8n] }));
+    await store.grantLease({ id: 9n, ttlSeconds: 60 });
+    await imported(store, await snapshotOf([...puts, [3, "7"], [3, "8"]], { leases: [8n] }));
+    expect(new Set(await store.leases())).toEqual(new Set([8n, 9n]));
+    expect(await stateOf(store)).toEqual([3]);
+  });
+
   test("copies a key again whose lease ends after the keys were compared", async () => {
     const store = await newStore();
     const path = await snapshotOf([[2, "leased", "1", 7n]], { leases: [7n] });

@@ -93,6 +93,8 @@ export interface Plan {
   readonly staleKeys: readonly string[];
   /** Other keys whose deletion etcd may have compacted. They stay, because either a client or an import has written them. */
   readonly doubtfulKeys: readonly string[];
+  /** The leases of keys that the last import has certainly written. Other leases may belong to clients of the store. */
+  readonly copiedLeases: ReadonlySet<bigint>;
   /** Whether the last import has written this change, although it was interrupted before the end of its revision. */
   isWritten(record: KeyRecord): boolean;
 }
@@ -112,6 +114,7 @@ export async function planOf(
   const deleted: { readonly name: string; readonly isImported: boolean }[] = [];
   const staleKeys: string[] = [];
   const doubtfulKeys: string[] = [];
+  const copiedLeases = new Set<bigint>();
   const unfinished = new Map<string, number>();
   for await (const { records } of pages) {
     for (const record of records) {
@@ -123,6 +126,7 @@ export async function planOf(
       if (history?.imported !== undefined && history.imported === fingerprintOf(record, 0)) {
         hasMatch = true;
         if (isSkipped(history)) lacking -= 1;
+        if (record.lease !== 0n) copiedLeases.add(record.lease);
       }
       if (record.modRevision === through + offset + 1) unfinished.set(name, fingerprintOf(record, 0));
       if (history?.next !== undefined && history.next === unfinished.get(name)) hasMatch = true;
@@ -141,6 +145,7 @@ export async function planOf(
     ownKeys: new Set(deleted.filter(({ isImported }) => !(isSameEtcd && isImported)).map(({ name }) => name)),
     staleKeys: isSameEtcd ? staleKeys : staleKeys.filter((name) => !histories.has(name)),
     doubtfulKeys,
+    copiedLeases,
     isWritten: (record) =>
       continues &&
       record.modRevision === through + 1 &&

@@ -107,6 +107,8 @@ export class Importer implements Disposable {
     }
     const counted = new Counted(contents, this.through);
     await this.write(this.#missing(snapshot, plan, counted), revision, () => tell(counted.keys, keys));
+    // The owner of a lease that has ended in etcd could renew its copy, and would not learn that its keys are gone.
+    await this.leases.remove([...plan.copiedLeases].filter((id) => !this.leases.has(id)));
     if (this.#position.offset === 0) await this.#compact(contents.compacted);
     return { keys, leases: leases.length, users: Object.keys(accounts.users).length, revision };
   }
