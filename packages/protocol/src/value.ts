@@ -29,6 +29,7 @@ export function valueToPropose(reported: Iterable<Proposal>, wanted: Value): Val
 
 /** Whether two values have the same bytes. */
 export function sameValue(one: Value, other: Value): boolean {
+  if (one === other) return true;
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
   return true;

@@ -80,13 +80,21 @@ export class IndexedQueue extends RequestQueue {
 const lowStart = 0x811c9dc5;
 const highStart = 0x01000193;
 
-/** A number of 52 bits, from two FNV-1a hashes with different initial values. */
+/**
+ * A number of 52 bits, from two hashes like FNV-1a. They take four bytes at a time, because a large request would otherwise
+ * delay heartbeats. The shifts let the high bits of a word change the low bits of the result.
+ */
 function fingerprint(bytes: Value): number {
-  let low = lowStart;
+  const { length } = bytes;
+  const words = new DataView(bytes.buffer, bytes.byteOffset, length);
+  let low = Math.imul(lowStart, length + 1);
   let high = highStart;
-  for (const byte of bytes) {
-    low = Math.imul(low ^ byte, 0x01000193);
-    high = Math.imul(high ^ byte, 0x5bd1e995);
+  for (let at = 0; at < length;) {
+    const isWhole = at + 4 <= length;
+    const word = isWhole ? words.getInt32(at, true) : words.getUint8(at);
+    low = Math.imul(low ^ (low >>> 15) ^ word, 0x01000193);
+    high = Math.imul(high ^ (high >>> 13) ^ word, 0x5bd1e995);
+    at += isWhole ? 4 : 1;
   }
   return (high >>> 12) * 2 ** 32 + (low >>> 0);
 }
