@@ -19,6 +19,7 @@ import { firstBallot, firstView, isProved, viewOf } from "./proof.ts";
 import { Promises } from "./promises.ts";
 import { believedBy } from "./quorums.ts";
 import { RequestPool, type Pending } from "./request-pool.ts";
+import { retryTicksOf } from "./retries.ts";
 import { promiseRow } from "./seals.ts";
 
 const unsigned = new Uint8Array(0);
@@ -103,7 +104,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   #request(from: Address, { sequence, command }: Request, out: Output): void {
     const digest = this.#configuration.digest(command);
-    const pending = this.#pool.add(keyOf(digest), digest, command, this.#configuration.timing.retryTicks);
+    const pending = this.#pool.add(keyOf(digest), digest, command, this.#firstRelayTicks(command));
     // Another proposer may have room for the request, and may lead.
     this.#vouch(digest, out);
     if (pending === undefined) out.send.push({ to: from, message: { kind: "Overloaded", sequence } });
@@ -119,8 +120,14 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     const key = keyOf(digest);
     if (this.#pool.has(key)) return;
     if (!this.#pool.relayed(node, key)) return;
-    this.#pool.add(key, digest, command, this.#configuration.timing.retryTicks);
+    this.#pool.add(key, digest, command, this.#firstRelayTicks(command));
     this.#vouch(digest, out);
+  }
+
+  /** A leader that has missed a request must get it before it is suspected, after two election times. */
+  #firstRelayTicks(command: Value): number {
+    const { timing } = this.#configuration;
+    return Math.min(retryTicksOf(command, timing), timing.retryTicks + timing.electionTicks);
   }
 
   /**
@@ -129,7 +136,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
    */
   #relayWhenLate(pending: Pending, out: Output): void {
     if (pending.ageTicks < pending.relayTicks) return;
-    pending.relayTicks += Math.max(this.#configuration.timing.retryTicks, Math.floor(pending.relayTicks / 2));
+    const leastTicks = retryTicksOf(pending.command, this.#configuration.timing);
+    pending.relayTicks += Math.max(leastTicks, Math.floor(pending.relayTicks / 2));
     this.#vouch(pending.digest, out);
     const message: Relayed = { kind: "Relayed", command: pending.command };
     for (const node of this.#configuration.nodes) {

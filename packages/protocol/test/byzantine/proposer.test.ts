@@ -141,3 +141,17 @@ test("a proposer relays a late request, and doubts the leader if it is still not
   tick(4 * electionTicks);
   expect(sent("Doubted")).toEqual([]);
 });
+
+test("a large request is repeated rarely, but relayed before the leader is suspected", () => {
+  step(addressOf("acceptor", 2), standing(2));
+  for (const node of [1, 3, 4]) step(addressOf("acceptor", node), promised(2));
+  const large = new Uint8Array(configuration.limits.valueBytes);
+  new DataView(large.buffer).setUint32(0, large.length - 4, true);
+  step(client, { kind: "Request", sequence: 1, command: large });
+  proposer.flush(out);
+  const counts = (): number[] => ["Accept", "Relayed", "Doubted"].map((kind) => sent(kind).length);
+  for (let tick = 0; tick < 40; tick++) proposer.tick(out);
+  expect(counts()).toEqual([4, 3, 0]);
+  for (let tick = 0; tick < 60; tick++) proposer.tick(out);
+  expect(counts().slice(0, 2)).toEqual([8, 3]);
+});
