@@ -6,6 +6,7 @@
  */
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { keyOf } from "../digest.ts";
+import { needsSnapshot } from "../equal-snapshots.ts";
 import { keptBytes } from "../kept-bytes.ts";
 import type { RoleMachine, RoleStatus } from "../output.ts";
 import type { ReplicatedLearner } from "../replication/delivery.ts";
@@ -171,6 +172,7 @@ export class Learner
     this.#delivered.set(slot, keptBytes(digest));
     this.#delivered.delete(slot - this.#configuration.limits.learnerSlots);
     out.deliver.push({ kind: "chosen", slot, value });
+    if (needsSnapshot(slot, value)) out.deliver.push({ kind: "snapshot" });
   }
 
   #forget(through: Slot): void {

@@ -15,6 +15,7 @@ import { ChosenLog } from "./chosen-log.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import type { Digest } from "../digest.ts";
+import { needsSnapshot } from "../equal-snapshots.ts";
 import type { Accepted, AcceptedValue, CatchUp, Chosen, Entry, FetchSnapshot, Learned } from "./messages.ts";
 import type { Message, Slot, SnapshotPart, Stable } from "./messages.ts";
 import { isPlausible } from "./plausible.ts";
@@ -220,6 +221,7 @@ export class Learner implements RoleMachine<Message, Entry, Delivery>, Replicate
     this.#moveTo(slot);
     this.#served.push(...(commandsOf(value) ?? []));
     out.deliver.push({ kind: "chosen", slot, value });
+    if (needsSnapshot(slot, value)) out.deliver.push({ kind: "snapshot" });
   }
 
   #moveTo(slot: Slot): void {
