@@ -12,7 +12,7 @@ import type { Output } from "./delivery.ts";
 import type { Accept, NewView, Slot } from "./messages.ts";
 import type { View } from "./proof.ts";
 import type { RequestPool } from "./request-pool.ts";
-import { retryTicksOf } from "./retries.ts";
+import { retryTicksOf } from "../retries.ts";
 
 const unsigned = new Uint8Array(0);
 
@@ -97,7 +97,7 @@ export class Leadership {
     for (const proposal of this.#inFlight.values()) {
       proposal.ageTicks += 1;
       const { accept, ageTicks } = proposal;
-      if (ageTicks % retryTicksOf(accept.value, this.#configuration.timing) === 0) this.#send(accept, out);
+      if (ageTicks % retryTicksOf(accept.value, this.#configuration.timing.retryTicks) === 0) this.#send(accept, out);
     }
   }
 

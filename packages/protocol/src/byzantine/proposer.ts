@@ -19,7 +19,7 @@ import { firstBallot, firstView, isProved, viewOf } from "./proof.ts";
 import { Promises } from "./promises.ts";
 import { believedBy } from "./quorums.ts";
 import { RequestPool, type Pending } from "./request-pool.ts";
-import { retryTicksOf } from "./retries.ts";
+import { retryTicksOf } from "../retries.ts";
 import { promiseRow } from "./seals.ts";
 
 const unsigned = new Uint8Array(0);
@@ -126,8 +126,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   /** A leader that has missed a request must get it before it is suspected, after two election times. */
   #firstRelayTicks(command: Value): number {
-    const { timing } = this.#configuration;
-    return Math.min(retryTicksOf(command, timing), timing.retryTicks + timing.electionTicks);
+    const { retryTicks, electionTicks } = this.#configuration.timing;
+    return Math.min(retryTicksOf(command, retryTicks), retryTicks + electionTicks);
   }
 
   /**
@@ -136,7 +136,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
    */
   #relayWhenLate(pending: Pending, out: Output): void {
     if (pending.ageTicks < pending.relayTicks) return;
-    const leastTicks = retryTicksOf(pending.command, this.#configuration.timing);
+    const leastTicks = retryTicksOf(pending.command, this.#configuration.timing.retryTicks);
     pending.relayTicks += Math.max(leastTicks, Math.floor(pending.relayTicks / 2));
     this.#vouch(pending.digest, out);
     const message: Relayed = { kind: "Relayed", command: pending.command };

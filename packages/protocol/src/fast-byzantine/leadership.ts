@@ -10,6 +10,7 @@ import { noOp, type Value } from "../value.ts";
 import { commandsOf, joinCommands } from "../commands.ts";
 import type { Judgement } from "./certificate.ts";
 import { conclusive, type Conclusion } from "./conclusion.ts";
+import { retryTicksOf } from "../retries.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Output } from "./delivery.ts";
 import { keyOf, type Digest } from "../digest.ts";
@@ -228,7 +229,8 @@ export class Leadership {
     const certified = new Set<Address>();
     for (const proposal of this.#inFlight.values()) {
       proposal.ageTicks += 1;
-      if (proposal.ageTicks < (proposal.isChosen ? electionTicks : retryTicks)) continue;
+      const usualTicks = proposal.isChosen ? electionTicks : retryTicks;
+      if (proposal.ageTicks < retryTicksOf(proposal.accept.value, usualTicks)) continue;
       proposal.ageTicks = 0;
       for (const [index, to] of this.#acceptors.entries()) {
         const node = this.#configuration.nodes[index] ?? 0;
