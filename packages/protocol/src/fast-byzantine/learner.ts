@@ -10,7 +10,6 @@ import type { RoleMachine, RoleStatus } from "../output.ts";
 import type { ReplicatedLearner } from "../replication/delivery.ts";
 import { SnapshotFetch } from "../replication/snapshot-fetch.ts";
 import type { Value } from "../value.ts";
-import { commandsOf, joinCommands } from "../commands.ts";
 import { ChosenLog } from "./chosen-log.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
@@ -40,8 +39,6 @@ export class Learner implements RoleMachine<Message, Entry, Delivery>, Replicate
   #announced: Slot = 0;
   #announceTicks = 0;
   #quietTicks = 0;
-  /** Requests that were learned in this turn. */
-  #served: Value[] = [];
   /** After a start, other learners may know values that no message has mentioned yet. */
   #starting = true;
   #stuckTicks = 0;
@@ -90,13 +87,7 @@ export class Learner implements RoleMachine<Message, Entry, Delivery>, Replicate
     else if (!this.#fetch.tick(out)) this.#fetch = undefined;
   }
 
-  flush(out: Output): void {
-    if (this.#served.length === 0) return;
-    const commands = joinCommands(this.#served);
-    this.#served = [];
-    const to = addressOf("proposer", this.#node);
-    out.send.push({ to, message: { kind: "Served", commands } });
-  }
+  flush(_out: Output): void {}
 
   restore(entry: Entry): void {
     if (entry.kind === "Trim") this.#log.forget(entry.slot);
@@ -219,7 +210,9 @@ export class Learner implements RoleMachine<Message, Entry, Delivery>, Replicate
 
   #deliver(slot: Slot, value: Value, out: Output): void {
     this.#moveTo(slot);
-    this.#served.push(...(commandsOf(value) ?? []));
+    // One message for all values would not fit into a frame after a restart, which delivers the whole log.
+    if (value.length > 0)
+      out.send.push({ to: addressOf("proposer", this.#node), message: { kind: "Served", commands: value } });
     out.deliver.push({ kind: "chosen", slot, value });
     if (needsSnapshot(slot, value)) out.deliver.push({ kind: "snapshot" });
   }

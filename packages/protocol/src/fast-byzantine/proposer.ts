@@ -6,13 +6,12 @@
 import { addressOf, nodeOf, type Address } from "../address.ts";
 import { ballotOwner, noBallot, type Ballot } from "../ballot.ts";
 import type { RoleMachine, RoleStatus } from "../output.ts";
-import type { Value } from "../value.ts";
-import { commandsOf, isCommand, joinCommands } from "../commands.ts";
+import { commandsOf, isCommand } from "../commands.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import type { Digest } from "../digest.ts";
 import { Leadership } from "./leadership.ts";
-import type { Entry, Known, Message, Request, Served, Stable, Standing, Suspect } from "./messages.ts";
+import type { Entry, Message, Request, Served, Stable, Standing, Suspect } from "./messages.ts";
 import { isPlausible } from "./plausible.ts";
 import { PendingRequests } from "./requests.ts";
 import { Suspicions } from "./suspicions.ts";
@@ -49,8 +48,6 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   /** The highest ballot that it has led, also before a restart. It is on stable storage before it is used. */
   #led: Ballot = noBallot;
   #leadership: Leadership | undefined;
-  /** The commands that clients sent in this turn. */
-  #received: Value[] = [];
   #stableThrough = 0;
 
   constructor(configuration: Configuration, node: number, digest: Digest) {
@@ -97,11 +94,6 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   }
 
   flush(out: Output): void {
-    if (this.#received.length > 0) {
-      const known: Known = { kind: "Known", commands: joinCommands(this.#received) };
-      this.#received = [];
-      out.send.push({ to: addressOf("acceptor", this.#node), message: known });
-    }
     this.#leadership?.flush(this.#pending, out);
   }
 
@@ -131,7 +123,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   }
 
   #request(from: Address, { sequence, command }: Request, out: Output): void {
-    if (isCommand(command) && this.#pending.add(command, this.#ticks)) this.#received.push(command);
+    if (isCommand(command) && this.#pending.add(command, this.#ticks))
+      out.send.push({ to: addressOf("acceptor", this.#node), message: { kind: "Known", commands: command } });
     else out.send.push({ to: from, message: { kind: "Overloaded", sequence } });
   }
 

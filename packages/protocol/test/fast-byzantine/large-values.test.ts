@@ -1,9 +1,6 @@
-/**
- * A leader is replaced while there are votes for many large values. These values are never sent on one path all at
- * once.
- */
+/** Many large values are never sent in one message, and are not repeated too early. */
 import { expect, test } from "vitest";
-import { addressOf, newOutput, nodeOf, roleOf, type Address, type Envelope, type Value } from "@synod/protocol";
+import { addressOf, limits, newOutput, nodeOf, roleOf, type Address, type Envelope, type Value } from "@synod/protocol";
 import * as fastByzantine from "@synod/protocol/fast-byzantine";
 
 type Message = fastByzantine.Message;
@@ -100,4 +97,40 @@ test("the leader gets a value that one acceptor holds back from another acceptor
 test("the leader waits for a value that no acceptor sends, because it may have been learned", () => {
   const { proposed } = elected((_node, message) => message.kind === "Payload" && message.slot === 40);
   expect(proposed.size).toBe(0);
+});
+
+const newOut = () => newOutput<Message, fastByzantine.Entry, fastByzantine.Delivery>();
+
+function expectCommandsInFrames(sent: readonly Envelope<Message>[]): void {
+  const sizes = sent.map(({ message }) => ("commands" in message ? message.commands.length : 0));
+  expect(sizes.reduce((sum, size) => sum + size)).toBe(slots.length * valueBytes);
+  expect(Math.max(...sizes)).toBeLessThan(limits.frameBytes);
+}
+
+test("a learner starts with a log that is larger than a frame", () => {
+  const [learner, out] = [new fastByzantine.Learner(configuration, 1, digest), newOut()];
+  for (const from of slots)
+    learner.restore({ kind: "Chosen", from, values: [{ value: valueOf(from) }], trimmedThrough: 0 });
+  learner.tick(out);
+  learner.flush(out);
+  expectCommandsInFrames(out.send);
+});
+
+test("a proposer gets more copies of a request in one turn than fit into a frame", () => {
+  const [proposer, out] = [new fastByzantine.Proposer(configuration, 2, digest), newOut()];
+  for (const sequence of slots)
+    proposer.step(addressOf("client", 1), { kind: "Request", sequence, command: valueOf(1) }, out);
+  proposer.flush(out);
+  expectCommandsInFrames(out.send);
+});
+
+test("the leader repeats a large proposal later than a small one", () => {
+  const [leader, out] = [new fastByzantine.Proposer(configuration, 1, digest), newOut()];
+  leader.tick(out);
+  for (const command of [valueOf(1), Uint8Array.of(1, 0, 0, 0, 1)])
+    leader.step(addressOf("client", 1), { kind: "Request", sequence: 1, command }, out);
+  leader.flush(out);
+  for (let tick = 0; tick < 4 * configuration.timing.retryTicks; tick++) leader.tick(out);
+  const sent = out.sendAfterPersist.filter(({ to }) => to === addressOf("acceptor", 3));
+  expect(sent.flatMap(({ message }) => (message.kind === "Accept" ? message.slot : []))).toEqual([1, 2, 2, 2, 2, 1, 2]);
 });
