@@ -185,11 +185,14 @@ export class AcceptorKeeper {
   }
 
   #advanced(before: Slot, out: Output): readonly Value[] {
-    const { values } = this.#log.chosenFrom(before + 1);
+    const first = Math.max(before, this.#log.trimmedThrough) + 1;
+    const values = Array.from({ length: this.#log.chosenThrough + 1 - first }, (_, at) =>
+      this.#log.valueOf(first + at),
+    );
     this.#voting.forget(Math.min(this.#checkpoints.stable, this.#log.chosenThrough));
     const interval = Math.max(1, Math.floor(this.#configuration.limits.windowSlots / 4));
     if (this.#log.chosenThrough >= this.#given + interval) this.#giveCheckpoint(out);
-    return values.map(({ value }) => value);
+    return values.filter((value) => value !== undefined);
   }
 
   /** The acceptor also sends the checkpoint to itself, because a proof needs its own signature. */

@@ -75,3 +75,11 @@ test("votes for slots that a snapshot covers are kept, and reported in promises,
   const promised = out.sendAfterPersist.map(({ message }) => message).find(({ kind }) => kind === "Promised");
   expect(promised).toMatchObject({ stable: 0, votes: [{ slot: 1, ballot: 1 }] });
 });
+
+test("the proposer hears of every chosen command, even if their values do not fit into one answer", () => {
+  acceptor = new byzantine.Acceptor({ ...configuration, limits: { ...configuration.limits, answerBytes: 1 } }, 3);
+  [a, b, c].forEach((value, at) => vote(at + 1, value));
+  const commands = [a, b, c].map((value) => ({ digest: digest(value) }));
+  step(own, { kind: "Learned", from: 1, values: commands });
+  expect(out.send.map(({ message }) => message)).toContainEqual({ kind: "Served", through: 3, commands });
+});
