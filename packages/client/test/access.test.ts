@@ -161,3 +161,15 @@ describe("a session whose answers take 5 ms", () => {
     expect(await sentAtOnce(isPipelined, call)).toBe(count);
   });
 });
+
+test("a full queue at one proposer causes no early copies for all proposers", async () => {
+  const cluster = open({ ...unbelieving, answers: 1 });
+  const put = cluster.put("a", "1");
+  const [first] = cluster.turn();
+  cluster.session.post(addressOf("proposer", 1), { kind: "Overloaded", sequence: ticketOf(first) });
+  expect(cluster.wait(100)).toEqual([]);
+  const again = cluster.wait(200);
+  expect(nodesOf(again)).toEqual([1, 2]);
+  cluster.answer(...cluster.choose(...once(again)));
+  await put;
+});

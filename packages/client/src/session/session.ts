@@ -489,6 +489,8 @@ export class Session implements HostedActor<ServiceMessage> {
     if (message.kind === "Overloaded" && !refused.isRefused) refused.timesOverloaded += 1;
     const now = this.#options.now();
     this.#refusal = message;
+    // The other proposers have the request, too. One that is behind, or lies, must not cause early copies for all of them.
+    if (this.#options.access.requests === "proposers") return void (refused.isRefused = true);
     if (message.kind === "Overloaded") return this.#sent.resendSoon(refused, now);
     this.#target.refusedBy(from, now);
     this.#sent.retrySoon(refused, now);
