@@ -179,3 +179,10 @@ describe("an unusable layout is refused", () => {
     expect(() => newCodec([{ kind: "Empty", fields: [["rows", { list: [] }]] }])).toThrow("Empty.rows");
   });
 });
+
+test.each([1023, 1024, 60_000])("a field of %i bytes in shared memory is copied completely", (sizeBytes) => {
+  const command = new Uint8Array(new SharedArrayBuffer(sizeBytes + 3), 3);
+  for (let at = 0; at < sizeBytes; at++) command[at] = 1 + (at % 255);
+  const bytes = encoded(newCodec<multi.Message>(multi.layout), { kind: "Request", sequence: 1, command });
+  expect(Buffer.compare(bytes.subarray(-sizeBytes), command)).toBe(0);
+});
