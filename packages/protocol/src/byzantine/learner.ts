@@ -22,6 +22,9 @@ import { isPlausible } from "./plausible.ts";
 import { believedBy } from "./quorums.ts";
 import { Tally } from "./tally.ts";
 
+/** A learner that has asked this often for the first part of a snapshot probably finds no equal ones. */
+const maxAttempts = 8;
+
 export class Learner
   extends LearnerWithoutLog
   implements RoleMachine<Message, Entry, Delivery>, ReplicatedLearner<Message, Entry, Delivery>
@@ -51,6 +54,8 @@ export class Learner
   #fetch: SnapshotFetch | undefined;
   /** Ticks since another learner last caused a snapshot. */
   #servedTicks = 0;
+  /** How often each other learner has asked for the first part of the present snapshot, and for no later one. */
+  readonly #attempts = new Map<Address, number>();
 
   constructor(configuration: Configuration, node: number) {
     super();
@@ -139,6 +144,7 @@ export class Learner
   /** The host has a durable snapshot of everything up to `slot`, so the log before it may be dropped. */
   snapshotted(slot: Slot, out: Output): void {
     this.#snapshot = Math.max(this.#snapshot, slot);
+    this.#attempts.clear();
     for (const to of this.#acceptors) out.send.push({ to, message: { kind: "Trim", slot } });
   }
 
@@ -253,9 +259,14 @@ export class Learner
     if (values.length > 0) out.send.push({ to: this.#ownAcceptor, message: { kind: "Learned", from: first, values } });
   }
 
-  /** Sends a part of a snapshot. If no new values are chosen, snapshots that nodes make on request are equal. */
+  /**
+   * Sends a part of a snapshot. If no new values are chosen, snapshots that nodes make on request are equal. But they replace the
+   * one that is being fetched, so they are made only if the fetch fails to begin.
+   */
   #serve(to: Address, { slot, offset }: FetchSnapshot, out: Output): void {
-    if (slot === 0 && this.#servedTicks >= 4 * this.#configuration.timing.electionTicks) {
+    const attempts = slot === 0 ? (this.#attempts.get(to) ?? 0) + 1 : 0;
+    this.#attempts.set(to, attempts);
+    if (attempts >= maxAttempts && this.#servedTicks >= 4 * this.#configuration.timing.electionTicks) {
       this.#servedTicks = 0;
       out.deliver.push({ kind: "snapshot" });
     }

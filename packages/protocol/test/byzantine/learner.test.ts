@@ -59,3 +59,22 @@ describe("the learner fetches a snapshot", () => {
     expect(isFetching()).toBe(false);
   });
 });
+
+describe("a request for a snapshot", () => {
+  function fetch(node: number, slot: number): void {
+    for (let tick = 0; tick < configuration.timing.retryTicks; tick++) learner.tick(out);
+    learner.step(addressOf("learner", node), { kind: "FetchSnapshot", slot, offset: slot }, out);
+  }
+
+  test.each([
+    ["does not replace one whose fetch advances", () => fetch(1, 5), false],
+    ["does not replace one that is new", () => learner.snapshotted(5, out), false],
+    ["causes a new one if it is repeated in vain, even if another node fetches", () => fetch(2, 5), true],
+  ])("%s", (_, between, isReplaced) => {
+    for (let count = 0; count < 20; count++) {
+      fetch(1, 0);
+      between();
+    }
+    expect(out.deliver.some(({ kind }) => kind === "snapshot")).toBe(isReplaced);
+  });
+});
