@@ -129,10 +129,10 @@ export class Decrees<Message extends AnyMessage, Entry extends Message, Delivery
 
   #hasRoom(message: Named<Message>): boolean {
     const { decrees, decreeBytes, keyBytes, storedBytes } = this.#limits;
-    const known = this.#instances.get(keyOf(message.name));
-    const nameBytes = known === undefined ? message.name.length : 0;
     const valueBytes = this.#options.valueBytesOf(message);
     if (message.name.length > keyBytes || valueBytes > storedBytes) return false;
+    const known = this.#instances.get(keyOf(message.name));
+    const nameBytes = known === undefined ? message.name.length : 0;
     if (known === undefined && this.#instances.size >= decrees) return false;
     return this.#sizeBytes + nameBytes + Math.max(0, valueBytes - (known?.valueBytes ?? 0)) <= decreeBytes;
   }
