@@ -4,12 +4,14 @@
  */
 import type { CommitConfiguration } from "./configuration.ts";
 import type { Share } from "./messages.ts";
+import { limits } from "../limits.ts";
 import { isNumber } from "../plausible.ts";
 
 interface AnyMessage {
   readonly kind: string;
   readonly transaction?: number;
   readonly ballot?: number;
+  readonly key?: Uint8Array;
   readonly participants?: readonly Share[];
   readonly outcomes?: readonly Row[];
   readonly transactions?: readonly Row[];
@@ -21,9 +23,14 @@ interface Row {
 
 export function isPlausible({ nodes }: CommitConfiguration, message: AnyMessage): boolean {
   const { transaction = 1, ballot = 1, participants, outcomes = [], transactions = [] } = message;
-  if (!isNumber(transaction) || !isNumber(ballot)) return false;
+  if (!isNumber(transaction) || !isNumber(ballot) || hasLongKey(message)) return false;
   if (![...outcomes, ...transactions].every((row) => isNumber(row.transaction))) return false;
   return participants === undefined || areParticipants(participants, nodes);
+}
+
+/** Clients refuse such a key. A very long one would overflow the stack in `nameOf`. */
+export function hasLongKey({ key }: AnyMessage): boolean {
+  return key !== undefined && key.length > limits.keyBytes;
 }
 
 /** Whether the participants are on existing nodes, and each is named once. */

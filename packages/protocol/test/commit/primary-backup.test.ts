@@ -11,6 +11,7 @@ import {
   type Entry,
   type Message,
 } from "../../src/commit/primary-backup/index.ts";
+import { limits } from "../../src/limits.ts";
 import { client, CommitRoles } from "./world.ts";
 
 const viewServer = addressOf("view-server", 1);
@@ -97,4 +98,11 @@ test("clients cannot read a value that the backup lacks, because it would be los
   play.loses = () => false;
   play.ticks(10);
   expect(play.get()).toBe(3);
+});
+
+test("a server ignores a key that is too long", () => {
+  const play = new Play();
+  for (const sizeBytes of [1_000_000, limits.keyBytes + 1, limits.keyBytes])
+    play.post(client, primary, { kind: "Get", sequence: sizeBytes, key: new Uint8Array(sizeBytes) });
+  expect(play.answers).toMatchObject([{ kind: "GetReply", sequence: limits.keyBytes }]);
 });

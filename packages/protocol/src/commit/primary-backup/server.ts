@@ -14,6 +14,7 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../../address.ts";
 import type { RoleMachine, RoleStatus } from "../../output.ts";
 import { entrySlot } from "../place.ts";
+import { hasLongKey } from "../plausible.ts";
 import { viewServerNode, type Configuration } from "./configuration.ts";
 import { Database } from "./database.ts";
 import type { Delivery, Output } from "./entries.ts";
@@ -51,6 +52,7 @@ export class Server implements RoleMachine<Message, Entry, Delivery> {
   }
 
   step(from: Address, message: Message, out: Output): void {
+    if (hasLongKey(message)) return;
     switch (message.kind) {
       case "View":
         if (from === viewServer && message.view > this.#view.view) this.#enter(message, out);
