@@ -6,7 +6,7 @@ import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { keyOf } from "../digest.ts";
 import { keptBytes } from "../kept-bytes.ts";
 import type { RoleStatus } from "../output.ts";
-import { AcceptorLog, lastSlot } from "../replication/acceptor-log.ts";
+import { AcceptorLog, isLargePage, lastSlot } from "../replication/acceptor-log.ts";
 import type { Value } from "../value.ts";
 import { Believing } from "./believing.ts";
 import type { Checkpoints } from "./checkpoints.ts";
@@ -34,6 +34,8 @@ export class AcceptorKeeper {
   /** The slot of each learner's newest durable snapshot, by node. */
   readonly #snapshots = new Map<number, Slot>();
   #ticks = 0;
+  /** The tick at which large values last filled a gap. More are probably under way, and asking again would cause copies. */
+  #largePageAt = -Infinity;
 
   constructor(configuration: Configuration, node: number, voting: Voting, checkpoints: Checkpoints) {
     this.#configuration = configuration;
@@ -89,7 +91,8 @@ export class AcceptorKeeper {
     this.#ticks += 1;
     const { heartbeatTicks, retryTicks, electionTicks } = this.#configuration.timing;
     const isStuck = Math.max(this.#learned, this.#checkpoints.known) > this.#log.chosenThrough;
-    if (isStuck && this.#ticks % retryTicks === 0) this.#ask(out);
+    const awaitsPage = this.#ticks < this.#largePageAt + electionTicks;
+    if (isStuck && !awaitsPage && this.#ticks % retryTicks === 0) this.#ask(out);
     if (this.#given < this.#log.chosenThrough && this.#ticks % heartbeatTicks === 0) this.#giveCheckpoint(out);
     if (this.#ticks % electionTicks === 0) this.#repeatCheckpoint(out);
     // A node is down or far behind, and will have to fetch a snapshot. But the log must not grow for ever.
@@ -123,7 +126,9 @@ export class AcceptorKeeper {
       this.#told.add(nodeOf(from), message);
       this.#takeBelieved(out);
     }
-    return this.#log.chosenThrough > before ? this.#advanced(before, out) : undefined;
+    if (this.#log.chosenThrough === before) return undefined;
+    if (isLargePage(message)) this.#largePageAt = this.#ticks;
+    return this.#advanced(before, out);
   }
 
   /** A learner's snapshot is durable. */

@@ -9,6 +9,7 @@ import { keyOf } from "../digest.ts";
 import { needsSnapshot } from "../equal-snapshots.ts";
 import { keptBytes } from "../kept-bytes.ts";
 import type { RoleMachine, RoleStatus } from "../output.ts";
+import { isLargePage } from "../replication/acceptor-log.ts";
 import type { ReplicatedLearner } from "../replication/delivery.ts";
 import { LearnerWithoutLog } from "../replication/learner-without-log.ts";
 import { SnapshotFetch } from "../replication/snapshot-fetch.ts";
@@ -24,6 +25,8 @@ import { Tally } from "./tally.ts";
 
 /** A learner that has asked this often for the first part of a snapshot probably finds no equal ones. */
 const maxAttempts = 8;
+/** After a large page of values, the next one may take this many election times. Asking earlier would cause copies that delay it. */
+const pageElections = 4;
 
 export class Learner
   extends LearnerWithoutLog
@@ -50,6 +53,7 @@ export class Learner
   #snapshot: Slot = 0;
   /** After a start, the log of this node's acceptor may contain values that no message has mentioned yet. */
   #starting = true;
+  /** Negative while a large page is expected. */
   #stuckTicks = 0;
   #fetch: SnapshotFetch | undefined;
   /** Ticks since another learner last caused a snapshot. */
@@ -104,6 +108,7 @@ export class Learner
       return;
     }
     this.#stuckTicks += 1;
+    if (this.#stuckTicks <= 0) return;
     const { catchUpTicks, retryTicks } = this.#configuration.timing;
     // Asks soon after it got stuck, and then repeats the question at the usual interval.
     if (this.#stuckTicks === catchUpTicks || this.#stuckTicks % retryTicks === 0) this.#ask(out);
@@ -198,7 +203,8 @@ export class Learner
 
   #chosen(from: Address, message: Chosen, out: Output): void {
     if (roleOf(from) !== "acceptor") return;
-    if (from === this.#ownAcceptor) this.#starting = false;
+    const isLarge = isLargePage(message);
+    if (from === this.#ownAcceptor && !isLarge) this.#starting = false;
     const before = this.#through;
     // An acceptor can use a repair only if it knows every earlier slot, so values learned from votes go first.
     this.flush(out);
@@ -218,8 +224,10 @@ export class Learner
       }
     }
     this.#advance(out);
-    if (this.#through > before && this.#known > this.#through) this.#ask(out);
-    else if (this.#told.isTrimmed(this.#through + 1)) this.#fetchSnapshot(out);
+    if (this.#through > before && (this.#starting || this.#known > this.#through)) {
+      this.#ask(out);
+      if (isLarge) this.#stuckTicks = -pageElections * this.#configuration.timing.electionTicks;
+    } else if (this.#told.isTrimmed(this.#through + 1)) this.#fetchSnapshot(out);
   }
 
   #fetchSnapshot(out: Output): void {

@@ -83,3 +83,18 @@ test("the proposer hears of every chosen command, even if their values do not fi
   step(own, { kind: "Learned", from: 1, values: commands });
   expect(out.send.map(({ message }) => message)).toContainEqual({ kind: "Served", through: 3, commands });
 });
+
+test("an acceptor asks for no copies while large values arrive, and asks again when they stop", () => {
+  const asksWithin = (ticks: number): boolean => {
+    for (let tick = 0; tick < ticks; tick++) acceptor.tick(out);
+    return out.send.some(({ message }) => message.kind === "CatchUp");
+  };
+  step(own, { kind: "Learned", from: 9, values: [{ digest: digest(a) }] });
+  step(own, {
+    kind: "Chosen",
+    from: 1,
+    values: [{ value: new Uint8Array(configuration.limits.valueBytes) }],
+    trimmedThrough: 0,
+  });
+  expect([asksWithin(29), asksWithin(10)]).toEqual([false, true]);
+});

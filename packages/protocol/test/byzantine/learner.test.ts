@@ -78,3 +78,17 @@ describe("a request for a snapshot", () => {
     expect(out.deliver.some(({ kind }) => kind === "snapshot")).toBe(isReplaced);
   });
 });
+
+test("after a start, the learner reads large pages from its own acceptor, and repeats a question only late", () => {
+  const askedWithin = (ticks: number): readonly Address[] => {
+    for (let tick = 0; tick < ticks; tick++) learner.tick(out);
+    return out.send.splice(0).flatMap(({ to, message }) => (message.kind === "CatchUp" ? to : []));
+  };
+  chosen(3, 1, [new Uint8Array(configuration.limits.valueBytes)]);
+  expect(askedWithin(0)).toEqual([at(3)]);
+  expect(askedWithin(120)).toEqual([]);
+  expect(askedWithin(5)).toEqual([at(3)]);
+  learner.step(at(3), { kind: "Known", slot: 9 }, out);
+  chosen(3, 2, []);
+  expect(askedWithin(10)).toEqual([1, 2, 3, 4].map(at));
+});
