@@ -60,3 +60,9 @@ test("seed 1798230215439 of cheap: a removed node led the former members, and th
   expect(violation).toBeUndefined();
   expect(reached["transfer-leader-done"]).toBe(1);
 });
+
+test("seed 1798919252076 of byzantine: the checker missed the first ballot in a log whose new segment had lost its name", () => {
+  const { violation, reached } = simulate({ protocol: "byzantine", seed: 1798919252076 });
+  expect(violation).toBeUndefined();
+  expect(reached["lost-names"]).toBeGreaterThan(0);
+});

@@ -3,7 +3,7 @@
  * Lying nodes are ignored.
  */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import type * as byzantine from "@synod/protocol/byzantine";
+import * as byzantine from "@synod/protocol/byzantine";
 import type { RoleRecovered } from "@synod/driver";
 import type { HonestChecker } from "../../check/honest.ts";
 import type { Tally } from "../../base/tally.ts";
@@ -68,6 +68,8 @@ export class ByzantineWatcher implements Watcher<byzantine.Message, byzantine.En
 
   began(address: Address, recovered: RoleRecovered): void {
     const log = this.#lives.began(address, recovered);
+    // An acceptor is in the first ballot without any entry.
+    if (log !== undefined) log.ballot ||= byzantine.firstBallot;
     if (log !== undefined) this.#checkers.consensus.began(nodeOf(address), log);
   }
 

@@ -1,5 +1,6 @@
 /** Explains the messages and entries of Fast Byzantine Paxos to the checkers. Lying nodes are ignored. */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
+import { firstBallot } from "@synod/protocol/byzantine";
 import type * as fastByzantine from "@synod/protocol/fast-byzantine";
 import type { RoleRecovered } from "@synod/driver";
 import type { LearnedLogsChecker } from "../../check/learned-logs.ts";
@@ -78,6 +79,8 @@ export class FastByzantineWatcher implements Watcher<
 
   began(address: Address, recovered: RoleRecovered): void {
     const log = this.#lives.began(address, recovered);
+    // An acceptor is in the first ballot without any entry.
+    if (log !== undefined) log.ballot ||= firstBallot;
     const slots = this.#recoveringSlots.get(address);
     this.#recoveringSlots.delete(address);
     const node = nodeOf(address);
