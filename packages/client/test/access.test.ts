@@ -173,3 +173,11 @@ test("a full queue at one proposer causes no early copies for all proposers", as
   cluster.answer(...cluster.choose(...once(again)));
   await put;
 });
+
+test("a request that all proposers refuse fails as overloaded", async () => {
+  const cluster = open({ ...unbelieving, answers: 1 });
+  const put = cluster.put("a", "1", { deadlineMs: 50 });
+  for (const sent of cluster.turn()) cluster.session.post(sent.to, { kind: "Overloaded", sequence: ticketOf(sent) });
+  cluster.wait(100);
+  await expect(put).rejects.toMatchObject({ _tag: "Overloaded", mayTakeEffect: true });
+});
