@@ -47,7 +47,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   readonly #digest: Digest;
   readonly #learners: readonly Address[];
   readonly #log = new VoteLog();
-  readonly #permits: Permits;
+  readonly #permits = new Permits();
 
   /** The ballot in which it votes. */
   #ballot: Ballot = firstBallot;
@@ -63,7 +63,6 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     this.#node = node;
     this.#digest = digest;
     this.#learners = configuration.nodes.map((each) => addressOf("learner", each));
-    this.#permits = new Permits(configuration.limits);
   }
 
   step(from: Address, message: Message, out: Output): void {
@@ -153,7 +152,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   #permit(commands: readonly Value[], out: Output): void {
     for (const command of commands) {
       const key = keyOf(this.#digest(command));
-      this.#permits.give(key, command.length);
+      this.#permits.give(key);
       for (const proposal of this.#held.waitingFor(key)) this.#consider(proposal, out);
     }
   }

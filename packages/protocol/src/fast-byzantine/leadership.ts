@@ -129,10 +129,7 @@ export class Leadership {
   flush(pending: PendingRequests, out: Output): void {
     if (!this.isCertified) return;
     while (this.#hasRoom && this.#nextSlot <= (this.#judgement?.highest ?? 0)) this.#finish(pending, out);
-    while (this.#hasRoom && pending.isWaiting) {
-      const commands = pending.take();
-      if (commands.length > 0) this.#propose(joinCommands(commands), out);
-    }
+    while (this.#hasRoom && pending.isWaiting) this.#propose(joinCommands(pending.take()), out);
   }
 
   tick(out: Output): void {

@@ -123,9 +123,12 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   }
 
   #request(from: Address, { sequence, command }: Request, out: Output): void {
-    if (isCommand(command) && this.#pending.add(command, this.#ticks))
+    const isValid = isCommand(command) && command.length <= this.#configuration.limits.valueBytes;
+    // The leader may have room for a request even if this proposer has none, and then needs the vote of this node.
+    if (isValid)
       out.send.push({ to: addressOf("acceptor", this.#node), message: { kind: "Known", commands: command } });
-    else out.send.push({ to: from, message: { kind: "Overloaded", sequence } });
+    if (!isValid || !this.#pending.add(command, this.#ticks))
+      out.send.push({ to: from, message: { kind: "Overloaded", sequence } });
   }
 
   /** The acceptor of this node ignores leaders of ballots below its own, so this proposer suspects them. */

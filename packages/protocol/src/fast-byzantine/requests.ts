@@ -1,7 +1,7 @@
 /**
  * The clients' requests: those that a proposer waits for, and those that an acceptor may vote for.
  */
-import type { Bounds } from "../limits.ts";
+import { limits, type Bounds } from "../limits.ts";
 import type { Value } from "../value.ts";
 import { keyOf, type Digest } from "../digest.ts";
 import { keptBytes } from "../kept-bytes.ts";
@@ -10,8 +10,6 @@ interface PendingRequest {
   readonly command: Value;
   /** The tick at which it arrived. */
   readonly since: number;
-  /** Whether this proposer leads and has put it into a slot. */
-  proposed: boolean;
 }
 
 /**
@@ -22,11 +20,12 @@ export class PendingRequests {
   readonly #limits: Bounds;
   readonly #digest: Digest;
   readonly #requests = new Map<string, PendingRequest>();
-  #waiting: string[] = [];
+  /** Those that this proposer has not put into a slot of its ballot. */
+  #waiting = new Map<string, PendingRequest>();
   #sizeBytes = 0;
 
-  constructor(limits: Bounds, digest: Digest) {
-    this.#limits = limits;
+  constructor(bounds: Bounds, digest: Digest) {
+    this.#limits = bounds;
     this.#digest = digest;
   }
 
@@ -36,7 +35,7 @@ export class PendingRequests {
 
   /** Whether any request waits to be put into a slot. */
   get isWaiting(): boolean {
-    return this.#waiting.length > 0;
+    return this.#waiting.size > 0;
   }
 
   /** The tick at which the oldest waiting request arrived; undefined if there is none. */
@@ -45,18 +44,14 @@ export class PendingRequests {
     return undefined;
   }
 
-  /**
-   * Returns false when there is no more room, or when the command is not a valid request because it is empty or too
-   * large.
-   */
+  /** Returns false when there is no more room. */
   add(command: Value, now: number): boolean {
-    const { queueBytes, valueBytes } = this.#limits;
-    if (command.length === 0 || command.length > valueBytes) return false;
     const key = keyOf(this.#digest(command));
     if (this.#requests.has(key)) return true;
-    if (this.#sizeBytes + command.length > queueBytes) return false;
-    this.#requests.set(key, { command: keptBytes(command), since: now, proposed: false });
-    this.#waiting.push(key);
+    if (this.#sizeBytes + command.length > this.#limits.queueBytes) return false;
+    const request = { command: keptBytes(command), since: now };
+    this.#requests.set(key, request);
+    this.#waiting.set(key, request);
     this.#sizeBytes += command.length;
     return true;
   }
@@ -65,58 +60,49 @@ export class PendingRequests {
   take(): readonly Value[] {
     const taken: Value[] = [];
     let sizeBytes = 0;
-    let count = 0;
-    for (const key of this.#waiting) {
-      const request = this.#requests.get(key);
-      if (request !== undefined && !request.proposed) {
-        if (taken.length > 0 && sizeBytes + request.command.length > this.#limits.batchBytes) break;
-        sizeBytes += request.command.length;
-        request.proposed = true;
-        taken.push(request.command);
-      }
-      count += 1;
+    for (const [key, { command }] of this.#waiting) {
+      sizeBytes += command.length;
+      if (taken.length > 0 && sizeBytes > this.#limits.batchBytes) break;
+      this.#waiting.delete(key);
+      taken.push(command);
     }
-    this.#waiting.splice(0, count);
     return taken;
   }
 
   /** This proposer finishes a slot with these commands, and must not put them into another slot as well. */
   finishing(commands: readonly Value[]): void {
-    for (const command of commands) {
-      const request = this.#requests.get(keyOf(this.#digest(command)));
-      if (request !== undefined) request.proposed = true;
-    }
+    for (const command of commands) this.#waiting.delete(keyOf(this.#digest(command)));
   }
 
-  /** These commands have been chosen. Returns whether any of them was waiting. */
+  /** These commands have been chosen. Returns whether any of them was pending. */
   served(commands: readonly Value[]): boolean {
-    let known = false;
-    for (const command of commands) {
-      const key = keyOf(this.#digest(command));
-      const request = this.#requests.get(key);
-      if (request === undefined) continue;
-      known = true;
-      this.#requests.delete(key);
-      this.#sizeBytes -= request.command.length;
-    }
-    return known;
+    const before = this.#requests.size;
+    for (const command of commands) this.#drop(keyOf(this.#digest(command)));
+    return this.#requests.size < before;
   }
 
   /** Forgets requests that arrived before this tick. */
   forget(before: number): void {
-    for (const [key, { since, command }] of this.#requests) {
+    for (const [key, { since }] of this.#requests) {
       if (since >= before) return;
-      this.#requests.delete(key);
-      this.#sizeBytes -= command.length;
+      this.#drop(key);
     }
   }
 
   /** A new ballot begins, so requests that were put into slots may not be chosen there. */
   beginAnew(): void {
-    this.#waiting = [...this.#requests.keys()];
-    for (const request of this.#requests.values()) request.proposed = false;
+    this.#waiting = new Map(this.#requests);
+  }
+
+  #drop(key: string): void {
+    this.#sizeBytes -= this.#requests.get(key)?.command.length ?? 0;
+    this.#requests.delete(key);
+    this.#waiting.delete(key);
   }
 }
+
+/** Each session has one request under way. The rest is room for requests that were repeated after their vote. */
+const maxPermits = 4 * limits.sessions;
 
 /**
  * How often an acceptor may vote for a request: as often as clients have sent it to its node. So a leader can neither
@@ -124,17 +110,7 @@ export class PendingRequests {
  * request once more.
  */
 export class Permits {
-  readonly #bytes: number;
-  readonly #counts = new Map<string, { count: number; readonly sizeBytes: number }>();
-  #sizeBytes = 0;
-
-  constructor({ queueBytes }: Bounds) {
-    this.#bytes = 2 * queueBytes;
-  }
-
-  get size(): number {
-    return this.#counts.size;
-  }
+  readonly #counts = new Map<string, number>();
 
   /** @param key the key of the command's digest */
   has(key: string): boolean {
@@ -142,32 +118,19 @@ export class Permits {
   }
 
   /** A client has sent the request, possibly again. Above the limit, the oldest request is forgotten. */
-  give(key: string, sizeBytes: number): void {
-    const held = this.#counts.get(key);
-    if (held !== undefined) {
-      held.count += 1;
-      return;
-    }
-    this.#counts.set(key, { count: 1, sizeBytes });
-    this.#sizeBytes += sizeBytes;
-    for (const first of this.#counts.keys()) {
-      if (this.#sizeBytes <= this.#bytes) return;
-      this.#drop(first);
-    }
+  give(key: string): void {
+    this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
+    if (this.#counts.size <= maxPermits) return;
+    const [oldest = key] = this.#counts.keys();
+    this.#counts.delete(oldest);
   }
 
   /** Uses one permit of each of these commands. */
   use(keys: readonly string[]): void {
     for (const key of keys) {
-      const held = this.#counts.get(key);
-      if (held === undefined) continue;
-      held.count -= 1;
-      if (held.count === 0) this.#drop(key);
+      const count = this.#counts.get(key) ?? 0;
+      if (count > 1) this.#counts.set(key, count - 1);
+      else this.#counts.delete(key);
     }
-  }
-
-  #drop(key: string): void {
-    this.#sizeBytes -= this.#counts.get(key)?.sizeBytes ?? 0;
-    this.#counts.delete(key);
   }
 }

@@ -269,6 +269,18 @@ describe("a proposer", () => {
     expect(kinds(role.step(addressOf("client", 9), request))).toEqual(["Known"]);
   });
 
+  test("lets its acceptor vote for requests for which only the leader has room", () => {
+    const small = configurationOf(6, { limits: { ...configuration.limits, queueBytes: A.length } });
+    const [role, own] = [played(new Proposer(small, 3, digest)), played(new Acceptor(small, 3, digest))];
+    const commands = [A, B, command("C"), command("D")];
+    const sent = commands.flatMap(
+      (each) => role.step(addressOf("client", 9), { kind: "Request", sequence: 1, command: each }).send,
+    );
+    expect(sent.filter(({ message }) => message.kind === "Overloaded")).toHaveLength(3);
+    for (const { to, message } of sent) if (to === acceptor(3)) own.step(proposer(3), message);
+    expect(votesIn(own.step(proposer(1), accept(1, 1, joinCommands(commands))))).toHaveLength(1);
+  });
+
   test("suspects the leader if a request waits too long", () => {
     const idle = played(new Proposer(configuration, 3, digest));
     const waiting = played(new Proposer(configuration, 3, digest));
