@@ -353,7 +353,12 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     }
     const commands = digests.map((digest) => ({ digest }));
     const through = this.#keeper.chosenThrough;
-    out.send.push({ to: this.#ownProposer, message: { kind: "Served", through, commands } });
+    const { answerValues } = this.#configuration.limits;
+    // One message for all commands might not fit into a frame.
+    do {
+      const message: Message = { kind: "Served", through, commands: commands.splice(0, answerValues) };
+      out.send.push({ to: this.#ownProposer, message });
+    } while (commands.length > 0);
   }
 
   #announce(out: Output): void {

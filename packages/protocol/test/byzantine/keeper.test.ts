@@ -84,6 +84,15 @@ test("the proposer hears of every chosen command, even if their values do not fi
   expect(out.send.map(({ message }) => message)).toContainEqual({ kind: "Served", through: 3, commands });
 });
 
+test("the proposer hears of many chosen commands in several messages", () => {
+  acceptor = new byzantine.Acceptor({ ...configuration, limits: { ...configuration.limits, answerValues: 2 } }, 3);
+  [a, b, c].forEach((value, at) => vote(at + 1, value));
+  const commands = [a, b, c].map((value) => ({ digest: digest(value) }));
+  step(own, { kind: "Learned", from: 1, values: commands });
+  const served = out.send.flatMap(({ message }) => (message.kind === "Served" ? [message.commands] : []));
+  expect(served).toEqual([commands.slice(0, 2), commands.slice(2)]);
+});
+
 test("an acceptor asks for no copies while large values arrive, and asks again when they stop", () => {
   const asksWithin = (ticks: number): boolean => {
     for (let tick = 0; tick < ticks; tick++) acceptor.tick(out);
