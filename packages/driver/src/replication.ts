@@ -41,8 +41,6 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly refused?: (refusal: SnapshotRefusal) => void;
   /** Called when a snapshot of this learner is damaged. Without this function, the error is thrown. */
   readonly damaged?: (damage: StorageError) => void;
-  /** The size of the parts in which a snapshot is sent to another learner. The default is in `limits`. */
-  readonly snapshotPartBytes?: number;
   /** Called for each applied slot. */
   readonly applied?: (slot: number, value: Uint8Array) => void;
   /** Called after each applied slot, for clients in this thread. Returns whether one of them waited for a write of that slot. */

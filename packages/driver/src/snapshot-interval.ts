@@ -23,6 +23,21 @@ export function snapshotIntervalBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? sizeBytes : Math.max(sizeBytes, Math.min(8 * sizeBytes, shortLogBytes));
 }
 
+/** A snapshot of up to this many parts, usually 8 MiB, has the shortest interval in slots. */
+const smallParts = 32;
+/** Limits the slots that a node keeps in memory, and applies again after a restart. */
+const maxDoublings = 4;
+
+/**
+ * The slots between snapshots that must be equal on all nodes. A learner fetches one part in each round trip, and must finish before the
+ * next snapshot. The interval doubles with the size, so nodes whose last snapshots differ still have slots in common.
+ */
+export function snapshotIntervalSlots(minSlots: number, parts: number): number {
+  let doublings = 0;
+  while (doublings < maxDoublings && parts > smallParts << doublings) doublings += 1;
+  return minSlots * (1 << doublings);
+}
+
 /** The log grows to about the size of a large snapshot before the next one is due, and further while that is written. */
 export function neededLogBytes(snapshotBytes: number): number {
   return 2 * snapshotBytes;

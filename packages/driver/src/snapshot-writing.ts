@@ -1,5 +1,6 @@
 /** Writes the snapshots of a replica when they are due, part by part, and copes with a full disk or a machine that fails. */
 import {
+  limits,
   unchanged,
   type Memberships,
   type Output,
@@ -10,7 +11,13 @@ import { MachineError, type Replica } from "@synod/machines";
 import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
-import { mostDeclined, mostValues, neededLogBytes, snapshotIntervalBytes } from "./snapshot-interval.ts";
+import {
+  mostDeclined,
+  mostValues,
+  neededLogBytes,
+  snapshotIntervalBytes,
+  snapshotIntervalSlots,
+} from "./snapshot-interval.ts";
 
 export interface WritingOptions<Message, Entry> {
   readonly learner: ReplicatedLearner<Message, Entry, ReplicaDelivery>;
@@ -28,10 +35,12 @@ export interface WritingOptions<Message, Entry> {
   /** A snapshot is due after values with this many bytes were applied, or later if it is large: see `snapshotIntervalBytes`. */
   readonly snapshotBytes: number;
   /**
-   * Writes a snapshot at every slot that is a multiple of this number instead. For protocols in which a snapshot is
-   * trusted only if several nodes have the same one.
+   * Writes a snapshot at every slot that is a multiple of this number instead, or less often if it is large: see
+   * `snapshotIntervalSlots`. For protocols in which a snapshot is trusted only if several nodes have the same one.
    */
   readonly snapshotSlots?: number;
+  /** The size of the parts in which a snapshot is sent to another learner. The default is in `limits`. */
+  readonly snapshotPartBytes?: number;
   /** Multiplies the interval of a large state; 1 by default. Nodes with different factors rarely write at the same time. */
   readonly intervalFactor?: number;
 }
@@ -138,16 +147,18 @@ export class SnapshotWriting<Message, Entry> {
   }
 
   whenDue(): void {
-    if (this.#bytesSince < this.#leastBytes) return;
-    const { snapshotSlots, replica, intervalFactor = 1 } = this.#options;
-    const isDue = snapshotSlots === undefined || replica.appliedSlot % snapshotSlots === 0;
-    if (!this.#settled || (!isDue && this.#bytesSince !== Infinity)) return;
+    if (this.#bytesSince < this.#leastBytes || !this.#settled) return;
     this.guard(() => {
-      const waits = snapshotSlots === undefined && this.#valuesSince < mostValues;
-      const intervalBytes = intervalFactor * snapshotIntervalBytes(this.#snapshots.latest()?.sizeBytes ?? 0);
-      if (waits && this.#bytesSince < intervalBytes) return;
-      this.#beginUnlessTaken();
+      if (this.#bytesSince === Infinity || this.#isIntervalOver) this.#beginUnlessTaken();
     }, this.#unwritten);
+  }
+
+  get #isIntervalOver(): boolean {
+    const { snapshotSlots, snapshotPartBytes = limits.snapshotPartBytes, replica, intervalFactor = 1 } = this.#options;
+    const sizeBytes = this.#snapshots.latest()?.sizeBytes ?? 0;
+    if (snapshotSlots !== undefined)
+      return replica.appliedSlot % snapshotIntervalSlots(snapshotSlots, sizeBytes / snapshotPartBytes) === 0;
+    return this.#valuesSince >= mostValues || this.#bytesSince >= intervalFactor * snapshotIntervalBytes(sizeBytes);
   }
 
   /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */

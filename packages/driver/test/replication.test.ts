@@ -1,4 +1,4 @@
-import { addressOf, limits, unchanged } from "@synod/protocol";
+import { addressOf, limits, noOp, unchanged } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import {
   encodeBegin,
@@ -173,6 +173,23 @@ test("a fetched snapshot is stored at once, even if other snapshots are due only
   behind.fill(1);
   behind.work();
   expect(behind.replication.status()).toMatchObject({ snapshotSlot: 100, snapshotsTaken: 2 });
+});
+
+test.each([
+  [20, 3],
+  [50, 6],
+  [100, 12],
+  [900, 48],
+])("with snapshots at certain slots, one of %i parts remains for %i slots", (parts, interval) => {
+  const stage = new LearnerStage({ snapshotSlots: 3, snapshotPartBytes: 500 });
+  stage.fill(1, 500 * parts);
+  const slots = new Set<number | undefined>();
+  for (let slot = 3; slot <= 3 * interval; slot++) {
+    stage.choose(noOp);
+    stage.work();
+    slots.add(stage.snapshots.latest()?.slot);
+  }
+  expect(slots).toEqual(new Set([3, interval, 2 * interval, 3 * interval]));
 });
 
 test("a snapshot is sent in parts of the configured size", () => {

@@ -61,7 +61,7 @@ export interface Joiners {
 export interface ReplicaTraits {
   /** Replicas may apply commands that do not interfere in different orders. */
   readonly unordered?: true;
-  /** The number of slots between snapshots, which all nodes make at the same slots; otherwise each node decides. */
+  /** The min number of slots between snapshots, which all nodes make at the same slots; otherwise each node decides. */
   readonly snapshotSlots?: number;
   /** All nodes apply the same value in each slot, so the values can be compared. */
   readonly sameSlots?: true;
