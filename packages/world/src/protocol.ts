@@ -168,6 +168,8 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   readonly spareNodes: number;
   /** Whether this node may be lost; by default any node may. */
   maySpare?(node: number): boolean;
+  /** Called before a fault damages the disk of a node. */
+  beforeDamage?(node: number): void;
   /**
    * Whether a node with a damaged disk stays down. If parts of it continued, it could remove another node and then fail
    * itself, which would be one failure too many.

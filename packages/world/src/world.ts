@@ -317,7 +317,12 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
         if (lost.has(node)) return;
         for (const process of processes.values()) process.start();
       },
-      lose: () => this.#maySpare(node) && lost.add(node).has(node),
+      lose: () => {
+        if (!this.#maySpare(node)) return false;
+        lost.add(node);
+        cast.beforeDamage?.(node);
+        return true;
+      },
       get isLost() {
         return lost.has(node);
       },

@@ -66,3 +66,15 @@ test("seed 1798919252076 of byzantine: the checker missed the first ballot in a 
   expect(violation).toBeUndefined();
   expect(reached["lost-names"]).toBeGreaterThan(0);
 });
+
+test("seed 1798922731990 of fast-byzantine: the checker missed a snapshot that a fault damaged just before it was reported", () => {
+  const { violation, reached } = simulate({ protocol: "fast-byzantine", seed: 1798922731990 });
+  expect(violation).toBeUndefined();
+  expect(reached["corruption-detected"]).toBeGreaterThan(0);
+});
+
+test("seed 1802597556939 of fast-byzantine: each snapshot was replaced before a learner had fetched all its parts", () => {
+  const { violation, reached } = simulate({ protocol: "fast-byzantine", seed: 1802597556939 });
+  expect(violation).toBeUndefined();
+  expect(reached["snapshot-parts"]).toBeGreaterThan(0);
+});

@@ -28,7 +28,7 @@ export class SnapshotsChecker {
 
   /** A learner reports that its snapshot of a slot is durable. `kept` returns the newest snapshot on its disk. */
   saysDurable(node: number, slot: number, kept: () => number): void {
-    if (slot <= this.#durableOf(node)) return;
+    if (slot <= this.durableOf(node)) return;
     const newest = kept();
     this.#durable.set(node, newest);
     if (slot <= newest) return;
@@ -37,6 +37,11 @@ export class SnapshotsChecker {
       "durability",
       `learner ${node} says that its snapshot of slot ${slot} is durable, its disk has ${has}`,
     );
+  }
+
+  /** A fault is about to damage a disk with a snapshot of this slot. Its learner may still report that snapshot afterwards. */
+  beforeDamage(node: number, slot: number): void {
+    this.#durable.set(node, Math.max(slot, this.durableOf(node)));
   }
 
   /** The highest slot up to which any acceptor has trimmed its log. A node that lacks this slot needs a snapshot. */
@@ -49,9 +54,9 @@ export class SnapshotsChecker {
     for (const known of [this.#durable, this.#trimmed, this.#held]) known.delete(node);
   }
 
-  /** The slot of the newest snapshot that a node has reported durable. */
-  reportedOf(node: number): number {
-    return this.#durableOf(node);
+  /** The slot of the newest snapshot that was seen on the disk of a node. */
+  durableOf(node: number): number {
+    return this.#durable.get(node) ?? 0;
   }
 
   /**
@@ -79,7 +84,7 @@ export class SnapshotsChecker {
     // A new segment repeats this record, and it is read again after a power failure.
     if (through <= (this.#trimmed.get(node) ?? 0)) return;
     this.#trimmed.set(node, through);
-    const own = this.#durableOf(node);
+    const own = this.durableOf(node);
     const held = this.#heldElsewhere(node);
     if (through > own && through > held) {
       const newest = Math.max(own, held);
@@ -96,10 +101,6 @@ export class SnapshotsChecker {
       "durability",
       `acceptor ${node} trims its log up to slot ${through}, its own learner's snapshot is of slot ${own}`,
     );
-  }
-
-  #durableOf(node: number): number {
-    return this.#durable.get(node) ?? 0;
   }
 
   /** The newest slot for which another node certainly has a snapshot, even if the maximum number of nodes is lost. */

@@ -171,6 +171,15 @@ describe("snapshots and the log", () => {
     expect(reports).toEqual([]);
   });
 
+  test("a learner may report a snapshot that a fault has just damaged, but no later one", () => {
+    const { reports, checker } = newChecker();
+    checker.beforeDamage(1, 5);
+    checker.saysDurable(1, 5, () => 0);
+    expect(reports).toEqual([]);
+    checker.saysDurable(1, 6, () => 0);
+    expect(reports).toHaveLength(1);
+  });
+
   test("a learner must not report a snapshot before it is durable", () => {
     const { reports, checker } = newChecker();
     checker.saysDurable(1, 5, () => 3);

@@ -68,14 +68,9 @@ function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, de
     reached,
   });
   const clients = { access: () => derecho.accessOf(configuration) };
-  const lives = new Map<number, Life>();
-  // The content of a damaged disk is unknown, and its node gets a new disk.
-  const survivingSnapshot = (node: number): number =>
-    lives.get(node)?.isHarmed() === true ? Infinity : replicas.survivingSnapshot(node);
   const log = {
     ...realLogParts,
     memory(life: Life, folder: string) {
-      lives.set(nodeOf(life.address), life);
       if (beginWhereLost(configuration, life, folder)) reached.count("logs-begun-anew");
     },
   };
@@ -124,7 +119,7 @@ function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, de
     beginsAnew: (node) => checkers.consensus.beginsAnew(node),
     timing: configuration.timing,
     progressTicks: 3000,
-    watcher: new DerechoWatcher({ checkers, plain, reached, survivingSnapshot }),
+    watcher: new DerechoWatcher({ checkers, plain, reached, survivingSnapshot: replicas.survivingSnapshot }),
     newRole(_role, node, { random, number }) {
       const name = `member ${node} in its life ${number}`;
       const member = new WatchedMember(configuration, node, random, {

@@ -203,7 +203,9 @@ export class FastByzantineWatcher implements Watcher<
     const { consensus, snapshots } = this.#checkers;
     switch (message.kind) {
       case "Learned":
-        return this.#options.logs.says(node, message.through, () => this.#options.survivingSnapshot(node));
+        return this.#options.logs.says(node, message.through, () =>
+          Math.max(snapshots.durableOf(node), this.#options.survivingSnapshot(node)),
+        );
       case "Chosen":
         if (message.values.length > 0) this.#count("log-catch-ups");
         learnsEach(consensus, `an answer of learner ${node}`, message);

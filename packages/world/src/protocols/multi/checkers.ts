@@ -34,7 +34,7 @@ export class MultiCheckers extends ReplicaCheckers<ConsensusChecker> {
     this.counted = new CountedVotes(this.consensus.electorates, report);
     this.reads = new ReadsChecker(this.consensus, lease, report);
     this.staleReads = new StaleReadsChecker(setting.now, report);
-    this.copies = new CopiesChecker(this.consensus, (node) => this.snapshots.reportedOf(node), report);
+    this.copies = new CopiesChecker(this.consensus, (node) => this.snapshots.durableOf(node), report);
     this.isKnownEnough = configuration.isThrifty === true && configuration.learning === "distinguished";
   }
 }

@@ -51,7 +51,7 @@ export class Lives<Vote> {
     this.#recovering.set(address, { ballot: 0, votes: new Map(), trimmedThrough: 0 });
     if (roleOf(address) !== "learner") return;
     checkers.delivery.begins(node);
-    const reported = this.#options.isHarmed?.(node) === false ? checkers.snapshots.reportedOf(node) : 0;
+    const reported = this.#options.isHarmed?.(node) === false ? checkers.snapshots.durableOf(node) : 0;
     this.#kept.set(node, Math.max(survivingSnapshot(node), reported));
   }
 

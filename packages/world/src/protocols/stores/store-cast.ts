@@ -79,6 +79,7 @@ export function storeCast<Message, Entry>({
     model: workload.model,
     backing: replicas.backing,
     openLog: (life: Life) => openRoleLog(life, log),
+    beforeDamage: (node: number) => checkers.snapshots.beforeDamage(node, replicas.survivingSnapshot(node)),
     newPerson(
       surroundings: PersonSurroundings<ServiceMessage>,
       askReplica?: SessionOptions["askReplica"],
