@@ -23,6 +23,8 @@ export class Outcomes {
   /** Outcomes that some participants may lack, and all others. Both are in the order in which they arrived. */
   readonly #owed = new Map<TransactionId, Owed>();
   readonly #committed = new Map<TransactionId, boolean>();
+  /** Stays in front of the oldest of them. A new iterator would first pass thousands of deleted entries. */
+  readonly #oldest = this.#committed.keys();
   /** The highest transaction number of each coordinator whose outcome is forgotten, by coordinator. */
   readonly #forgotten = new Map<number, TransactionId>();
 
@@ -131,8 +133,9 @@ export class Outcomes {
   }
 
   #makeRoom(): void {
-    for (const oldest of this.#committed.keys()) {
-      if (this.count <= this.#most) return;
+    // An iterator that has reached the end sees no later entries.
+    while (this.count > this.#most && this.#committed.size > 0) {
+      const { value: oldest = 0 } = this.#oldest.next();
       this.#committed.delete(oldest);
       this.forget(oldest);
     }
