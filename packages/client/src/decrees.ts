@@ -8,6 +8,7 @@ import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { Overloaded } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
+import { waitMsOf } from "./session/outstanding.ts";
 import { nodeAfter } from "./session/target.ts";
 import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 
@@ -21,6 +22,7 @@ interface Proposal {
   readonly name: Uint8Array;
   readonly value: Uint8Array;
   node: number;
+  timesUnanswered: number;
 }
 
 export class DecreeClient extends ClientBase<DecreeMessage> {
@@ -64,18 +66,28 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
     options?: CallOptions,
   ): Promise<Uint8Array<ArrayBuffer>> {
     requireKnown("proposeBytes", options, queryOptions);
-    const proposal = { name: encodeShortKey(name), value: encodeShortValue(value), node: this.#node };
+    const proposal = {
+      name: encodeShortKey(name),
+      value: encodeShortValue(value),
+      node: this.#node,
+      timesUnanswered: 0,
+    };
     return this.#calls.call(nameOf(proposal.name), proposal, options);
   }
 
   /** Asks a proposer to get the value chosen, and the learner of its node for the result. */
-  #ask({ asked }: Call<Proposal, Uint8Array<ArrayBuffer>>, unanswered: boolean): void {
+  #ask(call: Call<Proposal, Uint8Array<ArrayBuffer>>, unanswered: boolean): void {
+    const { asked } = call;
     if (unanswered) {
+      asked.timesUnanswered += 1;
       asked.node = nodeAfter(this.#nodes, asked.node);
       // A node that did not answer is not asked first next time.
       this.#node = asked.node;
     }
-    const { node, name, value } = asked;
+    const { node, name, value, timesUnanswered } = asked;
+    // Each attempt makes another proposer compete for the decree, which slows a busy cluster further.
+    const attempts = { isPatient: false, timesSent: timesUnanswered + 1, timesUnanswered };
+    call.retryAt = this.context.now() + waitMsOf(attempts, value.length);
     this.context.send(addressOf("proposer", node), { kind: "Request", name, value });
     this.context.send(addressOf("learner", node), { kind: "Inquire", name });
   }

@@ -110,3 +110,13 @@ test("a node that answers after the deadline is asked again", async () => {
   await answerTo(decrees.propose("b", "2"));
   expect(asked).toEqual(["a at 1", "b at 1"]);
 });
+
+test.each([
+  { sizeBytes: 1, attempts: 7 },
+  { sizeBytes: limits.storedBytes, attempts: 3 },
+])("a proposal of $sizeBytes bytes is sent $attempts times until its deadline", async ({ sizeBytes, attempts }) => {
+  const { decrees, asked } = decreesOf([1, 2, 3]);
+  using _ = decrees;
+  expect(await failureOf(decrees.propose("a", "v".repeat(sizeBytes)))).toMatchObject({ _tag: "Timeout" });
+  expect(asked).toHaveLength(attempts);
+});

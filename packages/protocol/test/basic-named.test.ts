@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { addressOf, nodeOf, roleOf, type Address } from "../src/address.ts";
 import { NamedRole, type NamedEntry, type NamedMessage, type NamedOptions } from "../src/basic/index.ts";
+import { definition } from "../src/basic/definition.ts";
+import { limits, tickMilliseconds } from "../src/limits.ts";
 import { newOutput } from "../src/output.ts";
 import { majority } from "../src/quorum.ts";
 
@@ -122,4 +124,27 @@ test("a name with more bytes than a call may have arguments is refused", () => {
   const [name, out] = [new Uint8Array(1_000_000), newOutput<NamedMessage, NamedEntry, never>()];
   new Town().role(addressOf("learner", 1)).step(client, { kind: "Inquire", name }, out);
   expect(out.send.map(({ message }) => message.kind)).toEqual(["Full"]);
+});
+
+const unused = (): never => expect.unreachable();
+const context = { node: 1, random: () => 0, clock: unused, digest: unused, newInterference: unused };
+
+test.each([
+  { role: "learner", kind: "Inquire", sizeBytes: 0, waitMs: 5000 },
+  { role: "proposer", kind: "Prepare", sizeBytes: limits.storedBytes, waitMs: 1000 },
+  { role: "proposer", kind: "Accept", sizeBytes: 1, waitMs: 1000 },
+  { role: "proposer", kind: "Accept", sizeBytes: limits.storedBytes, waitMs: 5000 },
+] as const)("a cluster repeats $kind for $sizeBytes bytes after $waitMs ms", ({ role, kind, sizeBytes, waitMs }) => {
+  const machine = definition.newRole(role, { nodes: [1, 2, 3], quorums: majority(3) }, context);
+  const name = bytes("a");
+  machine.step(client, { kind: "Request", name, value: new Uint8Array(sizeBytes) }, newOutput());
+  machine.step(client, { kind: "Inquire", name }, newOutput());
+  const promise = { kind: "Promised", name, ballot: 1, acceptedBallot: 0, acceptedValue: bytes("") } as const;
+  if (kind === "Accept") for (const node of [1, 2]) machine.step(addressOf("acceptor", node), promise, newOutput());
+  const out = newOutput<NamedMessage, NamedEntry, never>();
+  const sent = () => new Set([...out.send, ...out.sendAfterPersist].map(({ message }) => message.kind));
+  for (let tick = 1; tick < waitMs / tickMilliseconds; tick++) machine.tick(out);
+  expect(sent()).toEqual(new Set());
+  machine.tick(out);
+  expect(sent()).toEqual(new Set([kind]));
 });

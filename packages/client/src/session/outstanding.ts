@@ -70,9 +70,17 @@ export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?:
 /** Sets the time at which a request, or its empty read, is late. */
 export function awaitAnswer(retried: Retried, now: number, sizeBytes?: number): void {
   retried.isRefused = false;
+  retried.retryAt = now + waitMsOf(retried, sizeBytes);
+}
+
+/** How long a client waits for an answer before it sends a request again. */
+export function waitMsOf(
+  retried: Pick<Retried, "isPatient" | "timesSent" | "timesUnanswered">,
+  sizeBytes?: number,
+): number {
   const moreMs = largeMs * retried.timesSent * Math.floor((sizeBytes ?? 0) / largeBytes);
   const againMs = sizeBytes === undefined ? resendMs : Math.min(resendMs * 2 ** retried.timesUnanswered, mostResendMs);
-  retried.retryAt = now + (isAwaited(retried) ? patienceMs : againMs) + moreMs;
+  return (isAwaited(retried) ? patienceMs : againMs) + moreMs;
 }
 
 /** This query may wait on purpose, so silence does not mean that the node is down. */

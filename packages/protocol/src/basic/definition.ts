@@ -2,7 +2,6 @@
  * The definition of single-decree Paxos. Clients name the decrees, and each name has its own instance of the protocol.
  */
 import type { ProtocolDefinition } from "../definition.ts";
-import { timing } from "../limits.ts";
 import { flexible, majority, type QuorumSystem } from "../quorum.ts";
 import { leaderAccess } from "../service.ts";
 import { asNamedEntry, NamedRole, namedLayout } from "./named.ts";
@@ -14,6 +13,14 @@ interface Settings {
 }
 
 const roles = ["proposer", "acceptor", "learner"] as const;
+
+/**
+ * Much longer than a leader's retry time. No window limits the decrees that repeat their messages at once, and even a
+ * short Prepare or Inquire may be answered with a large value. Failover does not wait for it: the client asks the next node.
+ */
+const retryTicks = 100;
+/** A learner does not know the size of the value, and its question may start a rival ballot. So it waits as for the largest. */
+const learnerRetryTicks = 5 * retryTicks;
 
 export const definition: ProtocolDefinition<NamedMessage, NamedEntry, NamedDelivery, Settings> = {
   name: "basic",
@@ -34,5 +41,5 @@ export const definition: ProtocolDefinition<NamedMessage, NamedEntry, NamedDeliv
   rolesOf: () => roles,
   accessOf: ({ nodes }) => leaderAccess(nodes),
   newRole: (role, { quorums }, { node, random }) =>
-    new NamedRole({ role, node, quorums, retryTicks: timing.retryTicks, random }),
+    new NamedRole({ role, node, quorums, retryTicks: role === "learner" ? learnerRetryTicks : retryTicks, random }),
 };

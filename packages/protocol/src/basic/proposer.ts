@@ -7,6 +7,7 @@ import { nextBallot, noBallot, type Ballot } from "../ballot.ts";
 import type { RoleMachine, RoleStatus } from "../output.ts";
 import { isPhase1Quorum, isPhase2Quorum, noAcceptors, withAcceptor, hasAcceptor } from "../quorum.ts";
 import type { AcceptorSet, QuorumSystem } from "../quorum.ts";
+import { retryTicksOf } from "../retries.ts";
 import { noOp, valueToPropose, type Proposal, type Value } from "../value.ts";
 import type { RetryDelay } from "./delay.ts";
 import type { Delivery, Output } from "./delivery.ts";
@@ -19,7 +20,7 @@ export interface ProposerOptions {
   readonly proposers: number;
   /** The acceptors are on nodes 1 to `quorums.acceptors`. */
   readonly quorums: QuorumSystem;
-  /** The number of ticks after which it repeats an unanswered message. */
+  /** The number of ticks after which it repeats an unanswered message. It waits longer with a large value. */
   readonly retryTicks: number;
   /** The wait after a refusal. */
   readonly delay: RetryDelay;
@@ -185,7 +186,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   /** Sends this phase's message to each acceptor that has not answered it. */
   #sendToSilent(out: Output): void {
-    this.#ticksLeft = this.#options.retryTicks;
+    this.#ticksLeft = retryTicksOf(this.#value, this.#options.retryTicks);
     const message: Message =
       this.#phase === "preparing" ? this.#begun() : { kind: "Accept", ballot: this.#ballot, value: this.#value };
     for (const to of this.#acceptors) {
