@@ -225,6 +225,8 @@ export class LogKeeper<T extends Trim = Trim> {
 
   #forget(trim: T, out: Output<T>): void {
     if (trim.slot <= this.#log.trimmedThrough) return;
+    // The page that is under way may now be useless, and then nothing would ask for the next one.
+    if (trim.slot > this.#log.chosenThrough) this.#pageTicks = 0;
     this.#log.forget(trim.slot);
     this.#keeping.forgot?.(trim);
     out.persist.push(trim);
