@@ -207,6 +207,14 @@ describe("outcomes", () => {
     expect(restored.entries()).toEqual(outcomes.entries());
   });
 
+  test("are forgotten again after a time in which participants still needed all of them", () => {
+    const outcomes = new Outcomes(1, 1);
+    for (const transaction of [1, 2]) outcomes.add(transaction, true, [{ node: 1, writes: 1 }]);
+    for (const transaction of [2, 1]) outcomes.settled(1, transaction);
+    outcomes.add(3, true);
+    expect([1, 2, 3].map((transaction) => outcomes.get(transaction))).toEqual([undefined, undefined, true]);
+  });
+
   test("do not change", () => {
     const outcomes = new Outcomes(2, 2);
     expect([outcomes.add(1, true), outcomes.add(1, true), outcomes.add(1, false)]).toEqual([true, true, false]);
