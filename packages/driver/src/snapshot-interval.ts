@@ -23,6 +23,11 @@ export function snapshotIntervalBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? sizeBytes : Math.max(sizeBytes, Math.min(8 * sizeBytes, shortLogBytes));
 }
 
+/** The next snapshot is due this much later if another node fetches the last one. A small one is fetched at once. */
+export function catchUpBytes(sizeBytes: number): number {
+  return sizeBytes < largeBytes ? 0 : 4 * Math.min(snapshotIntervalBytes(sizeBytes), shortLogBytes);
+}
+
 /** A snapshot of up to this many parts, usually 8 MiB, has the shortest interval in slots. */
 const smallParts = 32;
 /** Limits the slots that a node keeps in memory, and applies again after a restart. */

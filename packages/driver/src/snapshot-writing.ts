@@ -12,6 +12,7 @@ import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
 import {
+  catchUpBytes,
   mostDeclined,
   mostValues,
   neededLogBytes,
@@ -43,6 +44,8 @@ export interface WritingOptions<Message, Entry> {
   readonly snapshotPartBytes?: number;
   /** Multiplies the interval of a large state; 1 by default. Nodes with different factors rarely write at the same time. */
   readonly intervalFactor?: number;
+  /** Whether the log may grow further for a node that catches up. A log in memory must not. */
+  readonly mayExtendLog?: boolean;
 }
 
 interface ReplicaState {
@@ -71,6 +74,8 @@ export class SnapshotWriting<Message, Entry> {
   readonly #leastBytes: number;
   #bytesSince = 0;
   #valuesSince = 0;
+  /** The next snapshot is due this much later: see `fetched`. */
+  #extraBytes = 0;
   /** The number of applied values, and the number at which the next test of `snapshot` is due. */
   #applied = 0;
   #nextTrial = 1;
@@ -117,6 +122,19 @@ export class SnapshotWriting<Message, Entry> {
     this.#bytesSince = Infinity;
   }
 
+  /**
+   * Another node fetches the newest snapshot, and will then need the log after it. The next snapshot removes both, so it
+   * is postponed once. Otherwise that node might have to begin again for as long as clients write at full speed.
+   */
+  fetched(sizeBytes: number): void {
+    const { act, learner, mayExtendLog = false } = this.#options;
+    if (!mayExtendLog || this.#writing !== undefined || this.lacksRoom) return;
+    const extraBytes = catchUpBytes(sizeBytes);
+    if (extraBytes === this.#extraBytes) return;
+    this.#extraBytes = extraBytes;
+    act((out) => learner.needsLog?.(Math.max(limits.logBytes, neededLogBytes(sizeBytes)) + extraBytes, out));
+  }
+
   /** Another role asks for a snapshot. */
   requested(): void {
     if (this.#declined > 0) this.#declined -= 1;
@@ -158,7 +176,8 @@ export class SnapshotWriting<Message, Entry> {
     const sizeBytes = this.#snapshots.latest()?.sizeBytes ?? 0;
     if (snapshotSlots !== undefined)
       return replica.appliedSlot % snapshotIntervalSlots(snapshotSlots, sizeBytes / snapshotPartBytes) === 0;
-    return this.#valuesSince >= mostValues || this.#bytesSince >= intervalFactor * snapshotIntervalBytes(sizeBytes);
+    const intervalBytes = intervalFactor * snapshotIntervalBytes(sizeBytes) + this.#extraBytes;
+    return this.#valuesSince >= mostValues || this.#bytesSince >= intervalBytes;
   }
 
   /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */
@@ -169,6 +188,7 @@ export class SnapshotWriting<Message, Entry> {
     if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
     this.#bytesSince = 0;
     this.#valuesSince = 0;
+    this.#extraBytes = 0;
     const memberships = this.#state.memberships()?.bytes ?? unchanged;
     const writer = this.#snapshots.begin(slot);
     const own = this.#ownParts(writer);

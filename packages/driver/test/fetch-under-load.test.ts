@@ -9,14 +9,14 @@ const value = "v".repeat(limits.storedBytes);
 const fetcher = addressOf("learner", 2);
 const firstPart = { kind: "FetchSnapshot", slot: 0, offset: 0 } as const;
 
-function newStage(node: number): LearnerStage {
+function newStage(node: number, isThrifty = true): LearnerStage {
   const snapshots = new MemorySnapshots(newMemorySnapshotArea(256 * 1024 * 1024));
-  return new LearnerStage({ node, snapshots, isThrifty: true });
+  return new LearnerStage({ node, snapshots, isThrifty });
 }
 
 /** A learner with a snapshot of two values. The next snapshot is normally due after about 16 more. */
-function newSource(): LearnerStage {
-  const source = newStage(1);
+function newSource(isThrifty = true): LearnerStage {
+  const source = newStage(1, isThrifty);
   source.fill(2, value.length);
   source.work();
   return source;
@@ -38,7 +38,7 @@ test("a fetch that is slower than the writes finishes, and the log after the sna
   expect(snapshotSlot).toBe(behind.replica.appliedSlot);
   const usualBytes = neededLogBytes(Number(snapshotBytes));
   const wishes = source.sent.flatMap(({ message }) => (message.kind === "KeepLog" ? [message.sizeBytes] : []));
-  expect(wishes).toEqual([usualBytes, usualBytes + catchUpBytes(Number(snapshotBytes))]);
+  expect(wishes).toEqual([usualBytes, limits.logBytes + catchUpBytes(Number(snapshotBytes))]);
 });
 
 test("a node that fetches for ever cannot prevent the next snapshot", () => {
@@ -47,6 +47,13 @@ test("a node that fetches for ever cannot prevent the next snapshot", () => {
     source.take(fetcher, firstPart);
     write(source, 10);
   }
+  expect(source.replication.status()).toMatchObject({ snapshotsTaken: 2 });
+});
+
+test("a node with its log in memory postpones no snapshot", () => {
+  const source = newSource(false);
+  source.take(fetcher, firstPart);
+  write(source, 20);
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 2 });
 });
 
@@ -61,7 +68,9 @@ test("a requested snapshot is not postponed, and the usual interval follows it",
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 3 });
 });
 
-test("a fetch extends the log to at most 320 MiB", () => {
+test("a fetch extends the log by at most 256 MiB", () => {
   const mebibyte = 1024 * 1024;
-  expect([0.5, 1, 55, 200, 500].map((size) => catchUpBytes(size * mebibyte) / mebibyte)).toEqual([0, 32, 256, 120, 0]);
+  expect([0.5, 1, 55, 200, 500].map((size) => catchUpBytes(size * mebibyte) / mebibyte)).toEqual([
+    0, 32, 256, 256, 256,
+  ]);
 });

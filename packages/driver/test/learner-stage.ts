@@ -114,6 +114,7 @@ export class LearnerStage {
       lacksRoom: (failure) => this.lacksOfRoom.push(failure),
       machineFailed: (failure) => this.machineFailures.push(failure),
       snapshotBytes,
+      mayExtendLog: options.isThrifty === true,
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),
       ...(options.nowMs && { nowMs: options.nowMs }),
       ...(options.comparing && { comparing: options.comparing, memberships: multi.firstMemberships(configuration) }),

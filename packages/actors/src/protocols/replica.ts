@@ -70,6 +70,7 @@ export function replicationOf<Message, Entry>(
       snapshotBytes,
       // While one node writes a snapshot, its log is slower. The others still form a quorum.
       ...(hasNetwork === true && { intervalFactor: 1 + 0.15 * ((node % 3) - 1) }),
+      mayExtendLog: hasNetwork === true && learner.needsLog !== undefined,
       ...(comparisons && { comparing: comparisons }),
       ...(due && { ticked: due.tick, heard: due.heard }),
       ...(snapshotSlots === undefined ? {} : { snapshotSlots }),
