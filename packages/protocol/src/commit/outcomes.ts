@@ -23,7 +23,7 @@ export class Outcomes {
   /** Outcomes that some participants may lack, and all others. Both are in the order in which they arrived. */
   readonly #owed = new Map<TransactionId, Owed>();
   readonly #committed = new Map<TransactionId, boolean>();
-  /** Stays in front of the oldest of them. A new iterator would first pass thousands of deleted entries. */
+  /** Stays in front of the oldest key of `#committed`. A new iterator would first pass thousands of deleted entries. */
   readonly #oldest = this.#committed.keys();
   /** The highest transaction number of each coordinator whose outcome is forgotten, by coordinator. */
   readonly #forgotten = new Map<number, TransactionId>();
