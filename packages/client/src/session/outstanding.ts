@@ -64,7 +64,8 @@ const closingMs = 1000;
 export function stamp(retried: Retried, ticket: number, now: number, sizeBytes?: number): void {
   retried.ticket = ticket;
   retried.timesSent += 1;
-  awaitAnswer(retried, now, sizeBytes);
+  retried.isRefused = false;
+  retried.retryAt = now + waitMsOf(retried, sizeBytes);
 }
 
 /** Sets the time at which a request, or its empty read, is late. */
