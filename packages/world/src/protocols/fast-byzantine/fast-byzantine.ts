@@ -115,6 +115,7 @@ function castOf(setting: Setting, parts: FastByzantineParts): FastByzantineCast 
       liars: liars.nodes.length,
       reached,
       survivingSnapshot: replicas.survivingSnapshot,
+      isHarmed: replicas.isHarmed,
     }),
     newRole(role, node, life) {
       switch (role) {

@@ -22,6 +22,8 @@ export interface FastByzantineWatcherOptions {
   readonly reached: Tally;
   /** The slot of the newest snapshot that would remain on the disk of a node after a power failure now. */
   readonly survivingSnapshot: (node: number) => number;
+  /** Whether a fault has damaged durable data of a node. */
+  readonly isHarmed: (node: number) => boolean;
 }
 
 /** Messages that show by themselves that a situation was reached. */
@@ -204,7 +206,7 @@ export class FastByzantineWatcher implements Watcher<
     switch (message.kind) {
       case "Learned":
         return this.#options.logs.says(node, message.through, () =>
-          Math.max(snapshots.durableOf(node), this.#options.survivingSnapshot(node)),
+          Math.max(this.#options.isHarmed(node) ? snapshots.durableOf(node) : 0, this.#options.survivingSnapshot(node)),
         );
       case "Chosen":
         if (message.values.length > 0) this.#count("log-catch-ups");
