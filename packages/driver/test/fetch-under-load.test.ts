@@ -1,7 +1,7 @@
 /** A node fetches a snapshot while clients keep writing. */
 import { addressOf, limits } from "@synod/protocol";
-import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
-import { expect, test } from "vitest";
+import { MemorySnapshots, newMemorySnapshotArea, StorageError } from "@synod/storage";
+import { expect, test, vi } from "vitest";
 import { catchUpBytes, neededLogBytes } from "../src/snapshot-interval.ts";
 import { LearnerStage, putValue } from "./learner-stage.ts";
 
@@ -66,6 +66,27 @@ test("a requested snapshot is not postponed, and the usual interval follows it",
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 2 });
   write(source, 30);
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 3 });
+});
+
+test("the fetch of a snapshot that is being replaced postpones no later one", () => {
+  const source = newSource();
+  write(source, 1);
+  source.replication.snapshot();
+  source.take(fetcher, firstPart);
+  source.work();
+  write(source, 30);
+  expect(source.replication.status()).toMatchObject({ snapshotsTaken: 3 });
+});
+
+test("a node with a full disk keeps no longer log for a fetch", () => {
+  const source = newSource();
+  write(source, 1);
+  vi.spyOn(source.snapshots, "begin").mockImplementationOnce(() => {
+    throw new StorageError("full", "snapshots", "no room");
+  });
+  source.replication.snapshot();
+  source.take(fetcher, firstPart);
+  expect(source.sent.findLast(({ message }) => message.kind === "KeepLog")?.message).toMatchObject({ sizeBytes: 0 });
 });
 
 test("a fetch extends the log by at most 256 MiB", () => {
