@@ -78,3 +78,9 @@ test("seed 1802597556939 of fast-byzantine: each snapshot was replaced before a 
   expect(violation).toBeUndefined();
   expect(reached["snapshot-parts"]).toBeGreaterThan(0);
 });
+
+test("seed 1814143779994 of byzantine: a learner asked only its own acceptor, which had stopped on a damaged log", () => {
+  const { violation, reached } = simulate({ protocol: "byzantine", seed: 1814143779994 });
+  expect(violation).toBeUndefined();
+  expect(reached["storage-corrupt"]).toBe(1);
+});

@@ -27,6 +27,8 @@ import { Tally } from "./tally.ts";
 const maxAttempts = 8;
 /** After a large page of values, the next one may take this many election times. Asking earlier would cause copies that delay it. */
 const pageElections = 4;
+/** If the own acceptor leaves this many questions unanswered, it is probably down. */
+const maxUnanswered = 10;
 
 export class Learner
   extends LearnerWithoutLog
@@ -53,6 +55,8 @@ export class Learner
   #snapshot: Slot = 0;
   /** After a start, the log of this node's acceptor may contain values that no message has mentioned yet. */
   #starting = true;
+  /** The number of questions since the own acceptor last answered. */
+  #unanswered = 0;
   /** Negative while a large page is expected. */
   #stuckTicks = 0;
   #fetch: SnapshotFetch | undefined;
@@ -193,18 +197,23 @@ export class Learner
 
   /**
    * Asks all acceptors at once, because f + 1 must give the same answer. After a start, the own acceptor is enough if
-   * it has all values.
+   * it answers and has all values.
    */
   #ask(out: Output): void {
     this.#told.clear();
     const message: CatchUp = { kind: "CatchUp", from: this.#through + 1 };
-    for (const to of this.#starting ? [this.#ownAcceptor] : this.#acceptors) out.send.push({ to, message });
+    this.#unanswered += 1;
+    const isOwnEnough = this.#starting && this.#unanswered <= maxUnanswered;
+    for (const to of isOwnEnough ? [this.#ownAcceptor] : this.#acceptors) out.send.push({ to, message });
   }
 
   #chosen(from: Address, message: Chosen, out: Output): void {
     if (roleOf(from) !== "acceptor") return;
     const isLarge = isLargePage(message);
-    if (from === this.#ownAcceptor && !isLarge) this.#starting = false;
+    if (from === this.#ownAcceptor) {
+      this.#unanswered = 0;
+      this.#starting &&= isLarge;
+    }
     const before = this.#through;
     // An acceptor can use a repair only if it knows every earlier slot, so values learned from votes go first.
     this.flush(out);

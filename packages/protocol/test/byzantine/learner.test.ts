@@ -92,3 +92,18 @@ test("after a start, the learner reads large pages from its own acceptor, and re
   chosen(3, 2, []);
   expect(askedWithin(10)).toEqual([1, 2, 3, 4].map(at));
 });
+
+test("after a start, the learner asks all acceptors for as long as its own does not answer", () => {
+  const asked = (): ReadonlySet<Address> =>
+    new Set(out.send.splice(0).flatMap(({ to, message }) => (message.kind === "CatchUp" ? to : [])));
+  const all = new Set([1, 2, 3, 4].map(at));
+  for (let tick = 0; tick < 90; tick++) learner.tick(out);
+  expect(asked()).toEqual(new Set([at(3)]));
+  for (let tick = 0; tick < 10; tick++) learner.tick(out);
+  expect(asked()).toEqual(all);
+  for (const node of [1, 2]) chosen(node, 1, [a]);
+  expect(out.deliver).toMatchObject([{ slot: 1, value: a }]);
+  expect(asked()).toEqual(all);
+  chosen(3, 2, [new Uint8Array(configuration.limits.valueBytes)]);
+  expect(asked()).toEqual(new Set([at(3)]));
+});
