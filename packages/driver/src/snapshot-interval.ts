@@ -4,11 +4,10 @@
 const largeBytes = 1024 * 1024;
 /** Twice the store's default history, which each snapshot contains, and half of `limits.logBytes`. */
 const shortLogBytes = 64 * 1024 * 1024;
-/**
- * A snapshot is written after this many values, whatever its size. Some protocols have each value in a `Map`, which can
- * hold 2^24.
- */
-export const mostValues = 4 * 1024 * 1024;
+/** Some protocols have each value in a `Map`, which can hold 2^24. */
+const maxValues = 4 * 1024 * 1024;
+/** An acceptor needs up to about this much memory for a slot with a short value. */
+const slotBytes = 256;
 /**
  * Other nodes ask for a snapshot several times a second. After a snapshot could not be written, at most this many
  * requests are declined, because each attempt encodes the whole state.
@@ -21,6 +20,11 @@ export const mostDeclined = 32;
  */
 export function snapshotIntervalBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? sizeBytes : Math.max(sizeBytes, Math.min(8 * sizeBytes, shortLogBytes));
+}
+
+/** An interval also ends after this many values, because short ones take far more memory than their bytes. */
+export function snapshotIntervalValues(intervalBytes: number): number {
+  return Math.min(Math.max(intervalBytes, shortLogBytes) / slotBytes, maxValues);
 }
 
 /** The next snapshot is due this much later if another node fetches the last one. A small one is fetched at once. */

@@ -14,10 +14,10 @@ import type { OwnSnapshots } from "./own-snapshots.ts";
 import {
   catchUpBytes,
   mostDeclined,
-  mostValues,
   neededLogBytes,
   snapshotIntervalBytes,
   snapshotIntervalSlots,
+  snapshotIntervalValues,
 } from "./snapshot-interval.ts";
 
 export interface WritingOptions<Message, Entry> {
@@ -177,7 +177,7 @@ export class SnapshotWriting<Message, Entry> {
     if (snapshotSlots !== undefined)
       return replica.appliedSlot % snapshotIntervalSlots(snapshotSlots, sizeBytes / snapshotPartBytes) === 0;
     const intervalBytes = intervalFactor * snapshotIntervalBytes(sizeBytes) + this.#extraBytes;
-    return this.#valuesSince >= mostValues || this.#bytesSince >= intervalBytes;
+    return this.#bytesSince >= intervalBytes || this.#valuesSince >= snapshotIntervalValues(intervalBytes);
   }
 
   /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */

@@ -1,0 +1,23 @@
+import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
+import { expect, test } from "vitest";
+import { snapshotIntervalValues } from "../src/snapshot-interval.ts";
+import { LearnerStage } from "./learner-stage.ts";
+
+const mebibyte = 1024 * 1024;
+
+test("a snapshot is due after 2^18 slots, even if they have few bytes", () => {
+  const stage = new LearnerStage({ snapshots: new MemorySnapshots(newMemorySnapshotArea(32 * mebibyte)) });
+  stage.fill(3, 450_000);
+  stage.work();
+  const first = stage.replica.appliedSlot;
+  stage.fill(3, 450_000);
+  const empty = Array.from({ length: 1024 }, () => new Uint8Array(0));
+  for (let page = 0; page < 256; page++) stage.choose(...empty);
+  stage.work();
+  expect(stage.replication.status()).toMatchObject({ snapshotsTaken: 2, snapshotSlot: first + 2 ** 18 });
+});
+
+test("a large state is written after more slots, but before they fill a Map", () => {
+  expect(snapshotIntervalValues(512 * mebibyte)).toBe(2 ** 21);
+  expect(snapshotIntervalValues(64_000 * mebibyte)).toBe(2 ** 22);
+});
