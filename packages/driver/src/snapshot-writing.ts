@@ -15,6 +15,7 @@ import {
   catchUpBytes,
   mostDeclined,
   neededLogBytes,
+  pacedBytes,
   snapshotIntervalBytes,
   snapshotIntervalSlots,
   snapshotIntervalValues,
@@ -64,6 +65,8 @@ interface Outgoing {
   readonly writer: SnapshotWriter;
   /** The bytes written so far. */
   sizeBytes: number;
+  /** The bytes of the values that were applied meanwhile. */
+  appliedBytes: number;
 }
 
 export class SnapshotWriting<Message, Entry> {
@@ -109,6 +112,7 @@ export class SnapshotWriting<Message, Entry> {
     this.#bytesSince += sizeBytes;
     this.#valuesSince += 1;
     this.#settled = isSettled;
+    if (this.#writing !== undefined) this.#writing.appliedBytes += sizeBytes;
   }
 
   /** The replica has restored a snapshot of its own, so its machine can write one. */
@@ -193,7 +197,7 @@ export class SnapshotWriting<Message, Entry> {
     const writer = this.#snapshots.begin(slot);
     const own = this.#ownParts(writer);
     const parts = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
-    const writing = { slot, parts, memberships, writer, sizeBytes: 0 };
+    const writing = { slot, parts, memberships, writer, sizeBytes: 0, appliedBytes: 0 };
     this.#writing = writing;
     this.#writeNext(writing);
   }
@@ -208,15 +212,18 @@ export class SnapshotWriting<Message, Entry> {
     }
   }
 
-  /** Writes one part at a time, so that commands can be applied in between. */
+  /** Writes one or a few parts at a time, so that commands can be applied in between. */
   #writeNext(writing: Outgoing): void {
     if (this.#writing !== writing) return;
     this.guard(() => {
-      const part = writing.parts.next();
       const { writer } = writing;
-      if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
-      writer.append(part.value);
-      writing.sizeBytes += part.value.length;
+      const dueBytes = pacedBytes(writing.sizeBytes, writing.appliedBytes);
+      do {
+        const part = writing.parts.next();
+        if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
+        writer.append(part.value);
+        writing.sizeBytes += part.value.length;
+      } while (writing.sizeBytes < dueBytes);
       const next = (): void => this.#options.later(() => this.#writeNext(writing));
       if (writer.whenReady === undefined) next();
       else writer.whenReady(next);

@@ -21,3 +21,24 @@ test("a large state is written after more slots, but before they fill a Map", ()
   expect(snapshotIntervalValues(512 * mebibyte)).toBe(2 ** 21);
   expect(snapshotIntervalValues(64_000 * mebibyte)).toBe(2 ** 22);
 });
+
+/** The number of turns in which a snapshot of 10 MB is written, if `meanwhile` runs after it has begun. */
+function turnsOfSnapshot(meanwhile: (stage: LearnerStage) => void): number {
+  const snapshots = new MemorySnapshots(newMemorySnapshotArea(64 * mebibyte));
+  const stage = new LearnerStage({ snapshots, snapshotBytes: 64 * mebibyte });
+  stage.fill(20, 500_000);
+  stage.replication.snapshot();
+  meanwhile(stage);
+  let turns = 0;
+  for (; snapshots.latest() === undefined; turns++) stage.work(1);
+  return turns;
+}
+
+test("a snapshot is written in short turns, but faster than the log grows", () => {
+  const idleTurns = turnsOfSnapshot(() => undefined);
+  expect(idleTurns).toBeGreaterThanOrEqual(20);
+  // The first MiB takes a turn for each value, and the rest at least two turns, of 4 MiB each.
+  const busyTurns = turnsOfSnapshot((stage) => stage.fill(11, 500_000));
+  expect(busyTurns).toBeGreaterThanOrEqual(5);
+  expect(busyTurns).toBeLessThan(10);
+});
