@@ -50,6 +50,15 @@ describe("a learner that is behind", () => {
     expect(ticksUntilAsked(role)).toBeCloseTo(200, -1);
   });
 
+  test("does not take the copy of a large page for a quick answer", () => {
+    const role = new Learner(configurationOf(3), 2);
+    step(role, proposer(1), heartbeat(1, 9));
+    for (let ticks = 0; ticks < 104; ticks++) tick(role);
+    step(role, acceptor(3), largePage);
+    step(role, acceptor(3), largePage);
+    expect(ticksUntilAsked(role)).toBeCloseTo(200, -1);
+  });
+
   test("its acceptor does not ask for the large pages that the learner forwards, unless they end too early", () => {
     const role = new Acceptor(configurationOf(3), 2);
     step(role, proposer(1), heartbeat(1, 9));
