@@ -72,9 +72,9 @@ const parts: ThreadParts = {
       applied.add(slot, value);
       tail?.add(slot, value, facts.revision, Date.now());
     }),
-  members: (members) => {
+  members: (members, absent) => {
     facts.setMembers(members);
-    link?.setMembers(members);
+    link?.setMembers(members, absent);
   },
 };
 

@@ -93,6 +93,15 @@ test("a node that has left is called less often, and a node that will join as of
   ]);
 });
 
+test("a main of cheap that is absent is called as often as a member", async () => {
+  const port = await silentPort();
+  const { link } = newLink(2, 0, { 1: port });
+  await link.open();
+  const dial = vi.spyOn(link.transport, "dial");
+  link.setMembers([2, 3], [1]);
+  expect(dial.mock.calls).toEqual([[{ host: "127.0.0.1", port }]]);
+});
+
 test("a node finds a node that joined later through the others", async () => {
   const [first = 0, second = 0, third = 0] = await freePorts(3);
   const one = newLink(1, first, {}).link;

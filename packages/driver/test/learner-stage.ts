@@ -68,6 +68,7 @@ export class LearnerStage {
   readonly damages: StorageError[] = [];
   readonly lacksOfRoom: StorageError[] = [];
   readonly machineFailures: MachineError[] = [];
+  readonly members: unknown[] = [];
   readonly replica: Replica;
   readonly learner: multi.Learner;
   readonly snapshots: SnapshotStore;
@@ -113,6 +114,7 @@ export class LearnerStage {
       damaged: (damage) => this.damages.push(damage),
       lacksRoom: (failure) => this.lacksOfRoom.push(failure),
       machineFailed: (failure) => this.machineFailures.push(failure),
+      members: (members, absent) => this.members.push({ members, absent }),
       snapshotBytes,
       mayExtendLog: options.isThrifty === true,
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),

@@ -1,4 +1,4 @@
-import { addressOf, limits, noOp, unchanged } from "@synod/protocol";
+import { addressOf, encodeMembership, majority, membershipOf, limits, noOp, unchanged } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import {
   encodeBegin,
@@ -159,6 +159,12 @@ test("a learner that is behind fetches a snapshot in parts, continues from it, a
   expect(behind.sent).toContainEqual({ to: own, message: { kind: "Trim", slot: 4, memberships: unchanged } });
   const restarted = new LearnerStage({ node: 2, snapshots: behind.snapshots });
   expect(restarted.recover()).toBe(4);
+});
+
+test("the host is told which members are only absent", () => {
+  const stage = new LearnerStage({});
+  stage.choose(encodeMembership(membershipOf([2, 3], majority(2), { number: 1, absent: [1] })));
+  expect(stage.members).toEqual([{ members: [2, 3], absent: [1] }]);
 });
 
 test("a fetched snapshot is stored at once, even if other snapshots are due only at certain slots", () => {

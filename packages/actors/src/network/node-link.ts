@@ -194,10 +194,10 @@ export class NodeLink {
     this.#sayToNodes({ applied: applied.blocks });
   }
 
-  /** Sets the current members. Nodes that are about to join may still connect. */
-  setMembers(nodes: readonly number[]): void {
+  /** Sets the current members. Nodes that are about to join may still connect. Absent mains are called as often as members. */
+  setMembers(nodes: readonly number[], absent: readonly number[] = []): void {
     this.#members = nodes;
-    for (const place of this.#book.setMembers(nodes)) this.transport.giveUp(place);
+    for (const place of this.#book.setMembers([...nodes, ...absent])) this.transport.giveUp(place);
     this.#reachAll();
   }
 
