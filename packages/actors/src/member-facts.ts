@@ -65,8 +65,9 @@ export class MemberFacts {
     return { ...this.own, ...this.store?.facts };
   }
 
-  setMembers(nodes: readonly number[]): void {
-    this.#members = nodes;
+  /** The absent mains of `cheap` count too, because they must apply the log when they return. */
+  setMembers(nodes: readonly number[], absent: readonly number[] = []): void {
+    this.#members = [...nodes, ...absent];
   }
 
   /** Whether a node with these facts would apply commands in another way than this one. */

@@ -73,7 +73,7 @@ const parts: ThreadParts = {
       tail?.add(slot, value, facts.revision, Date.now());
     }),
   members: (members, absent) => {
-    facts.setMembers(members);
+    facts.setMembers(members, absent);
     link?.setMembers(members, absent);
   },
 };

@@ -55,3 +55,16 @@ test("a member that is down delays the next version, although it had the code", 
   facts.setConnected(2, true);
   expect(versions.next("machine", 1, facts.all)).toBe(second);
 });
+
+test("a main of cheap that is absent delays the next version until it is removed", () => {
+  const base = { name: "machine", initial: () => ({}), commands: {}, queries: {} };
+  const first = defineMachine(import.meta, { ...base, version: 1 });
+  const second = defineMachine(import.meta, { ...base, version: 2, previous: first });
+  const versions = new Versions([second]);
+  const facts = new MemberFacts(undefined, 1);
+  facts.has([second]);
+  facts.setMembers([1], [2]);
+  expect(versions.next("machine", 1, facts.all)).toBeUndefined();
+  facts.setMembers([1], []);
+  expect(versions.next("machine", 1, facts.all)).toBe(second);
+});
