@@ -8,9 +8,11 @@ const questions: { readonly delayMs: number; readonly answer: () => void }[] = [
 
 /** The leader that the nodes know. */
 let leader = 3;
+let membership: { readonly members: string; readonly absent?: string };
 
 beforeEach(() => {
   leader = 3;
+  membership = { members: "1,2,3" };
   questions.length = 0;
   vi.useFakeTimers();
 });
@@ -25,7 +27,7 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
       leader,
       ballot: 3,
       membership: 1,
-      members: "1,2,3",
+      ...membership,
     };
     const report = { node, role: "proposer", thread: 1, status } as const;
     const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
@@ -112,4 +114,13 @@ test("a node without a majority answers quickly if it knows that there is no lea
 test("the node itself and nodes that could be added are always awaited", async () => {
   expect((await timed(nodesWith(3000, 10, 10).status()))[1]).toBe(3000);
   expect((await timed(nodesWith(10, 3000, 10).others()))[1]).toBe(3000);
+});
+
+test("a main of cheap that is absent is listed until it is removed", async () => {
+  const nodes = nodesWith(10, 5000, 10);
+  const listed = async () => (await timed(nodes.members()))[0].map(({ node }) => node);
+  membership = { members: "1,3", absent: "2" };
+  expect(await listed()).toEqual([1, 2, 3]);
+  membership = { members: "1,3" };
+  expect(await listed()).toEqual([1, 3]);
 });

@@ -1,12 +1,12 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
 import { witnessesOf } from "@synod/client/internal";
 import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteCluster } from "@synod/client";
-import { membersOf } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import type { NodeConfig, NodeStatus } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
 import { setImmediate } from "node:timers/promises";
+import { expectedMembers } from "../remote/expected-members.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
 const remainingMs = 200;
@@ -44,7 +44,7 @@ export class SeenNodes {
   async members(): Promise<readonly SeenMember[]> {
     const answers = await this.#askTogether();
     const members = latestOf(answers);
-    const seen = answers.filter(({ node }) => members?.includes(node) !== false).map((answer) => this.#seen(answer));
+    const seen = answers.filter(({ node }) => members.includes(node)).map((answer) => this.#seen(answer));
     const names = await this.#namesOf?.(seen.map(({ node }) => node));
     return seen.map((member) => {
       const name = names?.get(member.node);
@@ -57,7 +57,7 @@ export class SeenNodes {
     const answers = await this.#ask({ waitsForAll: true });
     const members = latestOf(answers);
     return answers
-      .filter(({ node, status }) => status !== undefined && members?.includes(node) === false)
+      .filter(({ node, status }) => status !== undefined && !members.includes(node))
       .map((answer) => this.#seen(answer));
   }
 
@@ -157,6 +157,9 @@ function statusOf(answers: readonly Answer[]): ClusterStatus {
   return clusterStatusOf(answers.flatMap(({ status }) => status?.roles ?? []));
 }
 
-function latestOf(answers: readonly Answer[]): readonly number[] | undefined {
-  return membersOf(answers.flatMap(({ status }) => status?.roles ?? []));
+/** As in etcd, a member that is down stays in the list, because `member remove` finds it there. */
+function latestOf(answers: readonly Answer[]): readonly number[] {
+  const roles = answers.flatMap(({ status }) => status?.roles ?? []);
+  const known = answers.map(({ node }) => node);
+  return expectedMembers(roles, known);
 }
