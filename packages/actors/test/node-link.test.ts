@@ -174,6 +174,20 @@ test("a node that took the address of another one keeps its connections, and cal
   }
 });
 
+test("a member is called as often as before once the node that took its address has ended", async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  const two = newLink(2, second, { 1: first }).link;
+  const three = newLink(3, first, { 2: second }).link;
+  const dial = vi.spyOn(two.transport, "dial");
+  const place = { host: "127.0.0.1", port: first };
+  for (const link of [two, three]) await link.open();
+  await expect.poll(() => two.report().connectedNodes).toEqual([3]);
+  await expect.poll(() => dial.mock.lastCall).toEqual([place, 60_000]);
+  dial.mockClear();
+  three.close();
+  await expect.poll(() => dial.mock.calls).toContainEqual([place]);
+});
+
 test("nodes find out that they have applied different values, and stop if no majority agrees with them", async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const applied = [new AppliedValues(), new AppliedValues()] as const;

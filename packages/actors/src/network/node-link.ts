@@ -118,6 +118,8 @@ export class NodeLink {
           if (roleOf(endpoint) === "client") return;
           options.facts?.setConnected(nodeOf(endpoint), false);
           this.#reportEvent(`node ${nodeOf(endpoint)}`, `is disconnected: ${why}`, "disconnected");
+          // A caller may have had the address of another node, which can now return there.
+          if (nodeOf(endpoint) > options.node) this.#reachAll();
         },
         hungUp: (endpoint, why) => {
           this.#reportEvent(`the client ${this.#gate.clientAt(endpoint)?.name}`, `was disconnected: ${why}`, "refused");

@@ -36,8 +36,6 @@ const answerMs = 5000;
 const silentToPlain = "it closed the connection at once: if it requires TLS, use certificates instead of tls: plain";
 
 export class Dialler {
-  /** The longest pause between two attempts, in milliseconds. */
-  longestPauseMs = usualPauseMs;
   /** The endpoint that last answered at this address. */
   answered: Endpoint | undefined;
   readonly #options: DiallerOptions;
@@ -47,14 +45,26 @@ export class Dialler {
   #socket: AnySocket | undefined;
   #pause: NodeJS.Timeout | undefined;
   #pauseMs = firstPauseMs;
+  #longestPauseMs = usualPauseMs;
 
   constructor(options: DiallerOptions) {
     this.#options = options;
   }
 
+  /** Sets the longest pause between two attempts. A longer pause that has already begun is shortened. */
+  limitPause(longestMs: number): void {
+    this.#longestPauseMs = longestMs;
+    if (this.#pauseMs <= longestMs) return;
+    this.#pauseMs = longestMs;
+    if (this.#closed || this.#pause === undefined) return;
+    clearTimeout(this.#pause);
+    this.#dialLater();
+  }
+
   /** @throws Error of OpenSSL when the keys are invalid */
   dial(): void {
     if (this.#closed) return;
+    this.#pause = undefined;
     const tls = this.#options.tls();
     void this.#dial(tls && secureContextOf(tls));
   }
@@ -113,6 +123,6 @@ export class Dialler {
 
   #dialLater(): void {
     this.#pause = setTimeout(() => this.dial(), this.#pauseMs * (0.5 + Math.random()));
-    this.#pauseMs = Math.min(2 * this.#pauseMs, this.longestPauseMs);
+    this.#pauseMs = Math.min(2 * this.#pauseMs, this.#longestPauseMs);
   }
 }

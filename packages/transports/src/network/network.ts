@@ -132,7 +132,7 @@ export class NetworkTransport implements Transport {
   dial(place: Place, longestPauseMs = usualPauseMs): void {
     const name = showPlace(place);
     const present = this.#diallers.get(name);
-    if (present !== undefined) present.longestPauseMs = longestPauseMs;
+    present?.limitPause(longestPauseMs);
     if (this.#closed || present !== undefined) return;
     const { endpoint, instance, gate } = this.#options;
     const dialler = new Dialler({
@@ -151,7 +151,7 @@ export class NetworkTransport implements Transport {
       },
       refused: (why) => this.#refused(name, why, place),
     });
-    dialler.longestPauseMs = longestPauseMs;
+    dialler.limitPause(longestPauseMs);
     this.#diallers.set(name, dialler);
     try {
       dialler.dial();
