@@ -102,6 +102,15 @@ test("a main of cheap that is absent is called as often as a member", async () =
   expect(dial.mock.calls).toEqual([[{ host: "127.0.0.1", port }]]);
 });
 
+test("a member at the address of a node that has left is called as often as other members", async () => {
+  const [port = 0, own = 0] = await freePorts(2);
+  const { link } = newLink(3, own, { 1: port, 2: port });
+  await link.open();
+  const dial = vi.spyOn(link.transport, "dial");
+  link.setMembers([1, 3]);
+  expect(dial.mock.lastCall).toEqual([{ host: "127.0.0.1", port }]);
+});
+
 test("a node finds a node that joined later through the others", async () => {
   const [first = 0, second = 0, third = 0] = await freePorts(3);
   const one = newLink(1, first, {}).link;

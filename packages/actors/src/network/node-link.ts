@@ -303,7 +303,11 @@ export class NodeLink {
   }
 
   #reachAll(): void {
-    if (this.#isOpen) for (const node of this.#book.numbers) this.#reach(node);
+    if (!this.#isOpen) return;
+    // A member may have the address of a node that has left, and the last call sets the pause.
+    const { numbers } = this.#book;
+    for (const node of numbers) if (this.#book.hasLeft(node)) this.#reach(node);
+    for (const node of numbers) if (!this.#book.hasLeft(node)) this.#reach(node);
   }
 
   #reach(node: number): void {
