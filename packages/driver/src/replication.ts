@@ -53,8 +53,6 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
-  /** A clock in milliseconds. With it, other work gets a turn between slow reads. */
-  readonly nowMs?: () => number;
 }
 
 /** The reason why another learner's snapshot was not installed. */

@@ -1,4 +1,4 @@
-/** Decides when the next snapshot is due, and how fast it is written. */
+/** Decides when the next snapshot is due. */
 
 /** A state of at least this size is written less often, while the log stays short. */
 const largeBytes = 1024 * 1024;
@@ -30,17 +30,6 @@ export function snapshotIntervalValues(intervalBytes: number): number {
 /** The next snapshot is due this much later if another node fetches the last one. A small one is fetched at once. */
 export function catchUpBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? 0 : 4 * Math.min(snapshotIntervalBytes(sizeBytes), shortLogBytes);
-}
-
-/** Limits how long commands wait for a snapshot that is being written. */
-const maxTurnBytes = 4 * 1024 * 1024;
-
-/**
- * The size that a snapshot should reach in this turn, if `appliedBytes` were applied since it began. At twice the speed of
- * the log, it is complete before the next one is due. A small one is complete after a few turns anyway.
- */
-export function pacedBytes(writtenBytes: number, appliedBytes: number): number {
-  return writtenBytes < largeBytes ? 0 : Math.min(2 * appliedBytes, writtenBytes + maxTurnBytes);
 }
 
 /** A snapshot of up to this many parts, usually 8 MiB, has the shortest interval in slots. */

@@ -15,7 +15,6 @@ import {
   catchUpBytes,
   mostDeclined,
   neededLogBytes,
-  pacedBytes,
   snapshotIntervalBytes,
   snapshotIntervalSlots,
   snapshotIntervalValues,
@@ -47,7 +46,12 @@ export interface WritingOptions<Message, Entry> {
   readonly intervalFactor?: number;
   /** Whether the log may grow further for a node that catches up. A log in memory must not. */
   readonly mayExtendLog?: boolean;
+  /** A clock in milliseconds. With it, other work gets a turn between slow reads, and a turn may write several parts of a snapshot. */
+  readonly nowMs?: () => number;
 }
+
+/** After this time, a turn begins no further part, because commands and heartbeats wait. */
+const maxTurnMs = 10;
 
 interface ReplicaState {
   /** The memberships after all applied slots. */
@@ -212,18 +216,22 @@ export class SnapshotWriting<Message, Entry> {
     }
   }
 
-  /** Writes one or a few parts at a time, so that commands can be applied in between. */
+  /**
+   * Writes one part, so that commands can be applied in between. Under load it writes more, to be twice as fast as the log.
+   * Otherwise the log would grow to many times the size of the state.
+   */
   #writeNext(writing: Outgoing): void {
     if (this.#writing !== writing) return;
     this.guard(() => {
       const { writer } = writing;
-      const dueBytes = pacedBytes(writing.sizeBytes, writing.appliedBytes);
+      const { nowMs } = this.#options;
+      const untilMs = (nowMs?.() ?? 0) + maxTurnMs;
       do {
         const part = writing.parts.next();
         if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
         writer.append(part.value);
         writing.sizeBytes += part.value.length;
-      } while (writing.sizeBytes < dueBytes);
+      } while (writing.sizeBytes < 2 * writing.appliedBytes && nowMs !== undefined && nowMs() < untilMs);
       const next = (): void => this.#options.later(() => this.#writeNext(writing));
       if (writer.whenReady === undefined) next();
       else writer.whenReady(next);

@@ -22,23 +22,23 @@ test("a large state is written after more slots, but before they fill a Map", ()
   expect(snapshotIntervalValues(64_000 * mebibyte)).toBe(2 ** 22);
 });
 
-/** The number of turns in which a snapshot of 10 MB is written, if `meanwhile` runs after it has begun. */
-function turnsOfSnapshot(meanwhile: (stage: LearnerStage) => void): number {
+/** The number of turns in which a snapshot of 20 large values is written, if further ones are applied after it has begun. */
+function turnsOfSnapshot(values: number, partMs: number): number {
+  let ms = 0;
   const snapshots = new MemorySnapshots(newMemorySnapshotArea(64 * mebibyte));
-  const stage = new LearnerStage({ snapshots, snapshotBytes: 64 * mebibyte });
+  const stage = new LearnerStage({ snapshots, snapshotBytes: 64 * mebibyte, nowMs: () => (ms += partMs) });
   stage.fill(20, 500_000);
   stage.replication.snapshot();
-  meanwhile(stage);
+  stage.fill(values, 500_000);
   let turns = 0;
   for (; snapshots.latest() === undefined; turns++) stage.work(1);
   return turns;
 }
 
-test("a snapshot is written in short turns, but faster than the log grows", () => {
-  const idleTurns = turnsOfSnapshot(() => undefined);
-  expect(idleTurns).toBeGreaterThanOrEqual(20);
-  // The first MiB takes a turn for each value, and the rest at least two turns, of 4 MiB each.
-  const busyTurns = turnsOfSnapshot((stage) => stage.fill(11, 500_000));
-  expect(busyTurns).toBeGreaterThanOrEqual(5);
-  expect(busyTurns).toBeLessThan(10);
+test("a snapshot is written twice as fast as the log grows, but for only 10 ms in each turn", () => {
+  const parts = turnsOfSnapshot(0, 0);
+  expect(parts).toBeGreaterThanOrEqual(20);
+  expect(turnsOfSnapshot(11, 0)).toBe(1);
+  expect(turnsOfSnapshot(11, 5)).toBe(Math.ceil(parts / 2));
+  expect(turnsOfSnapshot(11, 10)).toBe(parts);
 });
