@@ -46,8 +46,8 @@ export class CatchingUp {
   /** The time of the unanswered question to each node's acceptor, by node. */
   readonly #askedAt = new Map<number, number>();
   /**
-   * How long the last answer of another node took; twice the longest time during a series of large ones. For that time,
-   * no further node is asked, because all would send the same values.
+   * How long the last answer of another node took; twice that after a large one. For that time, no further node is asked,
+   * because all would send the same values.
    */
   #answerTicks = 0;
   /**
@@ -168,9 +168,9 @@ export class CatchingUp {
     const ticks = this.#ticks - (this.#askedAt.get(node) ?? this.#ticks);
     this.#askedAt.delete(node);
     const { electionTicks } = this.#sources.timing;
-    // The copy of a large page looks like a quick answer to the next question. A shorter time would cause more copies.
+    // The copy of a large page looks like a quick answer to the next question. So the time falls only slowly, or more copies would follow.
     this.#answerTicks = isLargePage(page)
-      ? Math.min(Math.max(2 * ticks, this.#answerTicks), mostPatience * electionTicks)
+      ? Math.min(Math.max(2 * ticks, 0.9 * this.#answerTicks), mostPatience * electionTicks)
       : Math.min(ticks, electionTicks);
   }
 

@@ -56,7 +56,10 @@ describe("a learner that is behind", () => {
     for (let ticks = 0; ticks < 104; ticks++) tick(role);
     step(role, acceptor(3), largePage);
     step(role, acceptor(3), largePage);
-    expect(ticksUntilAsked(role)).toBeCloseTo(200, -1);
+    expect(ticksUntilAsked(role)).toBeGreaterThan(150);
+    // One slow page must not delay the change to another node for ever.
+    for (let page = 0; page < 30; page++) step(role, acceptor(3), largePage);
+    expect(ticksUntilAsked(role)).toBeLessThan(timing.electionTicks);
   });
 
   test("its acceptor does not ask for the large pages that the learner forwards, unless they end too early", () => {
