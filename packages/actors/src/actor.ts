@@ -72,7 +72,7 @@ export interface ActorContext {
   readonly pushes?: RoleContext["pushes"];
   /** Called when the state machine failed. The role continues as far as it can. */
   readonly machineFailed: (role: NodeRole, failure: MachineError) => void;
-  /** Called when the members change. */
+  /** Called when the members change: see `ReplicationOptions`. */
   readonly members: (nodes: readonly number[], absent?: readonly number[]) => void;
   /** Called when the node is no longer a member from a slot on, or never was one (slot 0). It may stop. */
   readonly removed: (role: NodeRole, fromSlot: number) => void;

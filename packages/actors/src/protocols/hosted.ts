@@ -67,7 +67,7 @@ export interface ActorContext {
    * Called when the state machine failed. The error says whether the role has stopped or continues without snapshots.
    */
   readonly machineFailed: (failure: MachineError) => void;
-  /** Called when the members change. */
+  /** Called when the members change: see `ReplicationOptions`. */
   readonly members?: (nodes: readonly number[], absent?: readonly number[]) => void;
   /**
    * Called when the node may stop: it is no longer a member from a slot on, or never was one (slot 0), and no other
