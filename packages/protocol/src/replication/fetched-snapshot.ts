@@ -14,8 +14,8 @@ export interface FetchOutput {
   readonly deliver: { push(delivery: PartDelivery): unknown };
 }
 
-/** The number of parts that are requested at once. */
-const partsUnderWay = 8;
+/** How many parts are requested at once. The largest number has as many bytes as a leader may have in flight. */
+const [minUnderWay, maxUnderWay] = [8, 32];
 
 export class FetchedSnapshot {
   readonly learner: Address;
@@ -55,7 +55,7 @@ export class FetchedSnapshot {
     // This is a late part of an earlier snapshot.
     if (slot !== 0 && slot < this.#slot) return true;
     if (slot <= delivered || (this.#slot !== 0 && slot !== this.#slot) || bytes.length === 0) return false;
-    const isEarly = offset > this.#offset && offset < this.#asked && this.#early.size < partsUnderWay;
+    const isEarly = offset > this.#offset && offset < this.#asked && this.#early.size < maxUnderWay;
     if (offset !== this.#offset && !isEarly) return true;
     this.#slot = slot;
     this.#silentTicks = 0;
@@ -68,7 +68,7 @@ export class FetchedSnapshot {
       this.#offset += next.length;
     }
     this.#asked = Math.max(this.#asked, this.#offset);
-    const through = Math.min(sizeBytes, this.#offset + partsUnderWay * this.#partBytes);
+    const through = Math.min(sizeBytes, this.#offset + this.#window * this.#partBytes);
     for (; this.#asked < through; this.#asked += this.#partBytes) this.#ask(this.#asked, out);
     return true;
   }
@@ -89,6 +89,15 @@ export class FetchedSnapshot {
     const usual = this.#parts > 0 ? 4 * Math.ceil(comingTicks / this.#parts) : patienceTicks / 2;
     if (this.#silentTicks % Math.max(this.#timing.retryTicks, Math.floor(usual)) === 0) this.#askAgain(out);
     return true;
+  }
+
+  /**
+   * As many parts are under way as arrive in an election time. With fewer, clients of a busy cluster could write faster than the snapshot
+   * arrives. With more, heartbeats would wait behind them on a slow connection.
+   */
+  get #window(): number {
+    const elections = Math.max(1, this.#ticks / this.#timing.electionTicks);
+    return Math.min(Math.max(Math.floor(this.#parts / elections), minUnderWay), maxUnderWay);
   }
 
   #askAgain(out: FetchOutput): void {

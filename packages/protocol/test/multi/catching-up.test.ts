@@ -1,9 +1,10 @@
 /** How a learner that is behind gets missing values: the nodes that it asks, and the answers that it accepts. */
 import { describe, expect, test } from "vitest";
 import { changed, encodeMembership, majority, membershipOf, Memberships } from "../../src/index.ts";
-import { timing, type Address, unchanged } from "../../src/index.ts";
+import { limits, timing, type Address, unchanged } from "../../src/index.ts";
 import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
-import { acceptor, chosen, heartbeat, learner, nothing, proposer, sent, sentKind, step, tick, turn } from "./stage.ts";
+import { acceptor, chosen, heartbeat, learner, nothing, proposer } from "./stage.ts";
+import { sent, sentKind, step, tick, turn } from "./stage.ts";
 
 describe("a learner that is behind", () => {
   /** Lets time pass until the learner sends something. */
@@ -176,7 +177,7 @@ describe("a learner that is behind", () => {
     expect(nextSent(role)).toMatchObject([{ message: { kind: "CatchUp", from: 1 } }]);
   });
 
-  test("requests at most 8 parts at a time, and after a pause the missing ones", () => {
+  test("first requests 8 parts at a time, and after a pause the missing ones", () => {
     const role = fetching();
     const asked = (output: ReturnType<typeof step>): readonly number[] =>
       sent(output).map(({ message }) => (message.kind === "FetchSnapshot" ? message.offset : -1));
@@ -187,6 +188,43 @@ describe("a learner that is behind", () => {
     );
     expect(asked(step(role, learner(3), part(10, 5, 5, 100)))).toEqual([45]);
     expect(asked(step(role, learner(3), part(10, 10, 5, 100)))).toEqual([50, 55]);
+  });
+
+  /** Fetches 400 parts over a connection with this round trip and this time for each part. */
+  function fetchOver(roundTripTicks: number, partTicks: number) {
+    const role = fetching();
+    const arrivals = [{ offset: 0, at: roundTripTicks }];
+    let [now, asked, maxUnderWay, parts] = [0, 0, 0, 0];
+    const take = (output: ReturnType<typeof step>): void => {
+      parts += output.deliver.length;
+      for (const { message } of sent(output)) {
+        // A connection drops the copies of a part that is under way.
+        if (message.kind !== "FetchSnapshot" || message.offset <= asked) continue;
+        asked = message.offset;
+        arrivals.push({ offset: asked, at: Math.max(now + roundTripTicks, (arrivals.at(-1)?.at ?? 0) + partTicks) });
+      }
+      maxUnderWay = Math.max(maxUnderWay, arrivals.length);
+    };
+    for (; arrivals.length > 0; now++) {
+      while (arrivals[0]?.at <= now) take(step(role, learner(3), part(10, arrivals.shift().offset, 1, 400)));
+      take(tick(role));
+    }
+    return { parts, maxUnderWay, roundTrips: now / roundTripTicks };
+  }
+
+  test("requests up to 32 parts at a time from a busy node, as many bytes as the leader may have in flight", () => {
+    const { parts, maxUnderWay, roundTrips } = fetchOver(timing.electionTicks / 4, 0);
+    expect([parts, maxUnderWay]).toEqual([400, limits.windowBytes / limits.snapshotPartBytes]);
+    expect(roundTrips).toBeLessThan(400 / 24);
+  });
+
+  test.each([
+    [1, timing.electionTicks],
+    [4, 8],
+    [10, 8],
+  ])("requests the parts of one election time, but at least 8, if each takes %i ticks", (partTicks, expected) => {
+    const { parts, maxUnderWay } = fetchOver(1, partTicks);
+    expect([parts, maxUnderWay]).toEqual([400, expected]);
   });
 
   test("waits longer for the first part after each time that none arrived", () => {
