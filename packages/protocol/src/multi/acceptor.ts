@@ -16,7 +16,8 @@ import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import { Grant } from "./lease.ts";
 import { leasing } from "./leasing.ts";
-import type { Accept, CatchUp, Entry, Heartbeat, Message, Prepare, Probe, ReadIndex, Slot, Trim } from "./messages.ts";
+import type { Accept, CatchUp, Chosen, Entry, Heartbeat, Message, Prepare, Probe } from "./messages.ts";
+import type { ReadIndex, Slot, Trim } from "./messages.ts";
 import { isPlausible } from "./plausible.ts";
 import { Sources } from "./sources.ts";
 
@@ -105,7 +106,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
       case "CatchUp":
         return this.#catchUp(from, message, out);
       case "Chosen":
-        return this.#keeper.repair(from, message, out);
+        return this.#repair(from, message, out);
       case "Trim":
         this.#sources.hear(message);
         if (this.#isAuxiliary) return this.#relieved(from, message, out);
@@ -359,6 +360,17 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   #catchUp(from: Address, message: CatchUp, out: Output): void {
     this.#keeper.catchUp(from, message, out);
     if (this.#log.isUnreadable(message.from)) out.send.push({ to: this.#ownLearner, message });
+  }
+
+  /**
+   * A learner stays with the node that has answered it last, even for values that the leader has sent here meanwhile. So if the learner
+   * of this node forwards values, it gets the next ones that this log has.
+   */
+  #repair(from: Address, message: Chosen, out: Output): void {
+    this.#keeper.repair(from, message, out);
+    if (from !== this.#ownLearner) return;
+    const next = this.#log.chosenFrom(lastSlot(message) + 1);
+    if (next.values.length > 0) out.send.push({ to: from, message: next });
   }
 
   /** Confirms a read by passing it on, as an answer to a heartbeat would: see `read-indexes.ts`. */

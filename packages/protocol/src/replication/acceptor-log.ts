@@ -183,7 +183,7 @@ export class AcceptorLog {
     return { kind: "Promised", ballot, from, chosenThrough: this.chosenThrough, accepted, next };
   }
 
-  /** Chosen values from `from` on, as many as fit in an answer. */
+  /** Chosen values from `from` on, as many as fit in an answer. Earlier slots may be missing here: see `learnCommit`. */
   chosenFrom(from: Slot): Chosen {
     const values: { readonly value: Value }[] = [];
     const { answerBytes, answerValues } = this.#limits;
@@ -194,7 +194,8 @@ export class AcceptorLog {
     }
     let sizeBytes = 0;
     for (let slot = from; sizeBytes < answerBytes && values.length < answerValues; slot++) {
-      const value = slot <= this.chosenThrough ? this.valueOf(slot) : undefined;
+      const isChosen = slot <= this.chosenThrough || this.isCommitted(this.ballotOf(slot), slot);
+      const value = isChosen ? this.valueOf(slot) : undefined;
       if (value === undefined) break;
       sizeBytes += value.length;
       values.push({ value });

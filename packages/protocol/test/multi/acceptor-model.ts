@@ -79,6 +79,18 @@ function mended(model: Model, { from, values }: Chosen): Model {
   return provedBy({ ...model, log, chosen });
 }
 
+/** The values from a slot on, as long as they are known to be chosen. The newest leader proves that for its own proposals. */
+function page({ log, chosen, leader, trimmed }: Model, from: number): Chosen {
+  const values: { readonly value: Uint8Array }[] = [];
+  for (let slot = from; ; slot++) {
+    const vote = log.get(slot);
+    const isProved = vote?.ballot === leader.ballot && slot <= leader.commit;
+    if (vote === undefined || (slot > chosen && !isProved)) break;
+    values.push({ value: vote.value });
+  }
+  return { kind: "Chosen", from, values, trimmedThrough: trimmed };
+}
+
 /** The output and next state of the acceptor on node 1 of three after a message from `from`. */
 export function expected(model: Model, from: number, message: Message, everyLearner: boolean): Expected {
   const idle: Expected = { did: nothing, next: model };
@@ -163,21 +175,16 @@ export function expected(model: Model, from: number, message: Message, everyLear
       };
       return { did: { ...nothing, persist, sendAfterPersist: toSender(answer) }, next };
     }
-    case "CatchUp": {
-      const values: { readonly value: Uint8Array }[] = [];
-      for (let slot = message.from; slot <= model.chosen; slot++) {
-        const vote = model.log.get(slot);
-        if (vote === undefined) break;
-        values.push({ value: vote.value });
-      }
-      const answer: Message = { kind: "Chosen", from: message.from, values, trimmedThrough: model.trimmed };
-      return { did: { ...nothing, send: toSender(answer) }, next: model };
-    }
+    case "CatchUp":
+      return { did: { ...nothing, send: toSender(page(model, message.from)) }, next: model };
     case "Chosen": {
       const trusted = [learner(ownNode), acceptor(2), acceptor(3)].includes(from);
       const last = message.from + message.values.length - 1;
-      if (!trusted || message.from > model.chosen + 1 || last <= model.chosen) return idle;
-      return { did: { ...nothing, persist: [message] }, next: mended(model, message) };
+      const fits = trusted && message.from <= model.chosen + 1 && last > model.chosen;
+      const next = fits ? mended(model, message) : model;
+      const following = page(next, last + 1);
+      const send = from === learner(ownNode) && following.values.length > 0 ? toSender(following) : [];
+      return { did: { ...nothing, send, persist: fits ? [message] : [] }, next };
     }
     case "Trim": {
       const { slot } = message;

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { changed, encodeMembership, majority, membershipOf, Memberships } from "../../src/index.ts";
 import { limits, timing, type Address, unchanged } from "../../src/index.ts";
 import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
-import { acceptor, chosen, heartbeat, learner, nothing, proposer } from "./stage.ts";
+import { accept, acceptor, chosen, heartbeat, learner, nothing, proposer } from "./stage.ts";
 import { sent, sentKind, step, tick, turn } from "./stage.ts";
 
 describe("a learner that is behind", () => {
@@ -70,6 +70,36 @@ describe("a learner that is behind", () => {
     expect(ticksUntilAsked(role)).toBe(16 * timing.electionTicks);
     step(role, learner(2), chosen(2, ["small"]));
     expect(ticksUntilAsked(role)).toBe(timing.retryTicks);
+  });
+
+  describe("whose acceptor has missed slots 1 to 3", () => {
+    /** Slot 6 is of an earlier leader, and slot 8 is not known to be chosen. */
+    function returned(): Acceptor {
+      const role = new Acceptor(configurationOf(3), 2);
+      step(role, proposer(1), accept(1, 6, "overruled"));
+      for (const slot of [4, 5, 7, 8]) step(role, proposer(3), accept(3, slot, `v${slot}`, Math.min(slot - 1, 7)));
+      return role;
+    }
+
+    test.each([
+      [3, []],
+      [4, ["v4", "v5"]],
+      [6, []],
+      [7, ["v7"]],
+      [8, []],
+    ])("gets from slot %i on only what the present leader has proposed and committed", (from, values) => {
+      const answer = sent(step(returned(), learner(2), { kind: "CatchUp", from }));
+      expect(answer).toEqual([{ to: learner(2), message: chosen(from, values) }]);
+    });
+
+    test("gets the later values from it as soon as another node has sent the missed ones", () => {
+      const role = returned();
+      expect(sent(step(role, learner(2), chosen(2, ["v2"])))).toEqual([]);
+      expect(sent(step(role, learner(2), chosen(3, ["v3"])))).toEqual([
+        { to: learner(2), message: chosen(4, ["v4", "v5"]) },
+      ]);
+      expect(sentKind(step(role, acceptor(1), chosen(3, ["v3"])), "Chosen")).toEqual([]);
+    });
   });
 
   test("also asks the new members, because all members that it knew may have left", () => {
