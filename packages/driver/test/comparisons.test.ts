@@ -50,6 +50,11 @@ test("a snapshot is sent without a comparison if too few replicas take part", ()
   expect(comparisons.maySend(5, 3)).toBe(true);
 });
 
+test("the only replica sends its snapshot at once to a node that joins", () => {
+  const { comparisons, seen } = newNode([1]);
+  expect([comparisons.maySend(5, 2), seen.proposals]).toEqual([true, 0]);
+});
+
 test("a snapshot waits for one slow digest, and later digests neither delay nor interrupt it", () => {
   const { replica, jobs, comparisons, seen, compare } = newNode();
   replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));

@@ -143,9 +143,9 @@ export class Comparisons {
     if (slot < this.#firstSlot) return false;
     if (slot <= this.#agreed) return true;
     if (this.doubt !== undefined) return false;
-    // The receiver cannot take part in a comparison, and the others may be too few.
+    // The receiver cannot take part in a comparison, and the others may be too few. A single replica always agrees with itself.
     const voters = this.#snapshots.voters();
-    if (2 * voters.filter((node) => node !== to).length <= voters.length) return true;
+    if (voters.length === 1 || 2 * voters.filter((node) => node !== to).length <= voters.length) return true;
     const now = this.#options.nowMs();
     if (this.#wanted === undefined) {
       this.#wanted = { slot, until: now + confirmationMs, isSent: false };
