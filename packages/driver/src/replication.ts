@@ -257,7 +257,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       const maySend = wanted !== undefined && this.#comparisons?.maySend(wanted, nodeOf(to)) !== false;
       const bytes = maySend ? this.#snapshots.read(wanted, offset, this.#partBytes) : undefined;
       const newest = this.#snapshots.latest();
-      if (bytes !== undefined && newest !== undefined) this.#writing.fetched(newest.sizeBytes);
+      // Even without a part: a new snapshot would need another comparison before it is sent.
+      if (newest !== undefined) this.#writing.fetched(newest.sizeBytes);
       // An empty part means that there is no confirmed snapshot, or that a newer one has replaced it.
       this.#options.send(to, {
         kind: "SnapshotPart",

@@ -50,6 +50,14 @@ test("a node that fetches for ever cannot prevent the next snapshot", () => {
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 2 });
 });
 
+test("a request that gets no part postpones the next snapshot, too, because its sender will ask again", () => {
+  const source = newSource();
+  source.take(fetcher, { ...firstPart, slot: 1 });
+  expect(source.sent.findLast(({ message }) => message.kind === "SnapshotPart")?.message.bytes).toHaveLength(0);
+  write(source, 20);
+  expect(source.replication.status()).toMatchObject({ snapshotsTaken: 1 });
+});
+
 test("a node with its log in memory postpones no snapshot", () => {
   const source = newSource(false);
   source.take(fetcher, firstPart);
