@@ -8,6 +8,7 @@ import { connect, createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { AddressBook } from "../src/network/address-book.ts";
 import { Agreement } from "../src/network/agreement.ts";
 import { NodeLink } from "../src/network/node-link.ts";
 
@@ -130,6 +131,19 @@ test("a node that has moved is found at the address that others report", async (
   const other = newLink(3, third, { 1: first, 2: await silentPort() }).link;
   for (const link of [one, moved, other]) await link.open();
   await expect.poll(() => other.report().connectedNodes.toSorted()).toEqual([1, 2]);
+});
+
+test("a member is called as often as before if another node is reported at its address", async () => {
+  const [first = 0, fourth = 0] = await freePorts(2);
+  const place = { host: "127.0.0.1", port: await silentPort() };
+  const one = newLink(1, first, { 2: place.port }).link;
+  const { link } = newLink(4, fourth, { 1: first, 2: await silentPort(), 3: place.port });
+  const dial = vi.spyOn(link.transport, "dial");
+  const takeHint = vi.spyOn(AddressBook.prototype, "takeHint");
+  onTestFinished(() => takeHint.mockRestore());
+  for (const each of [one, link]) await each.open();
+  await expect.poll(() => takeHint.mock.results.map(({ value }) => value)).toContainEqual(place);
+  expect(dial.mock.calls.findLast(([{ port }]) => port === place.port)).toEqual([place]);
 });
 
 test("nodes that joined later find each other when they all start at once and the first nodes have left", async () => {

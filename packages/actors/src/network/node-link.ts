@@ -322,8 +322,7 @@ export class NodeLink {
     // Another node answers at this address. The expected node may return there, but probably not soon.
     if (isElsewhere(why)) this.transport.dial(dialled, absentPauseMs);
     const place = showPlace(dialled);
-    const { numbers, nodes } = this.#book;
-    const node = numbers.findLast((each) => each < this.#options.node && nodes[each] === place);
+    const node = this.#calledAt(dialled);
     // The address belongs to no known node, because the node has moved or was only suspected there.
     if (node === undefined) return;
     if (why instanceof Refused)
@@ -335,13 +334,20 @@ export class NodeLink {
   /** Tries another address that other nodes have reported. If the node is there, it confirms the address itself. */
   #lookElsewhere(node: number): void {
     const place = this.#book.takeHint(node);
-    if (place === undefined) return;
+    // An address that is called anyway must keep its shorter pause.
+    if (place === undefined || this.#calledAt(place) !== undefined) return;
     const before = this.#guesses.get(node);
     if (before !== undefined && !Object.values(this.#book.nodes).includes(showPlace(before))) {
       this.transport.giveUp(before);
     }
     this.#guesses.set(node, place);
     this.transport.dial(place, absentPauseMs);
+  }
+
+  /** The newest node that this one calls at an address. */
+  #calledAt(place: Place): number | undefined {
+    const { numbers, nodes } = this.#book;
+    return numbers.findLast((each) => each < this.#options.node && nodes[each] === showPlace(place));
   }
 
   #reportEvent(peer: string, state: string, event: NoticeEvent): void {
