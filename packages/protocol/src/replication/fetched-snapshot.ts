@@ -100,9 +100,11 @@ export class FetchedSnapshot {
     return Math.min(Math.max(Math.floor(this.#parts / elections), minUnderWay), maxUnderWay);
   }
 
+  /** Repeats only the first requests, because a sender that has merely paused answers every copy. */
   #askAgain(out: FetchOutput): void {
     this.#ask(this.#offset, out);
-    for (let offset = this.#offset + this.#partBytes; offset < this.#asked; offset += this.#partBytes) {
+    const through = Math.min(this.#asked, this.#offset + minUnderWay * this.#partBytes);
+    for (let offset = this.#offset + this.#partBytes; offset < through; offset += this.#partBytes) {
       if (!this.#early.has(offset)) this.#ask(offset, out);
     }
   }

@@ -257,6 +257,17 @@ describe("a learner that is behind", () => {
     expect([parts, maxUnderWay]).toEqual([400, expected]);
   });
 
+  test("repeats only 8 of 32 requests after a pause, and finishes although all 32 were lost", () => {
+    const role = fetching();
+    const offsetsOf = (envelopes) => envelopes.map(({ message }) => message.offset);
+    for (let offset = 0; offset < 40; offset++) step(role, learner(3), part(10, offset, 1, 72));
+    for (const first of [40, 48, 56, 64]) {
+      const offsets = offsetsOf(nextSent(role));
+      expect(offsets).toEqual(Array.from({ length: 8 }, (_, index) => first + index));
+      for (const offset of offsets) expect(step(role, learner(3), part(10, offset, 1, 72)).deliver).toHaveLength(1);
+    }
+  });
+
   test("waits longer for the first part after each time that none arrived", () => {
     const role = new Learner(configurationOf(3), 2);
     const waited = [1, 2, 3].map(() => {
