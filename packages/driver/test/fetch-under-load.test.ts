@@ -53,7 +53,9 @@ test("a node that fetches for ever cannot prevent the next snapshot", () => {
 test("a request that gets no part postpones the next snapshot, too, because its sender will ask again", () => {
   const source = newSource();
   source.take(fetcher, { ...firstPart, slot: 1 });
-  expect(source.sent.findLast(({ message }) => message.kind === "SnapshotPart")?.message.bytes).toHaveLength(0);
+  expect(source.sent.flatMap(({ message }) => (message.kind === "SnapshotPart" ? [message.bytes.length] : []))).toEqual(
+    [0],
+  );
   write(source, 20);
   expect(source.replication.status()).toMatchObject({ snapshotsTaken: 1 });
 });

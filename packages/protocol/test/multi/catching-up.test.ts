@@ -236,7 +236,10 @@ describe("a learner that is behind", () => {
       maxUnderWay = Math.max(maxUnderWay, arrivals.length);
     };
     for (; arrivals.length > 0; now++) {
-      while (arrivals[0]?.at <= now) take(step(role, learner(3), part(10, arrivals.shift().offset, 1, 400)));
+      for (let next = arrivals[0]; next !== undefined && next.at <= now; next = arrivals[0]) {
+        arrivals.shift();
+        take(step(role, learner(3), part(10, next.offset, 1, 400)));
+      }
       take(tick(role));
     }
     return { parts, maxUnderWay, roundTrips: now / roundTripTicks };
@@ -259,10 +262,9 @@ describe("a learner that is behind", () => {
 
   test("repeats only 8 of 32 requests after a pause, and finishes although all 32 were lost", () => {
     const role = fetching();
-    const offsetsOf = (envelopes) => envelopes.map(({ message }) => message.offset);
     for (let offset = 0; offset < 40; offset++) step(role, learner(3), part(10, offset, 1, 72));
     for (const first of [40, 48, 56, 64]) {
-      const offsets = offsetsOf(nextSent(role));
+      const offsets = nextSent(role).map(({ message }) => (message.kind === "FetchSnapshot" ? message.offset : -1));
       expect(offsets).toEqual(Array.from({ length: 8 }, (_, index) => first + index));
       for (const offset of offsets) expect(step(role, learner(3), part(10, offset, 1, 72)).deliver).toHaveLength(1);
     }
