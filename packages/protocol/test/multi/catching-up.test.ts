@@ -270,6 +270,12 @@ describe("a learner that is behind", () => {
     }
   });
 
+  test("keeps all 31 parts that arrive before a lost one", () => {
+    const role = fetching();
+    for (let offset = 0; offset < 72; offset++) if (offset !== 40) step(role, learner(3), part(10, offset, 1, 72));
+    expect(step(role, learner(3), part(10, 40, 1, 72)).deliver).toHaveLength(32);
+  });
+
   test("waits longer for the first part after each time that none arrived", () => {
     const role = new Learner(configurationOf(3), 2);
     const waited = [1, 2, 3].map(() => {
