@@ -10,6 +10,7 @@ import { Preparation } from "../leader/preparation.ts";
 import { RequestQueue } from "../leader/queue.ts";
 import { isPhase1Quorum, type Shortage } from "../quorum.ts";
 import { membersAmong, type Memberships } from "../reconfiguration/memberships.ts";
+import { Candidacy } from "./candidacy.ts";
 import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import { Leadership } from "./leadership.ts";
@@ -46,6 +47,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   readonly #configuration: Configuration;
   readonly #node: number;
   readonly #election: Election;
+  readonly #candidacy: Candidacy;
   readonly #queue: RequestQueue;
   /** An empty queue, which is used while another node is about to lead. */
   readonly #noRequests: RequestQueue;
@@ -87,6 +89,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     this.#known = new KnownMemberships(first, node);
     this.#prepared = first;
     this.#election = new Election(configuration, random);
+    this.#candidacy = new Candidacy(node, configuration.limits.windowSlots);
     this.#queue = new RequestQueue(configuration.limits);
     this.#noRequests = new RequestQueue(configuration.limits);
   }
@@ -142,6 +145,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     const isAgain = this.#election.isProbing;
     if (this.#election.tick()) {
       this.#release(out);
+      this.#candidacy.probes();
       this.#asksAuxiliaries = isAgain;
       const probe: Message = { kind: "Probe", round: this.#election.round };
       for (const acceptor of this.#probed()) out.send.push({ to: acceptor, message: probe });
@@ -251,7 +255,10 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     if (this.#known.relieves(nodeOf(from), reply.chosenThrough)) {
       out.deliver.push({ kind: "removed", from: this.#known.leftFrom });
     }
-    if (this.#election.probed(nodeOf(from), reply) && this.#known.isMember) this.#prepare(out);
+    this.#candidacy.answered(nodeOf(from), reply.chosenThrough);
+    if (!this.#election.probed(nodeOf(from), reply) || !this.#known.isMember) return;
+    if (this.#candidacy.givesWay()) this.#election.standDown();
+    else this.#prepare(out);
   }
 
   /** The acceptors to probe. Its own acceptor is one of them, because it may know newer members than this proposer. */
@@ -330,6 +337,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     this.#transfers = new Transfers(this.#configuration, this.#node, this.#ballot, this.#leadership);
     this.#preparation = undefined;
     this.#election.led(this.#ballot);
+    this.#candidacy.hasLeader();
     this.#leadership.announce(out);
   }
 
@@ -367,6 +375,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     if (trying && ballot < this.#ballot) return;
     this.#standDown(out);
     this.#election.heard(ballot);
+    this.#candidacy.hasLeader();
   }
 
   #heartbeatAck(from: Address, message: HeartbeatAck, out: Output): void {

@@ -187,3 +187,58 @@ test("a proposer names the leader from which acceptors still get heartbeats", ()
   });
   expect(role.status().leader).toBe(3);
 });
+
+describe("a proposer whose acceptor is behind", () => {
+  const configuration = configurationOf(3);
+  const { windowSlots } = configuration.limits;
+
+  /** Lets the next probe succeed with the answers of its own acceptor and of node 2. Returns whether it prepares. */
+  function prepares(role: Proposer, own: number | undefined, other: number): boolean {
+    let probe;
+    while (probe === undefined) [probe] = sentKind(tick(role), "Probe");
+    const { round } = probe;
+    const reply = {
+      kind: "ProbeReply",
+      round,
+      promised: noBallot,
+      leaderSilent: true,
+      memberships: unchanged,
+    } as const;
+    step(role, acceptor(own === undefined ? 3 : 1), { ...reply, chosenThrough: own ?? other });
+    step(role, acceptor(2), { ...reply, chosenThrough: other });
+    return role.status().state === "preparing";
+  }
+
+  const newProposer = () => new Proposer(configuration, 1, () => 0);
+
+  test("prepares at once if it lacks only slots that may have been in flight", () => {
+    expect(prepares(newProposer(), 100, 100 + windowSlots)).toBe(true);
+    expect(prepares(newProposer(), 100_000, 100)).toBe(true);
+  });
+
+  test("gives the others a whole election time to lead", () => {
+    const role = newProposer();
+    expect(prepares(role, 100, 101 + windowSlots)).toBe(false);
+    for (let ticks = 1; ticks < configuration.timing.electionTicks; ticks++)
+      expect(sentKind(tick(role), "Probe")).toEqual([]);
+  });
+
+  test("leads if no other node does", () => {
+    const role = newProposer();
+    expect([prepares(role, 0, 5000), prepares(role, 0, 5000)]).toEqual([false, true]);
+  });
+
+  test("gives way again in the next election", () => {
+    const role = newProposer();
+    expect(prepares(role, 0, 5000)).toBe(false);
+    step(role, proposer(2), heartbeat(2, 5000));
+    expect(prepares(role, 0, 5000)).toBe(false);
+  });
+
+  test("does not judge by the answers of an earlier election", () => {
+    const role = newProposer();
+    expect(prepares(role, 0, 5000)).toBe(false);
+    step(role, proposer(2), heartbeat(2, 5000));
+    expect(prepares(role, undefined, 9000)).toBe(true);
+  });
+});
