@@ -33,6 +33,8 @@ export class FetchedSnapshot {
   /** The duration of the fetch so far, and the time since the last part arrived. */
   #ticks = 0;
   #silentTicks = 0;
+  /** How often the requests were repeated in that time. */
+  #repeats = 0;
 
   constructor(timing: Timing, learner: Address) {
     this.#timing = timing;
@@ -58,7 +60,7 @@ export class FetchedSnapshot {
     const isEarly = offset > this.#offset && offset < this.#asked && this.#early.size < maxUnderWay;
     if (offset !== this.#offset && !isEarly) return true;
     this.#slot = slot;
-    this.#silentTicks = 0;
+    this.#silentTicks = this.#repeats = 0;
     this.#parts += 1;
     this.#partBytes = Math.max(this.#partBytes, bytes.length);
     this.#early.set(offset, bytes);
@@ -87,7 +89,10 @@ export class FetchedSnapshot {
     if (this.#silentTicks >= Math.max(patienceTicks, comingTicks)) return false;
     // On a slow connection, a part takes long, and requesting it again too early would make the connection even slower.
     const usual = this.#parts > 0 ? 4 * Math.ceil(comingTicks / this.#parts) : patienceTicks / 2;
-    if (this.#silentTicks % Math.max(this.#timing.retryTicks, Math.floor(usual)) === 0) this.#askAgain(out);
+    // A sender that has merely paused answers every copy, so each repetition doubles the wait.
+    if (this.#silentTicks < Math.max(this.#timing.retryTicks, Math.floor(usual)) * 2 ** this.#repeats) return true;
+    this.#repeats += 1;
+    this.#askAgain(out);
     return true;
   }
 
@@ -100,7 +105,7 @@ export class FetchedSnapshot {
     return Math.min(Math.max(Math.floor(this.#parts / elections), minUnderWay), maxUnderWay);
   }
 
-  /** Repeats only the first requests, because a sender that has merely paused answers every copy. */
+  /** Repeats only the first requests, because the others may still be answered. */
   #askAgain(out: FetchOutput): void {
     this.#ask(this.#offset, out);
     const through = Math.min(this.#asked, this.#offset + minUnderWay * this.#partBytes);

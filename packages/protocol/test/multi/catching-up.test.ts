@@ -270,6 +270,20 @@ describe("a learner that is behind", () => {
     }
   });
 
+  test("doubles the wait after each repetition, until a part arrives", () => {
+    const role = fetching();
+    const repeatsIn = (ticks: number): number[] =>
+      Array.from({ length: ticks }, (_, index) => index + 1).filter(() => sent(tick(role)).length > 0);
+    for (let offset = 0; offset < 200; offset++) {
+      step(role, learner(3), part(10, offset, 1, 1000));
+      tick(role);
+    }
+    for (const offset of [200, 201]) {
+      step(role, learner(3), part(10, offset, 1, 1000));
+      expect(repeatsIn(10 * timing.retryTicks)).toEqual([1, 2, 4, 8].map((times) => times * timing.retryTicks));
+    }
+  });
+
   test("keeps all 31 parts that arrive before a lost one", () => {
     const role = fetching();
     for (let offset = 0; offset < 72; offset++) if (offset !== 40) step(role, learner(3), part(10, offset, 1, 72));
