@@ -21,6 +21,9 @@ const expectingMs = tickMilliseconds;
  */
 const maxEarlyMs = 5 * tickMilliseconds;
 
+/** A learner that replays the log of its node gets page after page. Meanwhile the node must still answer heartbeats, and vote. */
+const maxTurnMs = timing.heartbeatTicks * tickMilliseconds;
+
 /** How a thread waits for frames. */
 export interface Waiting {
   /**
@@ -50,8 +53,11 @@ export class Pulse {
   /** How many results of the event loop the thread waits for. */
   #expected = 0;
   #running = false;
+  /** Whether a turn in the event loop is scheduled or running. */
+  #isScheduled = false;
   readonly #sleep: Sleep;
   #restedMs = 0;
+  #turnBeganAt = 0;
   /** When the thread last served its event loop. */
   #servedAt = 0;
   /** Wakes the thread from its event loop, at `#wakesAt`. */
@@ -80,8 +86,11 @@ export class Pulse {
     }
     this.#due.push(turn);
     if (this.#options.waiting !== undefined) this.#rouse();
-    else if (this.#due.length === 1) setImmediate(this.#turn);
+    else this.#schedule();
   };
+
+  /** Whether the present turn should end, so that the thread sends its messages and takes those that have arrived. */
+  readonly isOverdue = (): boolean => performance.now() - this.#turnBeganAt > maxTurnMs;
 
   /** Runs a function in a later turn of the event loop. */
   readonly later = (job: () => void): void => {
@@ -121,12 +130,20 @@ export class Pulse {
     for (const turn of this.#due.splice(0)) setImmediate(turn);
   }
 
+  /** A second turn in the same pass of the event loop would delay the sockets, and would schedule a second one for the next pass. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(this.#turn);
+  }
+
   /** A turn of a thread that stays in its event loop. */
   readonly #turn = (): void => {
-    if (!this.#running) return;
     const now = performance.now();
-    this.#sleep.ends(now);
-    this.#runDue();
+    if (this.#running) this.#run(now);
+    this.#isScheduled = false;
+    if (!this.#running) return;
+    if (this.#due.length > 0) this.#schedule();
     const wakesAt = this.#sleep.begins();
     const earlyMs = wakesAt - this.#wakesAt;
     const mayStay = earlyMs < maxEarlyMs || this.#wakesAt - now <= tickMilliseconds;
@@ -137,7 +154,7 @@ export class Pulse {
       () => {
         this.#timer = undefined;
         // Frames that have arrived meanwhile are taken first.
-        setImmediate(this.#turn);
+        this.#schedule();
       },
       // Node cuts off fractions, and would wake the thread just before the tick.
       Math.ceil(Math.max(0, wakesAt - performance.now())),
@@ -148,10 +165,8 @@ export class Pulse {
   #beat(waiting: Waiting): void {
     if (!this.#running) return;
     this.#servedAt = performance.now();
-    do {
-      this.#sleep.ends(performance.now());
-      this.#runDue();
-    } while (this.#running && this.#rests(waiting));
+    do this.#run(performance.now());
+    while (this.#running && this.#rests(waiting));
     if (this.#running && this.#expected > 0 && this.#due.length === 0) this.#doze(waiting);
     else setImmediate(() => this.#beat(waiting));
   }
@@ -171,7 +186,9 @@ export class Pulse {
     setImmediate(() => this.#beat(waiting));
   }
 
-  #runDue(): void {
+  #run(now: number): void {
+    this.#turnBeganAt = now;
+    this.#sleep.ends(now);
     const due = this.#due;
     this.#due = [];
     for (const turn of due) turn();

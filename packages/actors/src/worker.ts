@@ -59,6 +59,7 @@ const host: Host<AnyMessage> = new Host<AnyMessage>({
   // A vote may wait between threads, but the leader needs it at once from another machine.
   ...(link === undefined ? {} : { holds: ({ kind }: AnyMessage) => kind === "Accept" }),
   later: pulse.soon,
+  isOverdue: pulse.isOverdue,
 });
 
 const replica = new LocalReplica();

@@ -175,3 +175,43 @@ test("turns run in order, including those that they schedule, and none is lost w
   await setImmediate();
   expect(ran).toEqual([0, 1, 2, 3, 4]);
 });
+
+test.each([
+  ["stays in", false],
+  ["waits outside", true],
+])("a turn of a thread that %s its event loop is overdue after the time between two heartbeats", async (_, waits) => {
+  const clock = stopClock();
+  const { pulse: waiting, options } = newPulse(() => false);
+  const pulse = waits ? waiting : new Pulse(options);
+  onTestFinished(() => pulse.stop());
+  pulse.start();
+  const isOverdueAfter = (ticks: number) =>
+    new Promise((resolve) =>
+      pulse.soon(() => {
+        clock.pass(ticks);
+        resolve(pulse.isOverdue());
+      }),
+    );
+  for (const ticks of [timing.heartbeatTicks, timing.heartbeatTicks + 1, 0]) {
+    await setImmediate();
+    expect(await isOverdueAfter(ticks)).toBe(ticks > timing.heartbeatTicks);
+  }
+});
+
+test("a busy thread takes one turn in each pass of its event loop, however often its timer has run", async () => {
+  const { options, seen } = newPulse(() => false);
+  const pulse = new Pulse(options);
+  onTestFinished(() => pulse.stop());
+  pulse.start();
+  let [turns, isBusy] = [0, true];
+  const work = (): void => {
+    turns += 1;
+    if (isBusy) pulse.soon(work);
+  };
+  work();
+  while (seen.ticks < 5) await setImmediate();
+  turns = 0;
+  for (let pass = 0; pass < 10; pass++) await setImmediate();
+  isBusy = false;
+  expect(turns).toBe(10);
+});

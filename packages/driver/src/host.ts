@@ -45,6 +45,8 @@ export interface HostOptions<Message> {
   readonly holds?: (message: Message) => boolean;
   /** Runs a turn soon, when everything that has arrived by now is in the inboxes. */
   readonly later: (turn: () => void) => void;
+  /** Whether the present turn has taken too long. The actors then continue in the next one. */
+  readonly isOverdue?: () => boolean;
 }
 
 export interface HostCounters {
@@ -282,6 +284,7 @@ export class Host<Message> {
   readonly #turn = (): void => {
     try {
       for (let round = 0; this.#hasCalls && round < maxRounds; round++) {
+        if (round > 0 && this.#options.isOverdue?.() === true) break;
         this.#hasCalls = false;
         for (const each of this.#actors.values()) {
           if (!each.isCalled) continue;

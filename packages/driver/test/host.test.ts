@@ -242,3 +242,25 @@ test("an actor that is woken takes a turn", () => {
   run();
   expect(actor.turns).toBe(1);
 });
+
+test("actors that keep each other busy end an overdue turn, so that their frames leave", () => {
+  let [pages, sentAfter] = [0, 0];
+  network.endpoint(2).receive(() => (sentAfter = pages));
+  const host = new Host<multi.Message>({
+    transport: network.endpoint(1),
+    codec,
+    group,
+    checksum: true,
+    route: nodeOf,
+    later: (turn) => jobs.push(turn),
+    isOverdue: () => pages >= 3,
+  });
+  const [acceptor, learner] = [new Recorder(), new Recorder()];
+  host.attach(here, acceptor);
+  host.attach(beside, learner);
+  acceptor.onTurn = () => host.send(here, beside, probe(pages));
+  learner.onTurn = () => void (++pages < 10 && host.send(beside, here, probe(pages)));
+  host.send(here, there, probe(0));
+  run();
+  expect([sentAfter, pages]).toEqual([3, 10]);
+});
