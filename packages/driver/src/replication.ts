@@ -17,7 +17,14 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol";
-import { encodeHalted, ReadQueue, SnapshotMismatch } from "@synod/machines/internal";
+import {
+  encodeHalted,
+  ReadQueue,
+  restoreSteps,
+  runSteps,
+  SnapshotMismatch,
+  type Steps,
+} from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
@@ -53,6 +60,11 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
+  /**
+   * For how many milliseconds of a turn the replica reads another learner's snapshot. It keeps its present state until it has read all.
+   * By default, it reads the snapshot at once, with `Replica.restore`. It needs `memberships`.
+   */
+  readonly installTurnMs?: number;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -108,7 +120,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** Restores the newest snapshot, if there is one, and informs the learner. Returns its slot, or 0. */
   recover(): number {
     const { learner, replica, act } = this.#options;
-    const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
+    const newest = this.#snapshots.restore((parts, slot) => runSteps(this.#restore(parts, slot)));
     if (newest === 0) return 0;
     this.#writing.restoredOwn();
     if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
@@ -224,11 +236,12 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   };
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
-  #restore(parts: Iterable<Uint8Array>, slot: number): void {
-    const { replica } = this.#options;
+  *#restore(parts: Iterable<Uint8Array>, slot: number): Steps {
+    const { replica, installTurnMs } = this.#options;
     if (this.#memberships === undefined) return replica.restore(parts, slot);
     const split = splitMemberships(parts);
-    replica.restore(split.parts, slot);
+    if (installTurnMs === undefined) replica.restore(split.parts, slot);
+    else yield* replica[restoreSteps](split.parts, slot);
     this.#governedBy(this.#memberships.from(split.memberships));
   }
 
@@ -279,33 +292,51 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     incoming.parts.push(bytes);
     this.#comparisons?.partArrived();
     if (offset + bytes.length < sizeBytes) return;
-    this.#incoming = undefined;
-    this.#install(incoming);
+    this.#install(slot, this.#restore(drain(incoming.parts), slot));
   }
 
-  /** Installs another learner's snapshot, unless the present state is newer. */
-  #install({ slot, parts }: Incoming): void {
-    const { learner, replica, refused, act } = this.#options;
+  /** Continues to install another learner's snapshot, unless the present state is newer by now. */
+  #install(slot: number, steps: Steps): void {
+    const { learner, replica, refused, later } = this.#options;
     const { appliedSlot } = replica;
-    if (slot > appliedSlot || this.#comparisons?.needs(slot) === true) {
-      try {
-        this.#restore(drain(parts), slot);
-      } catch (failure) {
-        if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError)) throw failure;
-        this.#snapshotsRefused += 1;
-        learner.refused();
-        refused?.(failure);
-        return;
-      }
-      this.#comparisons?.installed(slot, appliedSlot);
-      if (slot <= appliedSlot) {
-        learner.rewind?.(slot);
-        // The state is now too old for them.
-        this.#reads.clear();
-      }
-      this.#snapshotsInstalled += 1;
-      this.#writing.installed();
+    if (this.#isClosed) return void steps.return();
+    if (slot <= appliedSlot && this.#comparisons?.needs(slot) !== true) {
+      steps.return();
+      return this.#endInstall();
     }
+    try {
+      this.#comparisons?.partArrived();
+      if (!this.#takeSteps(steps)) return later(() => this.#install(slot, steps));
+    } catch (failure) {
+      if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError)) throw failure;
+      this.#incoming = undefined;
+      this.#snapshotsRefused += 1;
+      learner.refused();
+      refused?.(failure);
+      return;
+    }
+    this.#comparisons?.installed(slot, appliedSlot);
+    if (slot <= appliedSlot) {
+      learner.rewind?.(slot);
+      // The state is now too old for them.
+      this.#reads.clear();
+    }
+    this.#snapshotsInstalled += 1;
+    this.#writing.installed();
+    this.#endInstall();
+  }
+
+  /** Takes the steps of one turn. Returns whether they have ended. */
+  #takeSteps(steps: Steps): boolean {
+    const { nowMs = () => 0, installTurnMs = 0 } = this.#options;
+    const untilMs = nowMs() + installTurnMs;
+    while (steps.next().done !== true) if (nowMs() >= untilMs) return false;
+    return true;
+  }
+
+  #endInstall(): void {
+    const { learner, replica, act } = this.#options;
+    this.#incoming = undefined;
     act((out) => learner.installed(replica.appliedSlot, out, this.#membershipBytes));
     this.#writing.whenDue();
   }

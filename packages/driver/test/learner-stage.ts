@@ -41,6 +41,7 @@ export interface LearnerStageOptions {
   readonly snapshotSlots?: number;
   readonly snapshotPartBytes?: number;
   readonly nowMs?: () => number;
+  readonly installTurnMs?: number;
   readonly comparing?: Comparing;
 }
 
@@ -120,6 +121,10 @@ export class LearnerStage {
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),
       ...(options.nowMs && { nowMs: options.nowMs }),
       ...(options.comparing && { comparing: options.comparing, memberships: multi.firstMemberships(configuration) }),
+      ...(options.installTurnMs !== undefined && {
+        installTurnMs: options.installTurnMs,
+        memberships: multi.firstMemberships(configuration),
+      }),
       snapshotPartBytes: options.snapshotPartBytes ?? partBytes,
     });
   }

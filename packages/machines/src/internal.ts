@@ -21,4 +21,4 @@ export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
 export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
 export { headersOf, LogTail, recordsOf, type LogPoint, type LogRecords } from "@synod/replica/internal";
-export { unnamedWrites, unnamedWritesOf } from "@synod/replica/internal";
+export { restoreSteps, runSteps, unnamedWrites, unnamedWritesOf, type Steps } from "@synod/replica/internal";

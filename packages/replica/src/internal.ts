@@ -15,3 +15,4 @@ export { WaitingReads } from "./waiting-reads.ts";
 export { headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
+export * from "./restore-steps.ts";

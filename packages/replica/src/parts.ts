@@ -76,6 +76,11 @@ export class PartsReader {
     this.#parts = parts[Symbol.iterator]();
   }
 
+  /** The number of bytes that were read. */
+  get offset(): number {
+    return this.#before + this.#at;
+  }
+
   u32(field: string): number {
     const inPart = this.#at + 4 <= this.#part.length;
     const bytes = inPart ? this.#part : this.raw(4, field);
@@ -142,7 +147,7 @@ export class PartsReader {
 
   /** An error about the next field. */
   error(field: string, expected: string): DecodeError {
-    return new DecodeError(field, this.#before + this.#at, expected);
+    return new DecodeError(field, this.offset, expected);
   }
 
   #nextPart(): boolean {

@@ -15,6 +15,7 @@ import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
+import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "./restore-steps.ts";
 import { touchesOf, unnamedWritesOf } from "./touches.ts";
 import { maxRuns, WaitingReads, type WaitingRead } from "./waiting-reads.ts";
 import { messageOf } from "./error-message.ts";
@@ -230,11 +231,20 @@ export class Replica {
    * @throws SnapshotMismatch when it belongs to another machine, format or slot; DecodeError when its bytes are damaged
    */
   restore(parts: Iterable<Uint8Array>, expectedSlot?: number): void {
+    runSteps(this.#restore(parts, expectedSlot));
+  }
+
+  [restoreSteps](parts: Iterable<Uint8Array>, expectedSlot?: number): Steps {
+    return this.#restore(parts, expectedSlot);
+  }
+
+  *#restore(parts: Iterable<Uint8Array>, expectedSlot?: number): Steps {
     const { slot, sessions, reader } = readSnapshotStart(parts, this.#machine.name);
     if (expectedSlot !== undefined && slot !== expectedSlot) {
       throw new SnapshotMismatch("slot", String(slot), String(expectedSlot));
     }
-    this.#machine.restore(restOf(reader));
+    yield;
+    yield* restoreStepsOf(this.#machine, restOf(reader));
     this.#sessions = sessions;
     this.#appliedSlot = slot;
     this.commandSlot = slot;

@@ -1,3 +1,4 @@
+import { runSteps } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -9,7 +10,7 @@ const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
 function filledWith(keys: readonly string[]): KeyValueState {
   const state = new KeyValueState();
   for (const key of keys) state.addUnsorted(bytesOf(`${key}value`), key.length);
-  state.sort();
+  runSteps(state.sort());
   return state;
 }
 
@@ -46,7 +47,7 @@ test("a key that a snapshot without revisions repeats exists once, with its last
   const writer = new ByteWriter();
   for (const text of ["b", "first", "a", "other", "b", "last"]) writer.bytes(bytesOf(text));
   writer.u32(0xffffffff);
-  const { state } = readSnapshot([writer.view()]);
+  const { state } = runSteps(readSnapshot([writer.view()]));
   expect(keysOf(state)).toEqual(["a", "b"]);
   expect(Buffer.from(state.entries.value(state.find(bytesOf("b"), 0, 1))).toString()).toBe("last");
 });

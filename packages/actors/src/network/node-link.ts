@@ -280,7 +280,7 @@ export class NodeLink {
     if (statusOf === undefined) return;
     const learner = statusOf("learner");
     progress.look(statusOf("proposer"), learner);
-    // The thread sends nothing while it installs a snapshot.
+    // The thread sends nothing while a user's machine, or a protocol without members, restores a snapshot.
     const seconds = Math.floor(Number(learner["incomingBytes"] ?? 0) / installedBytesPerSecond);
     if (seconds > 0) this.transport.announcePause(seconds);
   }

@@ -8,6 +8,7 @@
  */
 import { isExhaustion, MachineError, messageOf, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
+import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/replica/internal";
 import { unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
@@ -176,8 +177,12 @@ export class StoreWithMachines implements StateMachine {
   }
 
   restore(parts: Iterable<Uint8Array>): void {
+    runSteps(this[restoreSteps](parts));
+  }
+
+  *[restoreSteps](parts: Iterable<Uint8Array>): Steps {
     const { time, states, store } = splitSnapshot(parts);
-    this.store.restore(store);
+    yield* restoreStepsOf(this.store, store);
     this.#time = time;
     this.#states = states;
     this.#trials.clear();

@@ -27,6 +27,8 @@ export class FetchedSnapshot {
   /** The next byte to deliver, and the first byte that has not been requested. */
   #offset = 0;
   #asked = 0;
+  /** Whether all parts were delivered. The host then needs time to install them, and reports the outcome. */
+  #isComplete = false;
   /** The number of parts that have arrived, and the size of each except the last. */
   #parts = 0;
   #partBytes = 0;
@@ -54,8 +56,8 @@ export class FetchedSnapshot {
    * been replaced or no longer helps.
    */
   take({ slot, offset, sizeBytes, bytes }: SnapshotPart, delivered: Slot, out: FetchOutput): boolean {
-    // This is a late part of an earlier snapshot.
-    if (slot !== 0 && slot < this.#slot) return true;
+    // This is a late copy, or a part of an earlier snapshot.
+    if (this.#isComplete || (slot !== 0 && slot < this.#slot)) return true;
     if (slot <= delivered || (this.#slot !== 0 && slot !== this.#slot) || bytes.length === 0) return false;
     const isEarly = offset > this.#offset && offset < this.#asked && this.#early.size < maxUnderWay;
     if (offset !== this.#offset && !isEarly) return true;
@@ -69,6 +71,7 @@ export class FetchedSnapshot {
       out.deliver.push({ kind: "part", slot, offset: this.#offset, sizeBytes, bytes: next });
       this.#offset += next.length;
     }
+    this.#isComplete = this.#offset >= sizeBytes;
     this.#asked = Math.max(this.#asked, this.#offset);
     const through = Math.min(sizeBytes, this.#offset + this.#window * this.#partBytes);
     for (; this.#asked < through; this.#asked += this.#partBytes) this.#ask(this.#asked, out);
@@ -83,6 +86,7 @@ export class FetchedSnapshot {
    * @returns false when this time is over
    */
   tick(patienceTicks: number, out: FetchOutput): boolean {
+    if (this.#isComplete) return true;
     this.#ticks += 1;
     this.#silentTicks += 1;
     const comingTicks = this.#ticks - this.#silentTicks;

@@ -25,7 +25,7 @@ import { newContents, type Contents } from "../contents.ts";
 import { none, type ChangesLog } from "../revisions/changes-log.ts";
 import { absent } from "../memory/key-table.ts";
 import { KeyValueState } from "../memory/key-value-state.ts";
-import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from "@synod/replica/internal";
+import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart, type Steps } from "@synod/replica/internal";
 import { Revisions } from "../revisions/revisions.ts";
 import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
 import { numberOf } from "./transactions.ts";
@@ -79,19 +79,33 @@ export function revisedParts(contents: Contents, nextPart: NextPart): IterableIt
 }
 
 /** Reads a snapshot. `contents` is undefined when it has no revisions. @throws DecodeError */
-export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueState; contents: Contents | undefined } {
-  const reader = new PartsReader(parts);
+export function* readSnapshot(
+  parts: Iterable<Uint8Array>,
+): Steps<{ state: KeyValueState; contents: Contents | undefined }> {
+  const reader = new StepReader(parts);
   const start = reader.u32("key length");
   const state = new KeyValueState();
+  let isRead = false;
   try {
-    const contents = start === revisionsMark ? readContents(reader, state) : undefined;
-    if (contents === undefined) readEntries(reader, start, state);
+    const contents = start === revisionsMark ? yield* readContents(reader, state) : undefined;
+    if (contents === undefined) yield* readEntries(reader, start, state);
     reader.end("key-value snapshot");
-    state.sort();
+    yield* state.sort();
+    isRead = true;
     return { state, contents };
-  } catch (failure) {
-    state.entries.close();
-    throw failure;
+  } finally {
+    if (!isRead) state.entries.close();
+  }
+}
+
+class StepReader extends PartsReader {
+  #stepEnd = partBytes;
+
+  /** True once for about each part that was read. */
+  endsStep(): boolean {
+    if (this.offset < this.#stepEnd) return false;
+    this.#stepEnd = this.offset + partBytes;
+    return true;
   }
 }
 
@@ -208,7 +222,7 @@ function* versionParts(
   return undefined;
 }
 
-function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValueState): void {
+function* readEntries(reader: StepReader, firstKeyBytes: number, state: KeyValueState): Steps {
   const entry = new ByteWriter();
   for (let keyBytes = firstKeyBytes; keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
     readEntry(reader, keyBytes, entry);
@@ -216,6 +230,7 @@ function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValue
     const found = state.find(bytes, 0, keyBytes);
     if (found === absent) state.addUnsorted(bytes, keyBytes);
     else state.entries.replace(found, bytes, keyBytes, bytes.length);
+    if (reader.endsStep()) yield;
   }
 }
 
@@ -232,7 +247,7 @@ function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): vo
   entry.raw(reader.raw(valueBytes, "value"));
 }
 
-function readContents(reader: PartsReader, state: KeyValueState): Contents {
+function* readContents(reader: StepReader, state: KeyValueState): Steps<Contents> {
   const version = reader.u32("version of the revisions");
   if (version !== formatVersion && version !== earlierVersion)
     throw reader.error("version of the revisions", `${earlierVersion} or ${formatVersion}, got ${version}`);
@@ -250,13 +265,14 @@ function readContents(reader: PartsReader, state: KeyValueState): Contents {
   for (let left = reader.u32("count of leases"); left > 0; left--) {
     const [low, high] = [reader.u32("lease"), reader.u32("lease")];
     leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));
+    if (reader.endsStep()) yield;
   }
-  new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
+  yield* new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
   return contents;
 }
 
 class VersionsReader {
-  readonly #reader: PartsReader;
+  readonly #reader: StepReader;
   readonly #revisions: Revisions;
   readonly #changes: number;
   /** For each change, the present entry of its key. The high bits of the change choose a map, because one holds only 2^24 keys. */
@@ -266,26 +282,34 @@ class VersionsReader {
   /** The change that wrote the last version; -1 for none. */
   #writtenBy = -1;
 
-  constructor(reader: PartsReader, revisions: Revisions, changes: number) {
+  constructor(reader: StepReader, revisions: Revisions, changes: number) {
     this.#reader = reader;
     this.#revisions = revisions;
     this.#changes = changes;
   }
 
-  read(): void {
+  *read(): Steps {
     const reader = this.#reader;
-    const { state, leases } = this.#revisions;
     for (let keyBytes = reader.u32("key length"); keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
-      const { leaseLow, leaseHigh } = this.#readVersion(keyBytes, this.#changes);
-      const bytes = this.#entry.view();
-      if (state.find(bytes, 0, keyBytes) !== absent) throw reader.error("key", "each key once");
-      const entry = state.addUnsorted(bytes, keyBytes);
-      state.entries.stamp(entry, this.#stamp);
-      if (this.#writtenBy >= 0) (this.#present[this.#writtenBy >>> 22] ??= new Map()).set(this.#writtenBy, entry);
-      if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);
+      this.#readKey(keyBytes);
+      if (reader.endsStep()) yield;
     }
-    for (let change = 0; change < this.#changes; change++) this.#readChange(change);
+    for (let change = 0; change < this.#changes; change++) {
+      this.#readChange(change);
+      if (reader.endsStep()) yield;
+    }
     if (!this.#revisions.log.isWhole) throw reader.error("change", "one whose version is there");
+  }
+
+  #readKey(keyBytes: number): void {
+    const { state, leases } = this.#revisions;
+    const { leaseLow, leaseHigh } = this.#readVersion(keyBytes, this.#changes);
+    const bytes = this.#entry.view();
+    if (state.find(bytes, 0, keyBytes) !== absent) throw this.#reader.error("key", "each key once");
+    const entry = state.addUnsorted(bytes, keyBytes);
+    state.entries.stamp(entry, this.#stamp);
+    if (this.#writtenBy >= 0) (this.#present[this.#writtenBy >>> 22] ??= new Map()).set(this.#writtenBy, entry);
+    if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);
   }
 
   #readChange(change: number): void {

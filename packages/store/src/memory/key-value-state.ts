@@ -8,6 +8,7 @@
  * A snapshot captures the state without copying keys or values. It copies only their places, which are 10 bytes for
  * each key. Until the snapshot is released, changed entries move to another place.
  */
+import type { Steps } from "@synod/replica/internal";
 import { absent, keyHash, newKeyTables, tableOf } from "./key-table.ts";
 import { shardCount, shardOf, type Captured } from "./snapshot-order.ts";
 import { sortEntries } from "./sort-entries.ts";
@@ -19,7 +20,7 @@ const emptyKey = new Uint8Array(0);
 export class KeyValueState {
   readonly entries = new StoredEntries();
   readonly #tables = newKeyTables();
-  #sorted = new SortedKeys(this.entries);
+  readonly #sorted = new SortedKeys(this.entries);
   #size = 0;
   readonly #hash: typeof keyHash;
   readonly #captures = new Set<Captured>();
@@ -137,7 +138,7 @@ export class KeyValueState {
   }
 
   /**
-   * Like `add`, for filling a new state: the key is in no range until `sort` is called, and no key may be deleted before that.
+   * Like `add`, for filling a new state: the key is in no range until `sort` has ended, and no key may be deleted before that.
    *
    * @param bytes the key, and the value behind it
    */
@@ -147,8 +148,8 @@ export class KeyValueState {
     return number;
   }
 
-  sort(): void {
-    this.#sorted = new SortedKeys(this.entries, sortEntries(this.entries, this.#size));
+  *sort(): Steps {
+    yield* this.#sorted.fill(yield* sortEntries(this.entries, this.#size));
   }
 
   /** Puts a new entry into its table and its shard. */

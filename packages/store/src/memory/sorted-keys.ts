@@ -7,6 +7,8 @@
  * each key, a head: the four bytes after the common beginning of all its keys (as in a prefix B-tree: Bayer and
  * Unterauer, *Prefix B-trees*, 1977).
  */
+import type { Steps } from "@synod/replica/internal";
+
 /** A block that has grown to this many keys becomes two. */
 const mostKeys = 512;
 /** If two adjacent blocks together have at most this many keys, they are joined. */
@@ -39,15 +41,19 @@ export class SortedKeys {
   /** No block is empty. */
   readonly #blocks: Block[] = [];
 
-  /** @param sorted the entries that it begins with, in the order of their keys */
-  constructor(keys: Keys, sorted: Int32Array = new Int32Array(0)) {
+  constructor(keys: Keys) {
     this.#keys = keys;
+  }
+
+  /** Adds the first entries, in the order of their keys. */
+  *fill(sorted: Int32Array): Steps {
     for (let at = 0; at < sorted.length; at += firstKeys) {
       const numbers = sorted.subarray(at, at + firstKeys);
-      const block = this.#newBlock(this.#blocks.length, keys.key(numbers[0] ?? 0));
+      const block = this.#newBlock(this.#blocks.length, this.#keys.key(numbers[0] ?? 0));
       block.numbers.set(numbers);
       block.size = numbers.length;
       this.#readHeads(block);
+      yield;
     }
   }
 

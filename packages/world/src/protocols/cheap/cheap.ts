@@ -23,7 +23,7 @@ import { delicateSituations, situations } from "../multi/situations.ts";
 import { audited } from "../multi/audited-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
-import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
+import { drawPaceWithSteps, Replicas } from "../stores/replicas.ts";
 import { drawStaleReads } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
 import { realStoreParts } from "../stores/store-crowd.ts";
@@ -96,7 +96,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options, life) =>
       new Replication({ ...proposingDue(options, life, checkers), memberships: multi.firstMemberships(configuration) }),
-    pace: drawPaceByBytes(randomness, setting.longValues),
+    pace: drawPaceWithSteps(randomness, setting.longValues),
     reached,
   });
   const watcher = new CheapWatcher({
