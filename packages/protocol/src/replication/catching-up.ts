@@ -98,6 +98,8 @@ export class CatchingUp {
   }
 
   tick(delivered: Slot, known: Slot, out: Output): void {
+    // The time of the install does not count, because no other node is late meanwhile.
+    if (this.#fetch?.isComplete === true) return;
     this.#ticks += 1;
     if (this.#fetch !== undefined) return this.#await(this.#fetch, out);
     if (!this.isBehind(delivered, known)) return this.#lacksNothing(delivered);
@@ -129,7 +131,7 @@ export class CatchingUp {
   part(from: Address, part: SnapshotPart, delivered: Slot, out: Output): void {
     if (from !== this.#fetch?.learner) return;
     if (!this.#fetch.take(part, this.#replacesAfter ?? delivered, out)) return this.finished();
-    if (this.#fetch.offset < part.sizeBytes) return;
+    if (!this.#fetch.isComplete) return;
     this.#patienceTicks = this.#sources.timing.electionTicks;
     this.#helper = { node: nodeOf(from), slot: part.slot, at: this.#ticks };
   }

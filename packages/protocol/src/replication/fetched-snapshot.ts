@@ -27,7 +27,6 @@ export class FetchedSnapshot {
   /** The next byte to deliver, and the first byte that has not been requested. */
   #offset = 0;
   #asked = 0;
-  /** Whether all parts were delivered. The host then needs time to install them, and reports the outcome. */
   #isComplete = false;
   /** The number of parts that have arrived, and the size of each except the last. */
   #parts = 0;
@@ -45,6 +44,11 @@ export class FetchedSnapshot {
 
   get offset(): number {
     return this.#offset;
+  }
+
+  /** Whether all parts were delivered. The host then installs them, and reports the outcome. */
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   begin(out: FetchOutput): void {
@@ -70,8 +74,8 @@ export class FetchedSnapshot {
       this.#early.delete(this.#offset);
       out.deliver.push({ kind: "part", slot, offset: this.#offset, sizeBytes, bytes: next });
       this.#offset += next.length;
+      this.#isComplete = this.#offset >= sizeBytes;
     }
-    this.#isComplete = this.#offset >= sizeBytes;
     this.#asked = Math.max(this.#asked, this.#offset);
     const through = Math.min(sizeBytes, this.#offset + this.#window * this.#partBytes);
     for (; this.#asked < through; this.#asked += this.#partBytes) this.#ask(this.#asked, out);
@@ -86,7 +90,6 @@ export class FetchedSnapshot {
    * @returns false when this time is over
    */
   tick(patienceTicks: number, out: FetchOutput): boolean {
-    if (this.#isComplete) return true;
     this.#ticks += 1;
     this.#silentTicks += 1;
     const comingTicks = this.#ticks - this.#silentTicks;

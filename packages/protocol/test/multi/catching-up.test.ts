@@ -1,7 +1,7 @@
 /** How a learner that is behind gets missing values: the nodes that it asks, and the answers that it accepts. */
 import { describe, expect, test } from "vitest";
 import { changed, encodeMembership, majority, membershipOf, Memberships } from "../../src/index.ts";
-import { limits, timing, type Address, unchanged } from "../../src/index.ts";
+import { limits, newOutput, timing, type Address, unchanged } from "../../src/index.ts";
 import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
 import { accept, acceptor, chosen, heartbeat, learner, nothing, proposer } from "./stage.ts";
 import { sent, sentKind, step, tick, turn } from "./stage.ts";
@@ -176,6 +176,13 @@ describe("a learner that is behind", () => {
         expect(fetchesFrom(role, 1)).toBe(false);
         expect(step(role, acceptor(3), chosen(slot, ["k"])).deliver).toMatchObject([{ slot }]);
       }
+    });
+
+    test("still waits for node 3 after an install that took long", () => {
+      const role = received();
+      for (let ticks = 0; ticks < 100 * timing.electionTicks; ticks++) expect(sent(tick(role))).toEqual([]);
+      role.installed(10, newOutput(), unchanged);
+      expect(fetchesFrom(role, 1)).toBe(false);
     });
 
     test("fetches one if node 3 is silent, has trimmed its log, or sent a damaged snapshot", () => {
