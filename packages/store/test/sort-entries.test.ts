@@ -1,8 +1,9 @@
 import { runSteps } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { readSnapshot } from "../src/format/snapshot.ts";
+import { StoredEntries } from "../src/memory/stored-entries.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 
 const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
@@ -50,4 +51,26 @@ test("a key that a snapshot without revisions repeats exists once, with its last
   const { state } = runSteps(readSnapshot([writer.view()]));
   expect(keysOf(state)).toEqual(["a", "b"]);
   expect(Buffer.from(state.entries.value(state.find(bytesOf("b"), 0, 1))).toString()).toBe("last");
+});
+
+test("many keys are sorted in many steps", () => {
+  const keys = Array.from({ length: 50_000 }, (_, index) => `/pods/${(index * 7919) % 50_000}`);
+  const state = new KeyValueState();
+  for (const key of keys) state.addUnsorted(bytesOf(key), key.length);
+  expect([...state.sort()].length).toBeGreaterThan(keys.length / 1000);
+  expect(keysOf(state)).toEqual(keys.sort());
+});
+
+test("a snapshot that is not read to its end frees its memory at once", () => {
+  const writer = new ByteWriter();
+  for (const text of ["key", "value"]) writer.text(text);
+  writer.u32(0xffffffff);
+  const close = vi.spyOn(StoredEntries.prototype, "close");
+  runSteps(readSnapshot([writer.view()]));
+  expect(close).not.toHaveBeenCalled();
+  const steps: Generator<void, unknown> = readSnapshot([writer.view()]);
+  steps.next();
+  steps.return(undefined);
+  expect(close).toHaveBeenCalledOnce();
+  close.mockRestore();
 });
