@@ -3,6 +3,7 @@ import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { readSnapshot } from "../src/format/snapshot.ts";
+import { sortEntries } from "../src/memory/sort-entries.ts";
 import { StoredEntries } from "../src/memory/stored-entries.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 
@@ -57,6 +58,8 @@ test("many keys are sorted in many steps", () => {
   const keys = Array.from({ length: 50_000 }, (_, index) => `/pods/${(index * 7919) % 50_000}`);
   const state = new KeyValueState();
   for (const key of keys) state.addUnsorted(bytesOf(key), key.length);
+  // The common beginning, the heads and the equal neighbours each need a pass over all keys.
+  expect([...sortEntries(state.entries, state.size)].length).toBeGreaterThan((3 * keys.length) / 5000);
   expect([...state.sort()].length).toBeGreaterThan(keys.length / 1000);
   expect(keysOf(state)).toEqual(keys.sort());
 });

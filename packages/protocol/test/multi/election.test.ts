@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { flexible, majority, noBallot, unchanged } from "../../src/index.ts";
 import { configurationOf, Proposer, usualLease } from "../../src/multi/index.ts";
 import { Election } from "../../src/leader/election.ts";
-import { acceptor, heartbeat, proposer, sentKind, step, tick } from "./stage.ts";
+import { acceptor, heartbeat, promised, proposer, sentKind, step, tick } from "./stage.ts";
 
 type Answer = "none" | "silent" | "heard";
 
@@ -232,6 +232,15 @@ describe("a proposer whose acceptor is behind", () => {
     const role = newProposer();
     expect(prepares(role, 0, 5000)).toBe(false);
     step(role, proposer(2), heartbeat(2, 5000));
+    expect(prepares(role, 0, 5000)).toBe(false);
+  });
+
+  test("gives way again after it has led", () => {
+    const role = newProposer();
+    expect([prepares(role, 0, 5000), prepares(role, 0, 5000)]).toEqual([false, true]);
+    for (const node of [1, 2]) step(role, acceptor(node), promised(1, 1));
+    expect(role.status().state).toBe("leading");
+    step(role, acceptor(2), { kind: "Rejected", ballot: 1, promised: 2 });
     expect(prepares(role, 0, 5000)).toBe(false);
   });
 
