@@ -153,7 +153,8 @@ export class SortedKeys {
 
   /** The last block that begins at or before a key; -1 when there is none. */
   #blockOf(bytes: Uint8Array, start: number, end: number): number {
-    let [low, high] = [0, this.#blocks.length];
+    let low = 0;
+    let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (compareBytes(this.#blocks[middle]?.first ?? bytes, bytes, start, end) <= 0) low = middle + 1;
@@ -165,7 +166,8 @@ export class SortedKeys {
   /** The number of keys of a block that are below a key. */
   #placeIn(block: Block, bytes: Uint8Array, start: number, end: number): number {
     const { first, shared, numbers, heads, size } = block;
-    let [low, high] = [0, size];
+    let low = 0;
+    let high = size;
     if (sharedBytes(first, bytes, start, end) < shared) return compareBytes(first, bytes, start, end) < 0 ? size : 0;
     const head = headOf(bytes, start + shared, end);
     while (low < high) {
@@ -189,15 +191,20 @@ export class SortedKeys {
     const middle = this.#keys.key(block.numbers[mostKeys / 2] ?? 0);
     const next = this.#newBlock(index + 1, middle);
     moveKeys(block, mostKeys / 2, next);
-    this.#readHeads(block);
-    this.#readHeads(next);
+    next.heads.set(block.heads.subarray(mostKeys / 2));
+    next.shared = block.shared;
+    for (const half of [block, next]) if (this.#sharedIn(half) !== half.shared) this.#readHeads(half);
   }
 
-  /** Determines the common beginning of a block's keys, which is that of the first and the last key. */
+  /** The common beginning of a block's keys is that of the first and the last key. */
+  #sharedIn({ first, numbers, size }: Block): number {
+    const last = this.#keys.key(numbers[size - 1] ?? 0);
+    return sharedBytes(first, last, 0, last.length);
+  }
+
   #readHeads(block: Block): void {
     const { numbers, heads, size } = block;
-    const last = this.#keys.key(numbers[size - 1] ?? 0);
-    block.shared = sharedBytes(block.first, last, 0, last.length);
+    block.shared = this.#sharedIn(block);
     for (let place = 0; place < size; place++) heads[place] = this.#keys.keyHead(numbers[place] ?? 0, block.shared);
   }
 }
