@@ -172,6 +172,21 @@ test("keys stay in order while their blocks grow, split and merge", () => {
   expect(model.size).toBeGreaterThan(5000);
 });
 
+test.each(["rising", "falling", "scattered"])(
+  "paths with long common beginnings stay in order when they are added %s",
+  (order) => {
+    const pathOf = (number: number) =>
+      `/registry/${"ab/".repeat(number % 5)}${"c".repeat(number % 3)}${number.toString(3)}`;
+    const paths = Array.from({ length: 8000 }, (_, index) => pathOf((index * 3571) % 8000));
+    if (order !== "scattered") paths.sort();
+    if (order === "falling") paths.reverse();
+    const twins = new Twins();
+    for (const path of paths) twins.put(path, "");
+    for (const path of paths.filter((_, index) => index % 7 === 0)) twins.delete(path);
+    twins.expectSame();
+  },
+);
+
 test("a range has the keys between its bounds, also if these do not exist or are swapped", () => {
   const twins = new Twins();
   const { state, model } = twins;

@@ -155,10 +155,20 @@ export class SortedKeys {
   #blockOf(bytes: Uint8Array, start: number, end: number): number {
     let low = 0;
     let high = this.#blocks.length;
+    // If the key shares a beginning with both bounds of the search, so do all blocks between them.
+    let lowShared = 0;
+    let highShared = 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (compareBytes(this.#blocks[middle]?.first ?? bytes, bytes, start, end) <= 0) low = middle + 1;
-      else high = middle;
+      const first = this.#blocks[middle]?.first ?? bytes;
+      const shared = sharedBytes(first, bytes, start, end, Math.min(lowShared, highShared));
+      if (compareAfter(shared, first, bytes, start, end) <= 0) {
+        low = middle + 1;
+        lowShared = shared;
+      } else {
+        high = middle;
+        highShared = shared;
+      }
     }
     return low - 1;
   }
@@ -228,17 +238,21 @@ export function headOf(bytes: Uint8Array, start: number, end: number): number {
   return head >>> 0;
 }
 
-/** The number of these bytes with which a key begins. */
-function sharedBytes(key: Uint8Array, bytes: Uint8Array, start: number, end: number): number {
+/** The number of these bytes with which a key begins. The first `known` ones are equal. */
+function sharedBytes(key: Uint8Array, bytes: Uint8Array, start: number, end: number, known = 0): number {
   const most = Math.min(key.length, end - start);
-  let shared = 0;
+  let shared = known;
   while (shared < most && key[shared] === bytes[start + shared]) shared += 1;
   return shared;
 }
 
 /** Below 0 when a key comes before these bytes, above 0 when it comes behind them. */
 export function compareBytes(key: Uint8Array, bytes: Uint8Array, start: number, end: number): number {
-  const shared = sharedBytes(key, bytes, start, end);
+  return compareAfter(sharedBytes(key, bytes, start, end), key, bytes, start, end);
+}
+
+/** The same for a key that begins with exactly `shared` of these bytes. */
+function compareAfter(shared: number, key: Uint8Array, bytes: Uint8Array, start: number, end: number): number {
   if (shared === key.length || shared === end - start) return key.length - (end - start);
   return (key[shared] ?? 0) - (bytes[start + shared] ?? 0);
 }
