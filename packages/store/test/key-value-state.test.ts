@@ -187,6 +187,14 @@ test.each(["rising", "falling", "scattered"])(
   },
 );
 
+test("keys stay in order after a block is split at a key with which all later ones begin", () => {
+  const twins = new Twins();
+  for (let number = 0; number < 256; number++) twins.put(`a${number}`, "");
+  twins.put("b", "");
+  for (let number = 0; number < 300; number++) twins.put(`b${number}`, "");
+  twins.expectSame();
+});
+
 test("a range has the keys between its bounds, also if these do not exist or are swapped", () => {
   const twins = new Twins();
   const { state, model } = twins;
