@@ -18,5 +18,6 @@ export {
 } from "./entries.ts";
 export { ReplyReader, type Refusal, type Reply, type ReplyVisitor } from "./replies.ts";
 export type { ReplicaCounters } from "./replica-counters.ts";
-export { Replica, type ReplicaOptions, type Respond } from "./replica.ts";
+export type { Respond } from "./reads.ts";
+export { Replica, type ReplicaOptions } from "./replica.ts";
 export { SnapshotMismatch } from "./replica-snapshot.ts";

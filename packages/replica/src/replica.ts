@@ -5,23 +5,19 @@
 import { addressOf, everyReplica, limits, type Address, type Value } from "@synod/protocol";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { DueHost } from "./due-commands.ts";
-import { encodeDue, EntryHeader, entryEnd, queryStartBytes, readCount, skipAll, type Check } from "./entries.ts";
-import { isExhaustion, MachineError, RefusalError, ReplyError, type StateMachine } from "./machine.ts";
+import { encodeDue, EntryHeader, entryEnd, queryStartBytes, type Check } from "./entries.ts";
+import { isExhaustion, MachineError, ReplyError, type StateMachine } from "./machine.ts";
 import { partsOf } from "./parts.ts";
-import { Reasons } from "./reasons.ts";
-import { looksAtClock, ReadSlice } from "./read-slice.ts";
+import { ReadSlice } from "./read-slice.ts";
+import { Reads, type Postpone, type Respond } from "./reads.ts";
 import { RecentValues } from "./recent-values.ts";
+import { Refusals, replyBytes } from "./refusals.ts";
 import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
 import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "./restore-steps.ts";
-import { touchesOf, unnamedWritesOf } from "./touches.ts";
-import { maxRuns, WaitingReads, type WaitingRead } from "./waiting-reads.ts";
-import { messageOf } from "./error-message.ts";
-
-/** Sends a reply to a client, for example to a read that `hasWaited` for a write. The replica keeps the bytes, so never change them. */
-export type Respond = (client: Address, reply: Uint8Array, hasWaited?: boolean) => void;
+import { touchesOf } from "./touches.ts";
 
 export interface ReplicaOptions {
   readonly machine: StateMachine;
@@ -35,20 +31,8 @@ export interface ReplicaOptions {
   readonly nowMs?: () => number;
 }
 
-/**
- * The limit for all replies to one request, and for each single reply. When it is reached, the remaining commands are
- * refused. Otherwise the replies would not fit into a frame, and every replica would fail at this slot after each
- * restart.
- */
-const replyBytes = limits.answerBytes;
-
 const nothing = new Uint8Array(0);
 const noChecks: readonly Check[] = [];
-
-type Postpone = (client: Address, query: Uint8Array) => void;
-
-/** Sending more to the waiting reads of one slot would delay the other roles of the thread. */
-const maxAnsweredBytes = 8 * 1024 * 1024;
 
 export class Replica {
   readonly #machine: StateMachine;
@@ -62,10 +46,10 @@ export class Replica {
   readonly #command = new ByteReader(nothing);
   readonly #header = new EntryHeader();
   readonly #replies = new ByteWriter(4 * 1024);
-  readonly #reasons = new Reasons();
+  readonly #refusals = new Refusals(this.#replies, this.#counters);
   readonly #slice: ReadSlice;
   readonly #recent: RecentValues;
-  #waiting = new WaitingReads();
+  readonly #reads: Reads;
   /** The number of commands in this slot before the present entry. */
   #commandsBefore = 0;
   /** The positions in this slot of commands that were not run. Watches must not report them as writes. */
@@ -80,6 +64,7 @@ export class Replica {
     this.#machine = machine;
     this.#slice = new ReadSlice(nowMs);
     this.#recent = new RecentValues(touchesOf(machine), this.#slice);
+    this.#reads = new Reads(machine, this.#recent, this.#slice, this.#counters);
     this.#node = node;
     this.#unordered = unordered;
   }
@@ -138,7 +123,8 @@ export class Replica {
     this.#recent.add(slot, value, this.#notRun);
     // A halted replica does not know the changes of commands that it has not run. Clients that repeat a read learn that
     // it has halted.
-    if (this.#waiting.size > 0 && this.#halted === undefined) this.#answerWaiting(slot, value, respond, postpone);
+    if (this.#reads.waiting.size > 0 && this.#halted === undefined)
+      this.#reads.answerWaiting(slot, value, respond, postpone);
   }
 
   /** Answers a read, which a `QueryWriter` has written, from the present state. */
@@ -147,7 +133,7 @@ export class Replica {
     let reply: Uint8Array | undefined;
     this.#slice.begin();
     try {
-      reply = this.#answer(client, query, this.#appliedSlot);
+      reply = this.#reads.answer(client, query, this.#appliedSlot);
     } catch (failure) {
       if (!(failure instanceof DecodeError)) throw failure;
       this.#counters.malformed += 1;
@@ -157,19 +143,7 @@ export class Replica {
 
   /** Answers one query at once, even if it asks to wait; undefined if the machine refuses it. The next call overwrites the answer. */
   answerNow(query: Uint8Array): Uint8Array | undefined {
-    if (this.#halted !== undefined) return undefined;
-    this.#recent.begin(undefined);
-    this.#slice.drop();
-    this.#replies.clear();
-    this.#command.reset(query);
-    try {
-      this.#machine.query(this.#command, this.#replies, this.#recent);
-    } catch {
-      // The caller gets the reason if it asks in the usual way.
-      this.#counters.refused += 1;
-      return undefined;
-    }
-    return this.#replies.view();
+    return this.#halted === undefined ? this.#reads.answerNow(query) : undefined;
   }
 
   /**
@@ -250,8 +224,7 @@ export class Replica {
     this.commandSlot = slot;
     this.#halted = this.#machine.failure;
     this.#recent.restart(slot);
-    // Nobody knows what was written before the snapshot. So waiting reads are dropped, and clients repeat them.
-    this.#waiting = new WaitingReads();
+    this.#reads.restart();
   }
 
   /**
@@ -306,7 +279,7 @@ export class Replica {
       case "read":
         // Replicas may have to give equal answers.
         this.#slice.drop();
-        return this.#answer(
+        return this.#reads.answer(
           client,
           value.subarray(commandsStart - queryStartBytes, commandsEnd),
           this.#appliedSlot - 1,
@@ -318,57 +291,6 @@ export class Replica {
         return this.#runDue();
       case "check":
         return undefined;
-    }
-  }
-
-  /**
-   * Answers a read. If none of its queries has anything new, the answer waits, unless the client has already repeated
-   * the read.
-   *
-   * @param through waiting reads were compared with the writes of all slots up to this one
-   * @param due the waiting read, if a command has written something that it waits for
-   * @throws DecodeError
-   */
-  #answer(client: Address, query: Uint8Array, through: number, due?: WaitingRead): Uint8Array | undefined {
-    const reader = this.#entry;
-    reader.reset(query);
-    const sequence = reader.integer("sequence");
-    const { count, isUrgent } = readCount(reader);
-    skipAll(reader, count);
-    const before = due ?? (this.#waiting.size === 0 ? undefined : this.#waiting.take({ client, sequence }));
-    this.#recent.begin(before?.isPostponed === true ? 0 : before && through);
-    replies.beginRead(this.#replies, sequence, count);
-    this.#run(queryStartBytes, count, true);
-    const { awaited: parts } = this.#recent;
-    const runs = (due?.runs ?? 0) + 1;
-    const mayWait = count > 0 && parts.length >= count && !isUrgent && runs < maxRuns;
-    if (!mayWait) return this.#reasons.tell(this.#replies.copy());
-    this.#waiting.add({ client, sequence, query: new Uint8Array(query), parts, runs });
-    return undefined;
-  }
-
-  /** Runs those waiting reads again that wait for parts of the state written in this slot. */
-  #answerWaiting(slot: number, value: Value, respond: Respond, postpone: Postpone | undefined): void {
-    if (!this.#waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
-    const due = new Set<WaitingRead>();
-    let hasUnnamed = false;
-    this.#recent.visitWrites(slot, value, (part) => {
-      if (part === undefined) hasUnnamed = true;
-      else this.#waiting.find(part, due);
-    });
-    if (hasUnnamed) this.#waiting.findEach(unnamedWritesOf(this.#machine, slot), due);
-    this.#slice.begin();
-    let answeredBytes = 0;
-    for (const read of due) {
-      this.#waiting.take(read);
-      if (postpone !== undefined && answeredBytes >= maxAnsweredBytes) {
-        this.#waiting.add({ ...read, parts: [], isPostponed: true });
-        postpone(read.client, read.query);
-        continue;
-      }
-      const reply = this.#answer(read.client, read.query, slot - 1, read);
-      if (reply !== undefined) respond(read.client, reply, true);
-      answeredBytes += reply?.length ?? 0;
     }
   }
 
@@ -388,16 +310,16 @@ export class Replica {
 
   /** Runs due commands, except while the machine has its original format: then some replicas may not know them. */
   #runDue(): undefined {
-    const { count, commandsStart } = this.#header;
+    const { count } = this.#header;
     if (this.#machine.format === undefined) return void this.#passOver(count);
     this.#replies.clear();
-    this.#run(commandsStart, count, false);
-    this.#reasons.tell(this.#replies.copy());
+    this.#run();
+    this.#refusals.reasons.tell(this.#replies.copy());
   }
 
   /** Runs a request if it is the next one of its session. */
   #request(): Uint8Array | undefined {
-    const { session: id, sequence, acknowledged, count, commandsStart } = this.#header;
+    const { session: id, sequence, acknowledged, count } = this.#header;
     const session = this.#sessions.use(id, acknowledged);
     if (session?.next !== sequence) this.#passOver(count);
     if (session === undefined) {
@@ -411,12 +333,13 @@ export class Replica {
     }
     const writer = this.#replies;
     replies.beginDone(writer, id, sequence, count);
-    this.#run(commandsStart, count, false);
+    this.#run();
     const reply = writer.copy();
     this.#sessions.remember(session, reply);
     // Sessions are forgotten in the order of their use. Replicas that may differ in this order wait for a no-op.
     if (!this.#unordered) this.#sessions.evict(this.#mostSessions);
-    return this.#reasons.count === 0 ? reply : this.#reasons.tell(reply);
+    const { reasons } = this.#refusals;
+    return reasons.count === 0 ? reply : reasons.tell(reply);
   }
 
   /** Records that the commands of the present entry were not run. */
@@ -428,61 +351,39 @@ export class Replica {
     this.#counters.repeated += 1;
     if (sequence < session.acknowledged) return undefined;
     const reply = session.reply(sequence);
-    if (reply !== undefined) return this.#reasons.tellAgain(reply);
+    if (reply !== undefined) return this.#refusals.reasons.tellAgain(reply);
     this.#counters.expired += 1;
     return replies.encodeExpired(session.id, sequence);
   }
 
-  /** Runs the commands or queries of the present entry from `from` on. `skipAll` has checked that they are complete. */
-  #run(from: number, count: number, asQueries: boolean): void {
+  /** Runs the commands of the present entry. `skipAll` has checked that they are complete. All replicas refuse the same ones. */
+  #run(): void {
+    const { commandsStart, count } = this.#header;
     const machine = this.#machine;
     const command = this.#command;
     const writer = this.#replies;
     const entry = this.#entry;
     this.#counters.commands += count;
-    for (let i = 0, end = from, { budget } = this.#recent; i < count; i++) {
+    for (let place = 0, end = commandsStart; place < count; place++) {
       const start = end + 4;
       end = start + entry.numbers.getUint32(end, true);
-      if (asQueries && (this.#recent.budget < budget || looksAtClock(i))) this.#recent.endIfLate();
-      budget = this.#recent.budget;
       const at = replies.beginReply(writer);
-      if (at >= replyBytes || (asQueries && this.#recent.budget <= 0)) {
-        if (!asQueries) this.#notRun.push(this.#commandsBefore + i);
-        this.#counters.refused += 1;
-        replies.refuse(writer, at, "not-run", "no room for its reply");
+      if (at >= replyBytes) {
+        this.#notRun.push(this.#commandsBefore + place);
+        this.#refusals.notRun(at);
         continue;
       }
       command.resetWithin(entry, start, end);
       try {
-        if (asQueries) machine.query(command, writer, this.#recent);
-        else machine.apply(command, writer, this.#unordered ? undefined : this.#appliedSlot);
+        machine.apply(command, writer, this.#unordered ? undefined : this.#appliedSlot);
         replies.endReply(writer, at);
-        const sizeBytes = writer.length - at;
-        if (sizeBytes > replyBytes) this.#tooLarge(at, sizeBytes);
+        if (writer.length - at > replyBytes) this.#refusals.tooLarge(at);
       } catch (failure) {
-        if (!asQueries && !(failure instanceof ReplyError)) this.#notRun.push(this.#commandsBefore + i);
-        this.#thrown(failure, at, start, asQueries);
+        if (!(failure instanceof ReplyError)) this.#notRun.push(this.#commandsBefore + place);
+        if (halts(failure)) throw failure;
+        this.#refusals.thrown(at, failure, start);
       }
     }
-  }
-
-  #tooLarge(at: number, sizeBytes: number): void {
-    this.#counters.refused += 1;
-    const what = `it ran, but its reply of ${sizeBytes} bytes is too large`;
-    const advice = `the limit is ${replyBytes} bytes (answerBytes); ask for a part of it at a time`;
-    this.#reasons.refuse(this.#replies, at, "unanswered", `${what}: ${advice}`, what);
-  }
-
-  /** Refuses a command or query for which the machine threw an error. All replicas refuse the same commands. */
-  #thrown(failure: unknown, at: number, start: number, asQuery: boolean): void {
-    if (!asQuery && halts(failure)) throw failure;
-    this.#counters.refused += 1;
-    const hasRun = failure instanceof ReplyError;
-    const isMalformed = failure instanceof DecodeError && !(failure instanceof RefusalError);
-    const words = isMalformed
-      ? `${failure.field} at byte ${failure.offset - start}: expected ${failure.expected}`
-      : `${hasRun ? "it ran, but " : ""}${messageOf(failure)}`;
-    this.#reasons.refuse(this.#replies, at, hasRun ? "unanswered" : "refused", words);
   }
 }
 
