@@ -150,10 +150,37 @@ describe("an unknown option", () => {
     for (const key of ["a", "b"]) await (await client.lock(key, shared)).release();
     expect(await client.count("", { ...shared, limit: 1 } as typeof shared)).toBe(2);
     await expect(client.deletePrefix("", { limit: 1 } as never)).rejects.toThrow("no option limit");
+    const [ofSemaphore, ofList] = [
+      { size: 2, ttlMs: 60_000 },
+      { limit: 1, signal: shared.signal },
+    ];
+    await (await client.lock("a", ofSemaphore)).release();
+    await using _registration = await client.register("service", "here", ofSemaphore);
+    for await (const event of client.watch("service/", ofList)) {
+      expect(event).toMatchObject({ value: "here" });
+      break;
+    }
     expect(warn.mock.calls.map(([text]) => text)).toEqual([
       "lock: the option deadlineMs has no effect on this call",
       "count: the option limit has no effect on this call",
+      "lock: the option size has no effect on this call",
+      "register: the option size has no effect on this call",
+      "watch: the option limit has no effect on this call",
     ]);
+  });
+
+  test("is not a field of a whole record from which a request is made", async () => {
+    using client = newClient();
+    await client.put("a", "1");
+    const [record = assert.fail("no record")] = (await client.range({ key: "a" })).records;
+    const compare = [{ ...record, target: "version", is: "equal", operand: 1 } as const];
+    await client.transact({ compare, success: [{ ...record, kind: "put", value: "2" }] });
+    expect(await client.get("a")).toBe("2");
+    expect((await client.range(record)).records).toMatchObject([{ version: 2 }]);
+    const conditional = { kind: "put", key: "a", value: "3", version: 1 } as const;
+    await expect(client.transact({ success: [conditional] })).rejects.toThrow("no option version");
+    await client.transact({ success: [{ ...record, kind: "delete" }] });
+    expect(await client.count()).toBe(0);
   });
 
   test("is refused with the nearest known one, also within a request", async () => {

@@ -32,7 +32,7 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
     return new TypeError(`${call}: expected an object with options, got the ${typeof options} ${String(options)}`);
   }
   for (const name in options) {
-    if (known[name] === true || Reflect.get(options, name) === undefined) continue;
+    if (known[name] === true || Reflect.get(options, name) === undefined || isOfRecord(options, name)) continue;
     if (isShared(call, name)) {
       warnOnce(`${call}: the option ${name} has no effect on this call`);
       continue;
@@ -47,7 +47,19 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
 
 /** Programs pass one object to many calls, and earlier releases ignored what a call had no use for. */
 function isShared(call: string, name: string): boolean {
-  return name === "deadlineMs" || name === "staleMs" || (call === "count" && (name === "limit" || name === "after"));
+  if (name === "limit" || name === "after") return call === "count" || call === "watch" || call === "watchBytes";
+  if (name === "size") return call === "lock" || call === "register";
+  return name === "deadlineMs" || name === "staleMs";
+}
+
+const recordFields = ["key", "value", "createRevision", "modRevision", "version", "lease"];
+
+/**
+ * A request may be made from a record that was read: `{ ...record, kind: "put", value }`. Only a whole record counts, because a
+ * caller who adds just `version` expects a comparison.
+ */
+function isOfRecord(request: object, name: string): boolean {
+  return recordFields.includes(name) && recordFields.every((field) => field in request);
 }
 
 const warned = new Set<string>();
