@@ -94,12 +94,15 @@ export class KeyValueMachine implements StateMachine {
    * Continues the revisions and lease ids of a restored store at its new slot, which comes from the clock. They grow at other
    * rates than slots, so if they kept their distance from the slot, a second restore to another time could lower them.
    *
-   * @param skippedSlots how far the new slot is after that of the backup
+   * @param skippedSlots how far the new slot is after that of the backup. Without it, they all grow by `slot`
    */
-  passOverRevisions(slot: number, skippedSlots: number): void {
+  passOverRevisions(slot: number, skippedSlots?: number): void {
     if (this.#store instanceof PlainStore) return;
     const { revisions, accounts } = this.#store.contents;
-    const stepFrom = (number: number): number => (skippedSlots > 0 && number < slot ? slot - number : skippedSlots);
+    const stepFrom = (number: number): number => {
+      if (skippedSlots === undefined) return slot;
+      return skippedSlots > 0 && number < slot ? slot - number : skippedSlots;
+    };
     revisions.passOver(stepFrom(revisions.current));
     revisions.leases.renewals += stepFrom(revisions.leases.renewals);
     // A running server for etcd's clients ignores accounts with a lower version than its own. 0 means that there are none.

@@ -235,6 +235,14 @@ test("a restored store grants no lease id that the original may have granted", (
   expect(store.grant().id).toBeGreaterThan(10n ** 15n);
 });
 
+test("revisions can be passed over by a number alone", () => {
+  const store = new Store();
+  store.put("key", 1);
+  store.machine.passOverRevisions(1000);
+  store.put("key", 2);
+  expect(store.status().revision).toBe(1003);
+});
+
 test("a second restore continues above the first, whichever times of the backup they take", () => {
   const restored = (restoredSlot: number, { slot, writes }: { readonly slot: number; readonly writes: number }) => {
     const store = new Store();

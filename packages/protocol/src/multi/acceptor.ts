@@ -135,7 +135,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   }
 
   /** An Accept that a thrifty leader has held back may arrive together with the commit point of its slot. Then it needs no vote. */
-  flush({ sendAfterPersist: waiting }: Output): void {
+  flush({ sendAfterPersist: waiting }: Pick<Output, "sendAfterPersist"> = { sendAfterPersist: [] }): void {
     if (waiting.length === 0 || this.#configuration.isThrifty !== true) return;
     const needed = waiting.filter(({ to, message }) => to === this.#ownProposer || !this.#isLate(message));
     if (needed.length < waiting.length) waiting.splice(0, waiting.length, ...needed);

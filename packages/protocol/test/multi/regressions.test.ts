@@ -274,3 +274,7 @@ test("a slot that an acceptor has dropped before any learner had it is finished 
     "A",
   ]);
 });
+
+test("a host may flush an acceptor without an output", () => {
+  expect(() => new Acceptor(three, 1).flush()).not.toThrow();
+});
