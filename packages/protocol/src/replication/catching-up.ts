@@ -25,6 +25,8 @@ interface Output extends FetchOutput {
 
 /** The first part of a snapshot, or a large page of a log, may take up to this many election times on a slow network. */
 export const mostPatience = 16;
+/** The first part may take this many if parts arrive, but too late. The parts of each abandoned fetch delay the next one. */
+const latePatience = 256;
 /** The node that helped last may take this many election times for its next answer, before a snapshot of another is fetched. */
 const helperPatience = 8;
 
@@ -54,6 +56,8 @@ export class CatchingUp {
    * How long the first part of a snapshot may take. This grows each time that a snapshot has not arrived completely.
    */
   #patienceTicks: number;
+  /** Whether any part has arrived since a fetch was last abandoned. */
+  #hasHeardPart = false;
   /** After a start, the log of this node's acceptor may contain values that no message has mentioned yet. */
   #starting = true;
   #fetch: FetchedSnapshot | undefined;
@@ -129,6 +133,7 @@ export class CatchingUp {
 
   /** Delivers a part of the snapshot that is being fetched, and the later parts that have waited for it. */
   part(from: Address, part: SnapshotPart, delivered: Slot, out: Output): void {
+    this.#hasHeardPart = true;
     if (from !== this.#fetch?.learner) return;
     if (!this.#fetch.take(part, this.#replacesAfter ?? delivered, out)) return this.finished();
     if (!this.#fetch.isComplete) return;
@@ -151,7 +156,9 @@ export class CatchingUp {
   #lacksNothing(delivered: Slot): void {
     this.#advances(delivered);
     this.#source = this.#node;
-    this.#answerTicks = Math.min(this.#answerTicks, this.#sources.timing.electionTicks);
+    const { electionTicks } = this.#sources.timing;
+    this.#answerTicks = Math.min(this.#answerTicks, electionTicks);
+    this.#patienceTicks = Math.min(this.#patienceTicks, mostPatience * electionTicks);
   }
 
   #advances(delivered: Slot): void {
@@ -161,8 +168,9 @@ export class CatchingUp {
 
   #await(fetch: FetchedSnapshot, out: Output): void {
     if (fetch.tick(this.#patienceTicks, out)) return;
-    const { electionTicks } = this.#sources.timing;
-    this.#patienceTicks = Math.min(2 * this.#patienceTicks, mostPatience * electionTicks);
+    const maxTicks = (this.#hasHeardPart ? latePatience : mostPatience) * this.#sources.timing.electionTicks;
+    this.#patienceTicks = Math.max(this.#patienceTicks, Math.min(2 * this.#patienceTicks, maxTicks));
+    this.#hasHeardPart = false;
     this.finished();
   }
 

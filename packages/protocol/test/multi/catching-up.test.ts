@@ -299,15 +299,64 @@ describe("a learner that is behind", () => {
 
   test("waits longer for the first part after each time that none arrived", () => {
     const role = new Learner(configurationOf(3), 2);
-    const waited = [1, 2, 3].map(() => {
-      step(role, acceptor(3), chosen(1, [], 10));
-      let ticks = 0;
-      while (sentKind(tick(role), "CatchUp").length === 0) ticks += 1;
-      return ticks;
-    });
+    const waited = [1, 2, 3].map(() => ticksOfSilentFetch(role));
     const [first = 0, second = 0, third = 0] = waited;
     expect(second).toBeGreaterThan(1.5 * first);
     expect(third).toBeGreaterThan(1.5 * second);
+  });
+
+  /** Nodes 1 and 3 have trimmed their logs, and share a connection that carries a part in `partTicks`. Returns the delivered parts. */
+  function fetchSlowly(role: Learner, partTicks: number, maxTicks: number): number {
+    const senders = [1, 3].map((node) => ({ node, offsets: [] as number[], sentTicks: 0 }));
+    let parts = 0;
+    const take = (output: ReturnType<typeof step>): void => {
+      for (const each of output.deliver) if (each.kind === "part") parts = each.offset + 1;
+      for (const { to, message } of sent(output)) {
+        if (message.kind === "CatchUp") take(step(role, to, chosen(1, [], 10)));
+        const offsets = senders.find(({ node }) => to === learner(node))?.offsets;
+        // A connection drops the copies of a part that is under way.
+        if (message.kind === "FetchSnapshot" && !offsets?.includes(message.offset)) offsets?.push(message.offset);
+      }
+    };
+    take(step(role, proposer(1), heartbeat(1, 10)));
+    for (let ticks = 0; ticks < maxTicks && parts < 10; ticks++) {
+      take(tick(role));
+      const busy = senders.filter(({ offsets }) => offsets.length > 0);
+      for (const sender of busy) {
+        sender.sentTicks += 1 / busy.length;
+        if (sender.sentTicks < partTicks) continue;
+        sender.sentTicks = 0;
+        take(step(role, learner(sender.node), part(10, sender.offsets.shift() ?? 0, 1, 10)));
+      }
+    }
+    return parts;
+  }
+
+  test.each([50, 210, 300, 420, 850, 1700])(
+    "finishes in the time of 40 parts if each of 10 takes %i ticks",
+    (partTicks) => {
+      expect(fetchSlowly(new Learner(configurationOf(3), 2), partTicks, 40 * partTicks)).toBe(10);
+    },
+  );
+
+  /** The time until the learner gives up a fetch from a node that sends nothing. */
+  function ticksOfSilentFetch(role: Learner): number {
+    step(role, acceptor(3), chosen(1, [], 10));
+    let ticks = 0;
+    while (sentKind(tick(role), "CatchUp").length === 0) ticks += 1;
+    return ticks;
+  }
+
+  test("leaves a silent node after 16 election times at most, unless late parts have shown a slow connection", () => {
+    const role = new Learner(configurationOf(3), 2);
+    const electionTimes = (): number => Math.floor(ticksOfSilentFetch(role) / timing.electionTicks);
+    expect(Array.from({ length: 7 }, electionTimes)).toEqual([1, 2, 4, 8, 16, 16, 16]);
+    step(role, learner(1), part(10, 0, 5, 100));
+    expect(Array.from({ length: 3 }, electionTimes)).toEqual([16, 32, 32]);
+    step(role, acceptor(2), chosen(1, []));
+    tick(role);
+    step(role, proposer(1), heartbeat(1, 10));
+    expect(electionTimes()).toBe(16);
   });
 
   test("continues after a pause that is no longer than the transfer before it", () => {
