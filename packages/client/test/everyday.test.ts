@@ -179,6 +179,7 @@ describe("an unknown option", () => {
     expect((await client.range(record)).records).toMatchObject([{ version: 2 }]);
     const conditional = { kind: "put", key: "a", value: "3", version: 1 } as const;
     await expect(client.transact({ success: [conditional] })).rejects.toThrow("no option version");
+    await expect(client.range({ ...record, limt: 1 } as never)).rejects.toThrow("did you mean limit?");
     await client.transact({ success: [{ ...record, kind: "delete" }] });
     expect(await client.count()).toBe(0);
   });

@@ -1,7 +1,7 @@
 import { addressOf, limits } from "@synod/protocol";
 import type { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { encodeOpen, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
 
 const client = addressOf("client", 7);
 
@@ -9,13 +9,14 @@ const client = addressOf("client", 7);
 const generous: StateMachine = {
   name: "generous/1",
   apply: (command, reply) => reply.raw(new Uint8Array(command.u32("bytes"))),
-  query: () => undefined,
+  query: (query, reply) => reply.raw(new Uint8Array(query.u32("bytes"))),
   snapshot: () => [],
   restore: () => undefined,
 };
 
-/** The replies to one request: their size, and for each command the length of its reply or why there is none. */
-function replies(commands: readonly ((command: ByteWriter) => void)[]) {
+type Calls = readonly ((call: ByteWriter) => void)[];
+
+function replies(commands: Calls) {
   const requests = new RequestWriter();
   requests.begin({ client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
   for (const command of commands) requests.add(command);
@@ -23,6 +24,20 @@ function replies(commands: readonly ((command: ByteWriter) => void)[]) {
   let sent = new Uint8Array(0);
   replica.apply(1, encodeOpen({ client, replyTo: 1 }, 1), () => undefined);
   replica.apply(2, requests.take(), (_, bytes) => (sent = bytes.slice()));
+  return summaryOf(sent);
+}
+
+function answers(queries: Calls) {
+  const read = new QueryWriter();
+  read.begin(1);
+  for (const query of queries) read.add(query);
+  let sent = new Uint8Array(0);
+  new Replica({ machine: generous, node: 1 }).query(client, read.take(), (_, bytes) => (sent = bytes.slice()));
+  return summaryOf(sent);
+}
+
+/** The size of the replies, and for each call the length of its reply or why there is none. */
+function summaryOf(sent: Uint8Array) {
   const reader = new ReplyReader();
   reader.read(sent);
   const found: (number | string)[] = [];
@@ -33,8 +48,11 @@ function replies(commands: readonly ((command: ByteWriter) => void)[]) {
   return { sizeBytes: sent.length, found };
 }
 
-test("a reply that fits into no frame is not sent, and the others are", () => {
-  const { sizeBytes, found } = replies([
+test.each([
+  ["command", replies],
+  ["query", answers],
+])("the reply to a %s that fits into no frame is not sent, and the others are", (_, run) => {
+  const { sizeBytes, found } = run([
     (command) => command.u32(5),
     (command) => command.u32(limits.frameBytes),
     (command) => command.u32(6),

@@ -353,6 +353,11 @@ describe("a learner that is behind", () => {
     expect(Array.from({ length: 7 }, electionTimes)).toEqual([1, 2, 4, 8, 16, 16, 16]);
     step(role, learner(1), part(10, 0, 5, 100));
     expect(Array.from({ length: 3 }, electionTimes)).toEqual([16, 32, 32]);
+    const afterLateParts = Array.from({ length: 6 }, () => {
+      step(role, learner(1), part(10, 0, 5, 100));
+      return electionTimes();
+    });
+    expect(afterLateParts).toEqual([32, 64, 128, 256, 256, 256]);
     step(role, acceptor(2), chosen(1, []));
     tick(role);
     step(role, proposer(1), heartbeat(1, 10));
