@@ -1,0 +1,37 @@
+import { addressOf } from "@synod/protocol";
+import { expect, test } from "vitest";
+import { encodeOpen, QueryWriter, Replica, RequestWriter, type StateMachine } from "../src/index.ts";
+
+const [reader, writer] = [addressOf("client", 7), addressOf("client", 8)];
+
+/** A query waits once for the only part of the state, and each command writes that part. */
+const machine: StateMachine = {
+  name: "waiting/1",
+  apply: () => undefined,
+  query: (_query, _reply, recent) => {
+    if (recent?.knownThrough === undefined) recent?.wait("all");
+  },
+  touches: (_command, touch) => touch("all", true),
+  snapshot: () => [],
+  restore: () => undefined,
+};
+
+test.each([
+  ["is answered after the next write", false, [writer, reader]],
+  ["is dropped by a restore, because it would miss the writes in the snapshot", true, [writer]],
+])("a waiting read %s", (_, restores, expected) => {
+  const replica = new Replica({ machine, node: 1 });
+  replica.apply(1, encodeOpen({ client: writer, replyTo: 1 }, 1), () => undefined);
+  const answered: number[] = [];
+  const respond = (client: number): void => void answered.push(client);
+  const read = new QueryWriter();
+  read.begin(1);
+  read.add(() => undefined);
+  replica.query(reader, read.take(), respond);
+  if (restores) replica.restore([...replica.snapshot()]);
+  const request = new RequestWriter();
+  request.begin({ client: writer, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+  request.add(() => undefined);
+  replica.apply(2, request.take(), respond);
+  expect(answered).toEqual(expected);
+});
