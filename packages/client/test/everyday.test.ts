@@ -180,6 +180,7 @@ describe("an unknown option", () => {
     const conditional = { kind: "put", key: "a", value: "3", version: 1 } as const;
     await expect(client.transact({ success: [conditional] })).rejects.toThrow("no option version");
     await expect(client.range({ ...record, limt: 1 } as never)).rejects.toThrow("did you mean limit?");
+    await expect(client.delete("a", record as never)).rejects.toThrow("delete: there is no option");
     await client.transact({ success: [{ ...record, kind: "delete" }] });
     expect(await client.count()).toBe(0);
   });

@@ -32,7 +32,7 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
     return new TypeError(`${call}: expected an object with options, got the ${typeof options} ${String(options)}`);
   }
   for (const name in options) {
-    if (known[name] === true || Reflect.get(options, name) === undefined || isOfRecord(options, name)) continue;
+    if (known[name] === true || Reflect.get(options, name) === undefined || isOfRecord(call, options, name)) continue;
     if (isShared(call, name)) {
       warnOnce(`${call}: the option ${name} has no effect on this call`);
       continue;
@@ -58,8 +58,9 @@ const recordFields = ["key", "value", "createRevision", "modRevision", "version"
  * A request may be made from a record that was read: `{ ...record, kind: "put", value }`. Only a whole record counts, because a
  * caller who adds just `version` expects a comparison.
  */
-function isOfRecord(request: object, name: string): boolean {
-  return recordFields.includes(name) && recordFields.every((field) => field in request);
+function isOfRecord(call: string, request: object, name: string): boolean {
+  const isRequest = call === "range" || call === "compare" || call === "an operation of transact";
+  return isRequest && recordFields.includes(name) && recordFields.every((field) => field in request);
 }
 
 const warned = new Set<string>();
