@@ -21,8 +21,11 @@ const expectingMs = tickMilliseconds;
  */
 const maxEarlyMs = 5 * tickMilliseconds;
 
-/** A learner that replays the log of its node gets page after page. Meanwhile the node must still answer heartbeats, and vote. */
-const maxTurnMs = timing.heartbeatTicks * tickMilliseconds;
+/**
+ * A learner that replays the log of its node gets page after page. Meanwhile the node must still vote, and notice a silent leader. A
+ * busy thread counts one tick in each turn, so longer turns would stretch the election timeout.
+ */
+const maxTurnMs = tickMilliseconds;
 
 /** How a thread waits for frames. */
 export interface Waiting {

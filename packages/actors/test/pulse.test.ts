@@ -179,7 +179,7 @@ test("turns run in order, including those that they schedule, and none is lost w
 test.each([
   ["stays in", false],
   ["waits outside", true],
-])("a turn of a thread that %s its event loop is overdue after the time between two heartbeats", async (_, waits) => {
+])("a turn of a thread that %s its event loop is overdue after a tick", async (_, waits) => {
   const clock = stopClock();
   const { pulse: waiting, options } = newPulse(() => false);
   const pulse = waits ? waiting : new Pulse(options);
@@ -192,9 +192,9 @@ test.each([
         resolve(pulse.isOverdue());
       }),
     );
-  for (const ticks of [timing.heartbeatTicks, timing.heartbeatTicks + 1, 0]) {
+  for (const ticks of [1, 2, 0]) {
     await setImmediate();
-    expect(await isOverdueAfter(ticks)).toBe(ticks > timing.heartbeatTicks);
+    expect(await isOverdueAfter(ticks)).toBe(ticks > 1);
   }
 });
 

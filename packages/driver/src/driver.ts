@@ -394,13 +394,13 @@ export class Driver<Message, Entry extends Message, Delivery> {
   }
 
   #tellRotated(): void {
-    if (this.#canReadAgain) this.#options.role.rotated?.((slot) => this.#olderEntries(slot));
+    if (this.#canReadAgain) this.#options.role.rotated?.((slot, skipped) => this.#olderEntries(slot, skipped));
   }
 
-  *#olderEntries(slot: number): Generator<readonly Entry[], void> {
+  *#olderEntries(slot: number, skipped?: number): Generator<readonly Entry[], void> {
     const { log, codec, unreadable } = this.#options;
     try {
-      for (const records of log.readOlder?.(slot) ?? []) yield records.map((record) => codec.decode(record));
+      for (const records of log.readOlder?.(slot, skipped) ?? []) yield records.map((record) => codec.decode(record));
     } catch (failure) {
       if (unreadable !== undefined && isStorageError(failure)) unreadable(failure);
       else this.#fail(failure);

@@ -61,6 +61,32 @@ test("of a long log that a node reads, only the last four segments stay in memor
   expect(reads).toHaveBeenCalledOnce();
 });
 
+test.each(["before", "after"])(
+  "%s a restart, a value that was logged while the node caught up costs one segment",
+  (when) => {
+    let node = acceptor();
+    // The first segments are removed, so that those of the restart do not begin at 1.
+    for (const slot of [1, 2, 3]) node.accept(1, slot, slot, "trimmed");
+    const memberships = multi.firstMemberships(multi.configurationOf(3)).bytes;
+    node.take(addressOf("learner", 2), { kind: "Trim", slot: 3, memberships });
+    const texts = [..."abcdefgh"];
+    for (const [index, text] of texts.entries()) {
+      node.accept(1, 100 + index, 99, "far ahead");
+      const values = [{ value: valueOf(text) }];
+      node.take(addressOf("acceptor", 1), { kind: "Chosen", from: 4 + index, values, trimmedThrough: 0 });
+    }
+    node.accept(1, 200, 99, "far ahead");
+    if (when === "after") {
+      node.log.close();
+      node = acceptor(node.files);
+    }
+    expect(node.files.list("log")).not.toContain(basename(firstSegment));
+    const opened = vi.spyOn(node.files, "open");
+    expect(texts.flatMap((_, index) => node.chosenFrom(4 + index))).toEqual(texts);
+    expect(opened).toHaveBeenCalledTimes(texts.length);
+  },
+);
+
 test("an acceptor promises without reading its unloaded values", () => {
   const { accept, take, sent, reads } = acceptor();
   accept(1, 1, 0, "a");
@@ -147,7 +173,7 @@ test("a start keeps the values that precede the damage of a segment, and reads t
   before.files.damage(join("log", "0000000000000002.log"), 1400);
   const { chosenFrom, reads, damages } = acceptor(before.files);
   expect(chosenFrom(1)).toEqual([..."abcde"]);
-  expect([reads.mock.calls, damages]).toEqual([[[1]], []]);
+  expect([reads.mock.calls, damages]).toEqual([[[1, 0]], []]);
 });
 
 test("a start unloads nothing if the log cannot be read again", () => {

@@ -90,8 +90,9 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
    * After a restart, this is also called between the restored entries of two segments. `older` works once all are restored.
    *
    * @param older the entries of each older segment that may concern a slot, oldest first. It ends at a segment that cannot be read.
+   *   It may leave out the segments of the first `skipped` calls.
    */
-  rotated?(older: (slot: number) => Iterable<readonly Entry[]>): void;
+  rotated?(older: (slot: number, skipped?: number) => Iterable<readonly Entry[]>): void;
   /** State for observers: ballots, slots, counts. */
   status(): RoleStatus;
 }

@@ -32,6 +32,8 @@ export class FileLog implements Log {
   readonly #room: Uint8Array;
   readonly #older: OlderSegment[] = [];
   #olderBytes = 0;
+  /** The number of the oldest segment when the log was opened. */
+  #first = 1;
   /** Includes removed segments, because a crash may bring them back. */
   #maxOlderPosition = 0;
   #writer: SegmentWriter | undefined;
@@ -71,6 +73,7 @@ export class FileLog implements Log {
     if (this.#writer !== undefined || this.#failure !== undefined) throw new Error("the log is already open");
     const numbers = this.#segments.find();
     const last = numbers.at(-1);
+    this.#first = numbers[0] ?? 1;
     if (last === undefined) {
       this.#appendTo(this.#segments.create(1, [], 0));
       return { records: 0, sizeBytes: 0, tornBytes: 0 };
@@ -138,8 +141,11 @@ export class FileLog implements Log {
     }
   }
 
-  *readOlder(position: number): Generator<readonly Uint8Array[], void> {
-    for (const { number } of this.#older.filter(({ maxPosition }) => maxPosition >= position)) {
+  *readOlder(position: number, skipped = 0): Generator<readonly Uint8Array[], void> {
+    const wanted = this.#older.filter(
+      ({ number, maxPosition }) => number >= this.#first + skipped && maxPosition >= position,
+    );
+    for (const { number } of wanted) {
       const records: Uint8Array[] = [];
       this.#segments.readOlder(number, (record) => void records.push(record));
       yield records;

@@ -73,9 +73,10 @@ export interface Log {
    * The records of each segment before the current one that may contain `position`, oldest first. Without this method, a role keeps
    * everything in memory that it may need again.
    *
+   * @param skipped how many segments the caller does not need, counted from the first one that `recover` found or created
    * @throws StorageError when a segment cannot be read, or is damaged
    */
-  readOlder?(position: number): Iterable<readonly Uint8Array[]>;
+  readOlder?(position: number, skipped?: number): Iterable<readonly Uint8Array[]>;
   /**
    * Removes older segments, beginning with the oldest, until a segment contains a record with a position above
    * `position`. Never removes the current segment.

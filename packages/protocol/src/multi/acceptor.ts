@@ -10,7 +10,7 @@ import type { Clock, RoleMachine, RoleStatus } from "../output.ts";
 import { isFormer, isMembershipValue, membersAmong } from "../reconfiguration/memberships.ts";
 import { AcceptorLog, lastSlot } from "../replication/acceptor-log.ts";
 import { outlivesLosses } from "../quorum.ts";
-import { LogKeeper } from "../replication/log-keeper.ts";
+import { LogKeeper, ownPageBytes } from "../replication/log-keeper.ts";
 import { AcceptorMemberships } from "./acceptor-memberships.ts";
 import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
@@ -201,11 +201,11 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   }
 
   /** Nodes in one process share one copy of their values. A node on its own machine would keep a second store in memory. */
-  rotated(older: (slot: Slot) => Iterable<readonly Entry[]>): void {
+  rotated(older: (slot: Slot, skipped?: number) => Iterable<readonly Entry[]>): void {
     if (this.#configuration.isThrifty !== true) return;
     // Changes of members stay in memory. A start cannot apply them yet, because the Trim with the earlier ones may come later.
-    this.#log.unload(isMembershipValue, (slot) => {
-      for (const entries of older(slot)) {
+    this.#log.unload(isMembershipValue, (slot, segment) => {
+      for (const entries of older(slot, segment)) {
         for (const entry of entries) this.#reload(entry);
         if (this.#log.valueOf(slot) !== undefined) return;
       }
@@ -369,7 +369,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   #repair(from: Address, message: Chosen, out: Output): void {
     this.#keeper.repair(from, message, out);
     if (from !== this.#ownLearner) return;
-    const next = this.#log.chosenFrom(lastSlot(message) + 1);
+    const next = this.#log.chosenFrom(lastSlot(message) + 1, ownPageBytes);
     if (next.values.length > 0) out.send.push({ to: from, message: next });
   }
 

@@ -13,10 +13,12 @@ interface AcceptedProposal {
   readonly sizeBytes: number;
   /** The ballot of the logged Accept that has this value; `noBallot` if a Chosen has it. */
   readonly loggedIn: Ballot;
+  /** The number of segments that had ended when it was logged. After catching up, the slots in a log are far from their order. */
+  readonly segment: number;
 }
 
 /** Reads a chosen value from the disk. It passes the entries that it finds to `reload`. */
-type ReadAgain = (slot: Slot) => void;
+type ReadAgain = (slot: Slot, segment: number) => void;
 
 /** The last slot in an answer to CatchUp. */
 export function lastSlot({ from, values }: Chosen): Slot {
@@ -46,6 +48,7 @@ export class AcceptorLog {
   /** The commit point that the leader with the highest ballot has reported. */
   #commit: { readonly ballot: Ballot; readonly through: Slot } = { ballot: noBallot, through: 0 };
   #readAgain: ReadAgain | undefined;
+  #segment = 0;
   /** The values up to here are only on the disk, except for those that must stay and those of the last reads. */
   #unloadedThrough: Slot = 0;
   readonly #reads: Slot[][] = [];
@@ -95,7 +98,9 @@ export class AcceptorLog {
     const isChosen = held !== undefined && slot <= this.chosenThrough;
     this.#accepted.put(
       slot,
-      isChosen ? { ...held, ballot } : { ballot, value, sizeBytes: value.length, loggedIn: ballot },
+      isChosen
+        ? { ...held, ballot }
+        : { ballot, value, sizeBytes: value.length, loggedIn: ballot, segment: this.#segment },
     );
     return true;
   }
@@ -109,15 +114,20 @@ export class AcceptorLog {
     for (const [index, { value }] of message.values.entries()) {
       const slot = message.from + index;
       if (slot !== this.chosenThrough + 1) continue;
-      this.#accepted.put(slot, { ballot: this.ballotOf(slot), value, sizeBytes: value.length, loggedIn: noBallot });
+      const ballot = this.ballotOf(slot);
+      this.#accepted.put(slot, { ballot, value, sizeBytes: value.length, loggedIn: noBallot, segment: this.#segment });
       this.chosenThrough = slot;
     }
     this.#advance();
   }
 
-  /** Frees the memory of all chosen values, except those that must stay, such as changes of members. Only a role that is behind needs them again. */
+  /**
+   * A segment has ended. Frees the memory of all chosen values, except those that must stay, such as changes of members. Only a role
+   * that is behind needs them again.
+   */
   unload(mustStay: (value: Value) => boolean, readAgain: ReadAgain): void {
     this.#readAgain = readAgain;
+    this.#segment += 1;
     for (const [slot, proposal] of this.#accepted.from(this.#unloadedThrough + 1)) {
       if (slot > this.chosenThrough) break;
       const { value } = proposal;
@@ -184,12 +194,13 @@ export class AcceptorLog {
   }
 
   /** Chosen values from `from` on, as many as fit in an answer. Earlier slots may be missing here: see `learnCommit`. */
-  chosenFrom(from: Slot): Chosen {
+  chosenFrom(from: Slot, maxBytes = Infinity): Chosen {
     const values: { readonly value: Value }[] = [];
-    const { answerBytes, answerValues } = this.#limits;
+    const { answerValues } = this.#limits;
+    const answerBytes = Math.min(maxBytes, this.#limits.answerBytes);
     if (this.isUnloaded(from) && !this.isUnreadable(from)) {
       if (this.#reads.push([]) > maxKeptReads) this.#unloadOldestRead();
-      this.#readAgain?.(from);
+      this.#readAgain?.(from, this.#accepted.get(from)?.segment ?? 0);
       if (this.isUnloaded(from)) this.#unreadable = from;
     }
     let sizeBytes = 0;

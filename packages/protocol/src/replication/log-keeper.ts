@@ -9,6 +9,12 @@ import { isLargePage, lastSlot } from "./acceptor-log.ts";
 import { mostPatience } from "./catching-up.ts";
 import type { CatchUp, Chosen, Slot, Trim } from "./messages.ts";
 
+/**
+ * The size of a page for the learner of the same node. Asking again costs it no round trip, and while it applies a page, an acceptor
+ * in its thread cannot vote.
+ */
+export const ownPageBytes = 128 * 1024;
+
 /** The parts of the configuration that this class needs. */
 export interface Keeping<T extends Trim = Trim> {
   /** The nodes that have an acceptor with a log and a learner with snapshots. */
@@ -32,7 +38,7 @@ export interface KeptLog {
   /** Bytes of the stored values. */
   readonly sizeBytes: number;
   /** Chosen values from a slot on, as many as fit into an answer. */
-  chosenFrom(from: Slot): Chosen;
+  chosenFrom(from: Slot, maxBytes?: number): Chosen;
   /** Replaces accepted values by chosen ones. */
   keepChosen(message: Chosen): void;
   /** Drops all slots up to here. */
@@ -102,7 +108,8 @@ export class LogKeeper<T extends Trim = Trim> {
   }
 
   catchUp(from: Address, { from: first }: CatchUp, out: Output<T>): void {
-    out.send.push({ to: from, message: this.#log.chosenFrom(first) });
+    const page = this.#log.chosenFrom(first, from === this.#ownLearner ? ownPageBytes : Infinity);
+    out.send.push({ to: from, message: page });
     // A learner that asks for dropped slots will next ask the learner of this node for its snapshot, and may reach no
     // other one. An existing snapshot that covers `first` is enough. Making a new one would interrupt the transfer.
     if (first <= this.missingThrough) {
