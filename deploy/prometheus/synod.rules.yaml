@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: The leader changes repeatedly, and writes wait each time.
           action: >-
-            Look for causes that delay a leader by more than 200 ms: slow disks, busy processors, lost packets.
+            Look for causes that delay a leader for longer than electionTimeoutMs: slow disks, busy processors, lost packets.
 
       - alert: SynodViewChanges
         expr: changes(synod_view[15m]) > 10

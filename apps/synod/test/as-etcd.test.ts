@@ -139,6 +139,15 @@ test("limits beyond those of Synod are lowered with a notice", () => {
   });
 });
 
+test.each([
+  ["", undefined, []],
+  ["--election-timeout 1000", 1000, []],
+  ["--election-timeout 50", 200, ["--election-timeout: Synod supports 200 to 2000, and uses 200"]],
+  ["--election-timeout 5000", 2000, ["--election-timeout: Synod supports 200 to 2000, and uses 2000"]],
+])("%j gives the election timeout %s", (line, electionTimeoutMs, notices) => {
+  expect(configOf(line)).toMatchObject({ peer: { electionTimeoutMs }, notices, faults: [] });
+});
+
 test("a member with data starts although its list is outdated", () => {
   const data = join(newFolder(), "data");
   mkdirSync(data);

@@ -1,7 +1,8 @@
 /**
  * The options of a cluster, and their validation.
  */
-import { maxAcceptors } from "@synod/protocol";
+import { maxAcceptors, tickMilliseconds } from "@synod/protocol";
+import { electionTimeouts } from "@synod/protocol/internal";
 import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
 import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
 import { guardedLogger, toStderr } from "@synod/actors/internal";
@@ -53,6 +54,11 @@ export interface ClusterOptions {
    * stand still.
    */
   readonly reads?: "confirmed" | "leased";
+  /**
+   * With `multi` and `cheap`, how long a leader may be silent before another node replaces it, from 200 (the default) to 2,000
+   * milliseconds. A longer timeout prevents elections while a thread is busy, but calls wait longer when the leader has failed.
+   */
+  readonly electionTimeoutMs?: number;
   /** For protocols with signatures: sign and verify in a pool of threads (the default), or in the threads of the roles. */
   readonly signatures?: SigningPlace;
   /** Machines from `defineMachine` that run beside the store, with `multi` and `cheap`. */
@@ -85,6 +91,10 @@ const isText = (value: unknown): boolean => typeof value === "string" && value !
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
 const text: Rule = ["a text that is not empty", isText];
 const size: Rule = ["a whole number from 1 on", (value) => Number.isSafeInteger(value) && Number(value) > 0];
+const between = (min: number, max: number): Rule => [
+  `a whole number from ${min} to ${max}`,
+  (value) => Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max,
+];
 const oneOf = (...names: readonly unknown[]): Rule => [names.join(" or "), (value) => names.includes(value)];
 
 function isMachine(value: unknown): boolean {
@@ -95,7 +105,7 @@ function isMachine(value: unknown): boolean {
 /** No library for schemas is used here, because it takes 13 MB of memory and a third of a cluster's start. */
 const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   protocol: text,
-  nodes: [`a whole number from 1 to ${maxAcceptors}`, (value) => size[1](value) && Number(value) <= maxAcceptors],
+  nodes: between(1, maxAcceptors),
   data: text,
   placement: oneOf(...placements),
   paths: oneOf("memory", "port"),
@@ -104,15 +114,13 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   learning: oneOf("distinguished", "every"),
   recovery: oneOf("coordinated", "uncoordinated"),
   reads: oneOf("confirmed", "leased"),
+  electionTimeoutMs: between(electionTimeouts.minMs, electionTimeouts.maxMs),
   signatures: oneOf("pool", "inline"),
   machines: ["a list of results of defineMachine", isDefinitions],
   machine: ["an object { url, factory }", isMachine],
   snapshotBytes: size,
   segmentBytes: size,
-  quotaBytes: [
-    `a whole number from ${minQuotaBytes} to ${maxQuotaBytes}`,
-    (value) => size[1](value) && Number(value) >= minQuotaBytes && Number(value) <= maxQuotaBytes,
-  ],
+  quotaBytes: between(minQuotaBytes, maxQuotaBytes),
   onNotice: ["a function", (value) => typeof value === "function"],
 };
 
@@ -159,8 +167,9 @@ export const checkOptions = Effect.fnUntraced(function* (
   const plan = yield* Effect.tryPromise({
     try: async () => {
       const protocol = await loadProtocol(options.protocol ?? "multi");
-      const { nodes = protocol.usualNodes, quorums, learning, recovery, reads } = options;
-      return protocol.plan({ nodes, quorums, learning, recovery, reads });
+      const { nodes = protocol.usualNodes, quorums, learning, recovery, reads, electionTimeoutMs } = options;
+      const electionTicks = electionTimeoutMs && Math.ceil(electionTimeoutMs / tickMilliseconds);
+      return protocol.plan({ nodes, quorums, learning, recovery, reads, electionTicks });
     },
     catch: (cause) =>
       new ConfigurationError({ message: cause instanceof Error ? cause.message : String(cause), cause }),

@@ -351,12 +351,14 @@ export function etcdUrlOf({ etcd, etcdTls, tls, advertise }: NodeConfig): string
 }
 
 export function optionsOf(config: NodeConfig): ClusterOptions {
-  const { protocol, quorums, reads, machine, snapshotBytes, segmentBytes, quotaBytes, nodes } = config;
+  const { protocol, quorums, reads, electionTimeoutMs, machine, snapshotBytes, segmentBytes, quotaBytes, nodes } =
+    config;
   return {
     protocol,
     nodes: Object.keys(nodes).length,
     ...(quorums === undefined ? {} : { quorums }),
     ...(reads === undefined ? {} : { reads }),
+    ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
     ...(machine === undefined ? {} : { machine }),
     ...(snapshotBytes === undefined ? {} : { snapshotBytes }),
     ...(segmentBytes === undefined ? {} : { segmentBytes }),

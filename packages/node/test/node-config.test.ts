@@ -5,6 +5,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
+import { optionsOf } from "../src/node.ts";
 import { newFile } from "./folders.ts";
 
 const cluster = "0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10";
@@ -61,6 +62,12 @@ test("the smallest configuration, and the defaults that follow from it", async (
 
 test("the name of a protocol may be in any letter case", async () => {
   expect(await load(fileWith({ protocol: "protocol: Multi" }))).toMatchObject({ protocol: "multi" });
+});
+
+test("the election timeout is an option of the node's roles", async () => {
+  expect(optionsOf(await load(fileWith({ timeout: "electionTimeoutMs: 1000" })))).toMatchObject({
+    electionTimeoutMs: 1000,
+  });
 });
 
 test("a configuration with all settings", async () => {
@@ -201,6 +208,8 @@ test.each([
     { snapshotBytes: "snapshotBytes: 16 MiB" },
     ':6: snapshotBytes: expected a whole number of at least 1; got "16 MiB"',
   ],
+  [{ timeout: "electionTimeoutMs: 1s" }, ':6: electionTimeoutMs: expected milliseconds from 200 to 2000; got "1s"'],
+  [{ timeout: "electionTimeoutMs: 1000\nprotocol: fast" }, ":6: electionTimeoutMs: fast does not have this option"],
   [{ endpoints: "endpoints: [a:1]" }, ":6: this is the configuration of a client; the one for nodes is node.yaml"],
   [{ lisetn: "lisetn: a:1" }, ":6: lisetn: there is no such setting; did you mean listen?"],
   [{ segment: "segment_bytes: 1" }, ":6: segment_bytes: there is no such setting; did you mean segmentBytes?"],

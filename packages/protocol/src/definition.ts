@@ -34,6 +34,8 @@ export interface ProtocolOptions {
    * by default.
    */
   readonly reads?: "confirmed" | "leased" | undefined;
+  /** See `Timing`. Only protocols whose members can change have this option. */
+  readonly electionTicks?: number | undefined;
 }
 
 /** What a role can use of its node. */

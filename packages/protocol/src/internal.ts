@@ -1,5 +1,5 @@
 /** Names that only Synod's own packages use. They may change in any release. */
-export { stalledSyncMs } from "./limits.ts";
+export { electionTimeouts, stalledSyncMs } from "./limits.ts";
 export type * from "./peers/messages.ts";
 export { PeerRole, worksWithout, type PeerRules } from "./peers/peer-role.ts";
 export { SurvivingLog, survivingValue } from "./multi/survivors.ts";

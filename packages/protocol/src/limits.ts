@@ -144,3 +144,9 @@ export interface Timing {
 
 /** The default times. */
 export const timing: Timing = { heartbeatTicks: 5, electionTicks: 20, retryTicks: 10, catchUpTicks: 2 };
+
+/**
+ * The election timeouts that users may choose. Heartbeats stay the same, so nodes with different timeouts work together. An election
+ * may begin only after twice the timeout, and must end before calls reach their default deadline of 5 seconds.
+ */
+export const electionTimeouts = { minMs: timing.electionTicks * tickMilliseconds, maxMs: 2000 } as const;

@@ -12,12 +12,13 @@ export const supported = [
   ...["cipher-suites", "tls-min-version", "tls-max-version"],
   ...["quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "max-request-bytes", "max-txn-ops"],
   ...["watch-progress-notify-interval", "max-learners", "force-new-cluster", "initial-cluster-token"],
+  "election-timeout",
 ] as const;
 export type SupportedFlag = (typeof supported)[number];
 
 /** These tune parts of etcd that Synod does not have, or ask for less protection than it gives anyway. */
 export const ignored = words(`
-  wal-dir snapshot-count snapshot-catchup-entries max-snapshots max-wals heartbeat-interval election-timeout
+  wal-dir snapshot-count snapshot-catchup-entries max-snapshots max-wals heartbeat-interval
   initial-election-tick-advance pre-vote strict-reconfig-check raft-read-timeout raft-write-timeout
   backend-bbolt-freelist-type backend-batch-interval backend-batch-limit bootstrap-defrag-threshold-megabytes
   compaction-batch-limit compaction-sleep-interval corrupt-check-time compact-hash-check-time downgrade-check-time

@@ -3,6 +3,7 @@ import { requestBytesLimit } from "@synod/etcd/internal";
 import type { LogFormat, PeerConfig } from "@synod/node";
 import { checkCertificateFiles, maxQuotaBytes, minQuotaBytes, type PeerOptions } from "@synod/node/internal";
 import { maxAcceptors } from "@synod/protocol";
+import { electionTimeouts } from "@synod/protocol/internal";
 import { isThere } from "@synod/storage";
 import { showPlace, type Place } from "@synod/transports/network";
 import { join, resolve } from "node:path";
@@ -105,6 +106,12 @@ export function memberConfigOf(given: Given): MemberConfig {
       etcd: { host: addresses[0].host, port: addresses[0].port },
       etcdTls: addresses.every(({ isPlain }) => isPlain) ? plainClients(read) : clientTlsOf(read),
       etcdHistorySeconds: seconds,
+      electionTimeoutMs: read.bounded(
+        "election-timeout",
+        wholeNumber(0),
+        electionTimeouts.minMs,
+        electionTimeouts.maxMs,
+      ),
       quotaBytes: read.bounded("quota-backend-bytes", wholeNumber(-Infinity), minQuotaBytes, maxQuotaBytes),
     },
     options: {

@@ -2,7 +2,7 @@
 import { stalledSyncMs } from "@synod/protocol/internal";
 import { highestOf, named, nodesIn, valuesOf, type AnsweringNode, type Problem } from "./findings.ts";
 
-/** A disk is slow if its syncs take this long on average. Elections begin after 200 ms. */
+/** A disk is slow if its syncs take this long on average. By default, elections begin after 200 ms. */
 const slowSyncMs = 50;
 /** Fewer syncs are no measure of a disk, because the first ones create files. */
 const minSyncs = 10;

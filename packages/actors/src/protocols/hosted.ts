@@ -196,6 +196,9 @@ export function runnable<Message extends AnyMessage, Entry extends Message, Deli
       if (asked.reads !== undefined && protocol.leases !== true) {
         throw new RangeError(`reads: ${name} does not have this option`);
       }
+      if (asked.electionTicks !== undefined && protocol.joiners === undefined) {
+        throw new RangeError(`electionTimeoutMs: ${name} does not have this option; only multi and cheap have it`);
+      }
       checkSizes(protocol, asked.quorums);
       const settings = protocol.settingsOf(asked);
       const nodes = Array.from({ length: asked.nodes }, (_, index) => {

@@ -75,7 +75,7 @@ function* placeConflicts({ nodes = {}, listen, observe, etcd }: Draft): Generato
 /**
  * Settings that the protocol refuses. To find the faulty one, each setting is tried with the defaults for the others.
  */
-const planConflicts = Effect.fnUntraced(function* ({ protocol, nodes, quorums, reads }: Draft) {
+const planConflicts = Effect.fnUntraced(function* ({ protocol, nodes, quorums, reads, electionTimeoutMs }: Draft) {
   if (protocol === undefined) return [];
   const stranger = yield* refusalOfProtocol(protocol);
   if (stranger !== undefined) return [[["protocol"], stranger] satisfies Conflict];
@@ -91,6 +91,9 @@ const planConflicts = Effect.fnUntraced(function* ({ protocol, nodes, quorums, r
   const refusals = [
     quorums && (yield* refusalOf(["quorums"], { ...count, quorums })),
     reads && (yield* refusalOf(["reads"], { ...count, reads })),
+    electionTimeoutMs === undefined
+      ? undefined
+      : yield* refusalOf(["electionTimeoutMs"], { ...count, electionTimeoutMs }),
   ];
   return refusals.filter((each) => each !== undefined);
 });

@@ -36,6 +36,7 @@ export interface NodeConfig {
   /** See `ClusterOptions`. By default, the protocol chooses. */
   readonly quorums?: QuorumSizes | undefined;
   readonly reads?: "confirmed" | "leased" | undefined;
+  readonly electionTimeoutMs?: number | undefined;
   /** The URLs of modules. The machines that they export run beside the store. */
   readonly machines?: readonly string[] | undefined;
   /** A state machine to run instead of the key-value store. */

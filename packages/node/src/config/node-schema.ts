@@ -2,6 +2,7 @@
  * The valid values of each setting of a node.
  */
 import { maxAcceptors, maxNode } from "@synod/protocol";
+import { electionTimeouts } from "@synod/protocol/internal";
 import { isClientName, permissions } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
@@ -91,6 +92,7 @@ export const nodeFields = {
     Schema.Record(Schema.String, wholeNumber(0, maxAcceptors)).annotate({ message: "expected the sizes by name" }),
   ),
   reads: Schema.optional(oneOf(["confirmed", "leased"])),
+  electionTimeoutMs: Schema.optional(wholeNumber(electionTimeouts.minMs, electionTimeouts.maxMs, "milliseconds")),
   machines: Schema.optionalKey(
     Schema.Array(text("expected the file of a module that exports machines")).annotate({
       message: "expected a list of files, such as [machines.js]",

@@ -141,6 +141,12 @@ export const nodeVariables = [
   { name: "quorums", path: ["quorums"], value: "NAME=SIZE,...", form: "map", about: "Sizes of the quorums" },
   { name: "reads", path: ["reads"], value: "WORD", about: "How leaders answer reads: confirmed or leased" },
   {
+    name: "election-timeout-ms",
+    path: ["electionTimeoutMs"],
+    value: "NUMBER",
+    about: "Replace a leader that is silent for this many milliseconds. Default: 200",
+  },
+  {
     name: "machines",
     path: ["machines"],
     value: "FILE,...",

@@ -81,6 +81,7 @@ observe: 127.0.0.1:${observedPort(listen.port, shared)}
 #       sha256: 0000000000000000000000000000000000000000000000000000000000000000
 
 # reads: leased               # faster reads, but only correct if no clock runs 10 % faster than another
+# electionTimeoutMs: 1000     # fewer elections on busy machines than with 200, but a longer wait when the leader fails
 # snapshotBytes: 4194304      # take a snapshot after this many bytes of commands
 # segmentBytes: 8388608       # the size of a log file
 # quotaBytes: 2147483648      # the limit for the size of the store; the lowest of all members counts

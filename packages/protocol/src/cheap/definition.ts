@@ -3,7 +3,7 @@
  * ones are auxiliaries, which have only an acceptor.
  */
 import type { ProtocolDefinition } from "../definition.ts";
-import { limits } from "../limits.ts";
+import { limits, timing } from "../limits.ts";
 import type { Delivery } from "../multi/delivery.ts";
 import { definition as multi, identities } from "../multi/definition.ts";
 import { flexible, majority } from "../quorum.ts";
@@ -20,17 +20,14 @@ const { leases: _, ...common } = multi;
 export const definition: ProtocolDefinition<Message, Entry, Delivery, Configuration> = {
   ...common,
   name: "cheap",
-  settingsOf({ nodes, quorums, learning = "distinguished" }) {
+  settingsOf({ nodes, quorums, learning = "distinguished", electionTicks = timing.electionTicks }) {
     const auxiliaries = Math.floor((nodes - 1) / 2);
     const mains = nodes - auxiliaries;
-    const usual = cheapConfigurationOf(mains, auxiliaries, { learning, identities });
+    const changes = { learning, identities, timing: { ...timing, electionTicks } };
+    const usual = cheapConfigurationOf(mains, auxiliaries, changes);
     if (quorums === undefined) return usual;
     const { phase1, phase2 } = { ...usual.quorums, ...quorums };
-    return cheapConfigurationOf(mains, auxiliaries, {
-      learning,
-      identities,
-      quorums: flexible(nodes, phase1, phase2),
-    });
+    return cheapConfigurationOf(mains, auxiliaries, { ...changes, quorums: flexible(nodes, phase1, phase2) });
   },
   // The leader removes silent mains, until only one is left.
   leastAcceptorsOf: ({ auxiliaries }) => majority(1 + auxiliaries.length).phase1,

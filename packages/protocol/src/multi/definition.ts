@@ -33,7 +33,13 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
   forgetful: ["learner"],
   sizes: ["phase1", "phase2"],
   leases: true,
-  settingsOf({ nodes, quorums, learning = "distinguished", reads = "confirmed" }) {
+  settingsOf({
+    nodes,
+    quorums,
+    learning = "distinguished",
+    reads = "confirmed",
+    electionTicks = timing.electionTicks,
+  }) {
     const { phase1, phase2 } = { ...majority(nodes), ...quorums };
     const lease = reads === "leased" ? usualLease : undefined;
     return configurationOf(nodes, {
@@ -42,8 +48,8 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
       lease,
       identities,
       wakesFew: true,
-      // A node may miss one heartbeat before it suspects the leader. With a write every 10 ms, no commit point needs a heartbeat.
-      timing: { ...timing, idleHeartbeatTicks: timing.electionTicks / 2, announceTicks: 2 },
+      // Even with the default timeout, a node may miss one heartbeat. With a write every 10 ms, no commit point needs a heartbeat.
+      timing: { ...timing, electionTicks, idleHeartbeatTicks: timing.electionTicks / 2, announceTicks: 2 },
     });
   },
   quorumsOf: ({ quorums: { phase1, phase2 } }) => ({ phase1, phase2 }),
