@@ -202,7 +202,10 @@ export class Learner
     return ballotOwner(this.#commit.ballot, this.#configuration.identities);
   }
 
-  /** Delivers a chosen value. If earlier slots are missing, because their messages were lost, the value waits for them. */
+  /**
+   * Delivers a chosen value. If earlier slots are missing, because their messages were lost, the value waits for them. The waiting
+   * values will be applied in one step, so they are limited. The others come from the log.
+   */
   #learned({ slot, value }: Learned, out: Output): void {
     if (slot === this.#delivered + 1) {
       this.#deliver(slot, value, out);
@@ -210,8 +213,15 @@ export class Learner
     }
     if (slot <= this.#delivered) return;
     if (slot > this.#known) this.#known = slot;
-    if (slot > this.#delivered + this.#configuration.limits.learnerSlots) return;
+    const { learnerSlots, windowBytes } = this.#configuration.limits;
+    if (slot > this.#delivered + learnerSlots || this.#waitingBytes >= windowBytes) return;
     this.#tallies.set(slot, { ballot: Infinity, votes: noAcceptors, isChosen: true, value });
+  }
+
+  get #waitingBytes(): number {
+    let sizeBytes = 0;
+    for (const { value } of this.#tallies.values()) sizeBytes += value?.length ?? 0;
+    return sizeBytes;
   }
 
   #vote(acceptor: number, ballot: Ballot, slot: Slot, value: Value | undefined): void {

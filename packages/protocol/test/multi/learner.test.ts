@@ -44,6 +44,20 @@ describe("reads", () => {
   });
 });
 
+test("values behind a gap wait only up to the bytes that a leader may have in flight", () => {
+  const role = new Learner(configurationOf(3, { limits: { ...limits, windowBytes: 3 } }), ownNode);
+  const learned = (slot: number) => step(role, acceptor(ownNode), { kind: "Learned", slot, value: value("v") });
+  for (const slot of [2, 3, 4, 5, 6]) learned(slot);
+  expect(learned(1).deliver).toMatchObject([{ slot: 1 }, { slot: 2 }, { slot: 3 }, { slot: 4 }]);
+  expect(role.isBehind).toBe(true);
+  learned(7);
+  expect(step(role, acceptor(ownNode), chosen(5, ["v", "v"])).deliver).toMatchObject([
+    { slot: 5 },
+    { slot: 6 },
+    { slot: 7 },
+  ]);
+});
+
 test("votes are kept only for the next slots, up to the limit", () => {
   for (const [slot, kept] of [
     [limits.learnerSlots, true],
