@@ -29,6 +29,7 @@ import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart, type S
 import { Revisions } from "../revisions/revisions.ts";
 import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
 import { numberOf } from "./transactions.ts";
+import { WrittenEntries } from "./written-entries.ts";
 import {
   completeStamp,
   newStamp,
@@ -275,8 +276,7 @@ class VersionsReader {
   readonly #reader: StepReader;
   readonly #revisions: Revisions;
   readonly #changes: number;
-  /** For each change, the present entry of its key. The high bits of the change choose a map, because one holds only 2^24 keys. */
-  readonly #present: Map<number, number>[] = [];
+  readonly #written = new WrittenEntries();
   readonly #entry = new ByteWriter();
   readonly #stamp = newStamp();
   /** The change that wrote the last version; -1 for none. */
@@ -308,7 +308,7 @@ class VersionsReader {
     if (state.find(bytes, 0, keyBytes) !== absent) throw this.#reader.error("key", "each key once");
     const entry = state.addUnsorted(bytes, keyBytes);
     state.entries.stamp(entry, this.#stamp);
-    if (this.#writtenBy >= 0) (this.#present[this.#writtenBy >>> 22] ??= new Map()).set(this.#writtenBy, entry);
+    this.#written.add(this.#writtenBy);
     if (leaseLow !== 0 || leaseHigh !== 0) leases.attach(numberOf(leaseLow, leaseHigh), entry);
   }
 
@@ -316,7 +316,7 @@ class VersionsReader {
     const reader = this.#reader;
     const revision = reader.integer("revision");
     const [isDeletion, isThere] = [reader.u32("deleted the key") === 1, reader.u32("was there before") === 1];
-    const written = { isDeletion, entry: this.#present[change >>> 22]?.get(change) };
+    const written = { isDeletion, entry: this.#written.entryOf(change) };
     this.#revisions.log.addRead(revision, written, isThere ? this.#readBefore(change) : undefined);
   }
 
