@@ -3,6 +3,7 @@
  * bytes are collected in large buffers.
  */
 import { inSteps } from "../in-steps.ts";
+import { free } from "../protobuf/answer-parts.ts";
 import type { Entries } from "./bolt-writer.ts";
 import type { EncodedKeys } from "./encoded-keys.ts";
 import { revisionBytes, writeRevision } from "./schema.ts";
@@ -14,13 +15,21 @@ interface Place {
   readonly end: number;
 }
 
+/** glibc returns a freed buffer of this size to the system, but keeps smaller ones for the process (`M_MMAP_THRESHOLD` in mallopt(3)). */
+const slabBytes = 32 * 1024 * 1024;
+
 export class KeyEntries {
+  readonly #slabs: Buffer[] = [];
+  /** The unused part of the last slab. */
+  #room: Buffer = Buffer.alloc(0);
+  /** The records of each call of `add`. */
   readonly #chunks: Buffer[] = [];
   /** The chunk of each record, and its offset there. */
   readonly #chunkOf: number[] = [];
   readonly #starts: number[] = [];
   readonly #revisions: number[] = [];
 
+  /** Copies the records. */
   add({ bytes, sizes, revisions }: EncodedKeys): void {
     let start = 0;
     for (const sizeBytes of sizes) {
@@ -29,7 +38,12 @@ export class KeyEntries {
       start += sizeBytes;
     }
     for (const revision of revisions) this.#revisions.push(revision);
-    this.#chunks.push(bytes);
+    this.#chunks.push(this.#copyOf(bytes));
+  }
+
+  /** Frees the copy of the store at once, because an idle thread rarely collects garbage. No record may be read afterwards. */
+  close(): void {
+    free(this.#slabs.splice(0));
   }
 
   /** All records sorted by revision. Records of the same revision are numbered in the order of their keys. */
@@ -58,6 +72,17 @@ export class KeyEntries {
       },
       writeKey,
     };
+  }
+
+  #copyOf(bytes: Buffer): Buffer {
+    if (bytes.length > this.#room.length) {
+      // A small store has one chunk, and needs no more memory than that.
+      this.#room = Buffer.allocUnsafeSlow(Math.max(bytes.length, this.#slabs.length === 0 ? 0 : slabBytes));
+      this.#slabs.push(this.#room);
+    }
+    const copy = this.#room.subarray(0, bytes.copy(this.#room));
+    this.#room = this.#room.subarray(copy.length);
+    return copy;
   }
 
   #place(record: number): Place {

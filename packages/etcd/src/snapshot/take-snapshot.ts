@@ -5,6 +5,7 @@
 import { Access } from "../auth/access.ts";
 import type { Accounts } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
+import { free } from "../protobuf/answer-parts.ts";
 import { encode } from "../protobuf/encode.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
@@ -58,34 +59,40 @@ export async function snapshotOf(
   readAccounts: AccountSource,
   options?: CallOptions,
 ): Promise<Snapshot> {
-  const { entries, count, leases, revision, accounts } = await readState(source, readAccounts, options);
-  const file = await boltFile(
-    new Map<string, Entries>([
-      [buckets.keys, entries],
-      [buckets.leases, await readLeaseEntries(source.store, leases, options)],
-      [buckets.meta, metaOf(revision)],
-      ...accountBuckets(accounts),
-      ...otherBuckets.map((name) => [name, entriesOf([])] as const),
-    ]),
-  );
-  return { revision, keys: count, ...withChecksum(file) };
-}
-
-async function readState(store: ReadableStore, readAccounts: AccountSource, options?: CallOptions) {
   for (let readings = 1; ; readings++) {
-    const { accounts, revision } = await readAccounts();
-    // A busy store without history loses each revision before it is read. Its snapshot gets slightly later keys.
-    const at = readings < maxReadings ? revision : undefined;
+    const { accounts, revision: wanted } = await readAccounts();
+    const keys = new KeyEntries();
     try {
-      return { ...(await readKeys(store, options, at)), accounts };
+      // A busy store without history loses each revision before it is read. Its snapshot gets slightly later keys.
+      const at = readings < maxReadings ? wanted : undefined;
+      const { entries, count, leases, revision } = await readKeys(source, keys, options, at);
+      const file = await boltFile(
+        new Map<string, Entries>([
+          [buckets.keys, entries],
+          [buckets.leases, await readLeaseEntries(source.store, leases, options)],
+          [buckets.meta, metaOf(revision)],
+          ...accountBuckets(accounts),
+          ...otherBuckets.map((name) => [name, entriesOf([])] as const),
+        ]),
+      );
+      return { revision, keys: count, ...withChecksum({ ...file, pages: closing(keys, file.pages) }) };
     } catch (failure) {
+      keys.close();
       if (refusalOf(failure) !== "compacted" || readings === maxReadings) throw failure;
     }
   }
 }
 
-async function readKeys(store: ReadableStore, options?: CallOptions, at?: number) {
-  const keys = new KeyEntries();
+/** Frees the keys after the last page, or when the caller stops. */
+function* closing(keys: KeyEntries, pages: Iterable<Buffer>): Generator<Buffer, void> {
+  try {
+    yield* pages;
+  } finally {
+    keys.close();
+  }
+}
+
+async function readKeys(store: ReadableStore, keys: KeyEntries, options?: CallOptions, at?: number) {
   const leases = new Set<bigint>();
   // A new store has revision 1 without any change.
   let [revision, lastChange] = [1, 1];
@@ -93,6 +100,7 @@ async function readKeys(store: ReadableStore, options?: CallOptions, at?: number
   for await (const page of encodedPagesOf(store, options, at)) {
     revision = page.revision;
     keys.add(page.keys);
+    free([page.keys.bytes]);
     for (const lease of page.keys.leases) leases.add(lease);
     for (const changed of page.keys.revisions) lastChange = Math.max(lastChange, changed);
     lastKey = page.keys.lastKey ?? lastKey;

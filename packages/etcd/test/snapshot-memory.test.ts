@@ -1,0 +1,56 @@
+/** A snapshot for etcd holds a copy of the store only as long as it is read. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { noAccounts } from "../src/auth/accounts.ts";
+import { takeSnapshot } from "../src/index.ts";
+import { BoltFile } from "../src/snapshot/bolt-reader.ts";
+import type { EtcdStore } from "../src/store.ts";
+
+/** Each key is a page of its own, and two of them do not fit into one slab. */
+const valueOf = (index: number): Buffer => Buffer.alloc(17 * 1024 * 1024, index);
+
+function storeOf(keys: number, failsAt = -1) {
+  const allocated = vi.spyOn(Buffer, "allocUnsafeSlow");
+  onTestFinished(() => allocated.mockRestore());
+  let index = 0;
+  const range = async () => {
+    if (++index === failsAt) throw new Error("no majority");
+    const record = { key: Uint8Array.of(index), value: valueOf(index), createRevision: 2, modRevision: 2, version: 1 };
+    return { revision: 2, records: [{ ...record, lease: 0n }], more: index < keys };
+  };
+  const slabs = () => allocated.mock.results.filter((_, call) => allocated.mock.calls[call]?.[0] === 32 * 1024 * 1024);
+  return {
+    store: { range, leases: async () => [] } as unknown as EtcdStore,
+    freed: () => slabs().map(({ value }) => value.length === 0),
+  };
+}
+
+test("the copy is complete, and is freed after the last part", async () => {
+  const { store, freed } = storeOf(3);
+  const { parts } = await takeSnapshot(store, noAccounts);
+  expect(freed()).toEqual([false, false]);
+  const folder = mkdtempSync(join(tmpdir(), "synod-snapshot-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, "snapshot");
+  writeFileSync(path, Buffer.concat([...parts]));
+  expect(freed()).toEqual([true, true]);
+  using file = new BoltFile(path);
+  const hasValue = Array.from(file.entries("key"), ({ value }, index) =>
+    valueOf(index + 1).equals(value.subarray(-valueOf(0).length)),
+  );
+  expect(hasValue).toEqual([true, true, true]);
+});
+
+test("the copy is freed if the caller stops", async () => {
+  const { store, freed } = storeOf(2);
+  const [first] = (await takeSnapshot(store, noAccounts)).parts;
+  expect([first?.length, freed()]).toEqual([4096, [true]]);
+});
+
+test("the copy is freed if the store fails", async () => {
+  const { store, freed } = storeOf(3, 3);
+  await expect(takeSnapshot(store, noAccounts)).rejects.toThrow("no majority");
+  expect(freed()).toEqual([true]);
+});
