@@ -67,7 +67,7 @@ test("an entry belongs to the last slot of its values, and an entry without valu
 test("the learner of an acceptor's node gets the log in short pages, and other nodes in long ones", () => {
   const role = new Acceptor(configurationOf(3), 2);
   const value = "x".repeat(100_000);
-  for (let slot = 2; slot <= 20; slot++) step(role, proposer(1), { ...accept(1, slot, value), commitPoint: slot });
+  for (let slot = 2; slot <= 20; slot++) step(role, proposer(1), accept(1, slot, value, slot));
   const pageFor = (from: number, message: Message) => sentKind(step(role, from, message), "Chosen")[0]?.values.length;
   expect(pageFor(learner(2), chosen(1, ["forwarded"]))).toBe(2);
   expect(pageFor(learner(2), { kind: "CatchUp", from: 2 })).toBe(2);
