@@ -168,8 +168,8 @@ export const checkOptions = Effect.fnUntraced(function* (
     try: async () => {
       const protocol = await loadProtocol(options.protocol ?? "multi");
       const { nodes = protocol.usualNodes, quorums, learning, recovery, reads, electionTimeoutMs } = options;
-      const electionTicks = electionTimeoutMs && Math.ceil(electionTimeoutMs / tickMilliseconds);
-      return protocol.plan({ nodes, quorums, learning, recovery, reads, electionTicks });
+      const timeoutTicks = electionTimeoutMs && Math.ceil(electionTimeoutMs / tickMilliseconds);
+      return protocol.plan({ nodes, quorums, learning, recovery, reads, timeoutTicks });
     },
     catch: (cause) =>
       new ConfigurationError({ message: cause instanceof Error ? cause.message : String(cause), cause }),

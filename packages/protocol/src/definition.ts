@@ -35,7 +35,7 @@ export interface ProtocolOptions {
    */
   readonly reads?: "confirmed" | "leased" | undefined;
   /** See `Timing`. Only protocols whose members can change have this option. */
-  readonly electionTicks?: number | undefined;
+  readonly timeoutTicks?: number | undefined;
 }
 
 /** What a role can use of its node. */

@@ -136,6 +136,11 @@ export interface Timing {
    * The shortest silence after which a leader is suspected, in ticks. The actual time is random, up to twice as long.
    */
   readonly electionTicks: number;
+  /**
+   * A longer silence for `multi` and `cheap`, after which a leader is suspected, or steps down. The random part and all other
+   * multiples of `electionTicks` stay as they are.
+   */
+  readonly timeoutTicks?: number | undefined;
   /** The time after which a proposer repeats an unanswered message, in ticks. */
   readonly retryTicks: number;
   /** The time after which a learner that is behind asks for missing slots, in ticks. */
@@ -146,7 +151,12 @@ export interface Timing {
 export const timing: Timing = { heartbeatTicks: 5, electionTicks: 20, retryTicks: 10, catchUpTicks: 2 };
 
 /**
- * The election timeouts that users may choose. Heartbeats stay the same, so nodes with different timeouts work together. An election
- * may begin only after twice the timeout, and must end before calls reach their default deadline of 5 seconds.
+ * The election timeouts that users may choose. Heartbeats stay the same, so nodes with different timeouts work together. Calls
+ * must outlast an election, and find the new leader, within their default deadline of 5 seconds.
  */
 export const electionTimeouts = { minMs: timing.electionTicks * tickMilliseconds, maxMs: 2000 } as const;
+
+/** For how many ticks a leader, or its quorum, may be silent. */
+export function timeoutOf({ electionTicks, timeoutTicks = electionTicks }: Timing): number {
+  return timeoutTicks;
+}

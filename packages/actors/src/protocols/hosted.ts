@@ -196,7 +196,7 @@ export function runnable<Message extends AnyMessage, Entry extends Message, Deli
       if (asked.reads !== undefined && protocol.leases !== true) {
         throw new RangeError(`reads: ${name} does not have this option`);
       }
-      if (asked.electionTicks !== undefined && protocol.joiners === undefined) {
+      if (asked.timeoutTicks !== undefined && protocol.joiners === undefined) {
         throw new RangeError(`electionTimeoutMs: ${name} does not have this option; only multi and cheap have it`);
       }
       checkSizes(protocol, asked.quorums);

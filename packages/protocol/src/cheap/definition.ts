@@ -20,10 +20,10 @@ const { leases: _, ...common } = multi;
 export const definition: ProtocolDefinition<Message, Entry, Delivery, Configuration> = {
   ...common,
   name: "cheap",
-  settingsOf({ nodes, quorums, learning = "distinguished", electionTicks = timing.electionTicks }) {
+  settingsOf({ nodes, quorums, learning = "distinguished", timeoutTicks }) {
     const auxiliaries = Math.floor((nodes - 1) / 2);
     const mains = nodes - auxiliaries;
-    const changes = { learning, identities, timing: { ...timing, electionTicks } };
+    const changes = { learning, identities, timing: { ...timing, timeoutTicks } };
     const usual = cheapConfigurationOf(mains, auxiliaries, changes);
     if (quorums === undefined) return usual;
     const { phase1, phase2 } = { ...usual.quorums, ...quorums };

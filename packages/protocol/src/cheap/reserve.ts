@@ -7,6 +7,7 @@
  *     this is in force, and all mains know  the auxiliaries drop the chosen values, and get no more messages
  */
 import { addressOf, type Address } from "../address.ts";
+import { timeoutOf } from "../limits.ts";
 import type { Change } from "../reconfiguration/change.ts";
 import type { Membership, Memberships } from "../reconfiguration/memberships.ts";
 import type { ChangeRefusal } from "../reconfiguration/messages.ts";
@@ -54,7 +55,7 @@ export class Reserve implements Roster {
     const { electionTicks } = configuration.timing;
     // Early enough for the auxiliaries to answer before the leader must conclude that it reaches no quorum.
     this.#suspectTicks = Math.ceil(electionTicks / 2);
-    this.#removalTicks = removalElections * electionTicks;
+    this.#removalTicks = removalElections * timeoutOf(configuration.timing);
     for (const node of [...membership.mains, ...membership.absent]) {
       const silentTicks = answered.has(node) ? 0 : this.#suspectTicks;
       this.#mains.set(node, { silentTicks, knows: undefined });

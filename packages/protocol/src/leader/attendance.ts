@@ -2,13 +2,14 @@
  * Tracks which acceptors have answered a leader recently, and whether any of them knows all chosen values. A leader
  * leads only while enough acceptors answer.
  */
-import type { Timing } from "../limits.ts";
+import { timeoutOf, type Timing } from "../limits.ts";
 import { isPhase2Quorum, noAcceptors, withAcceptor, type AcceptorSet } from "../quorum.ts";
 import type { Membership } from "../reconfiguration/memberships.ts";
 import type { Slot } from "../replication/messages.ts";
 
 export class Attendance {
-  readonly #timing: Timing;
+  /** The election time. */
+  readonly #periodTicks: number;
   /** The nodes whose acceptors answered in the current election time, and in the one before. */
   #heard: Set<number>;
   #heardBefore: ReadonlySet<number>;
@@ -29,8 +30,8 @@ export class Attendance {
    * @param phase1Ticks how long their promises took. Their first answers may take as long
    */
   constructor(timing: Timing, nodes: readonly number[], heard: Iterable<number>, commitPoint: Slot, phase1Ticks = 0) {
-    this.#timing = timing;
-    this.#hearingTicks = Math.min(0, timing.electionTicks - phase1Ticks);
+    this.#periodTicks = timeoutOf(timing);
+    this.#hearingTicks = Math.min(0, this.#periodTicks - phase1Ticks);
     this.#heard = new Set(heard);
     this.#heardBefore = new Set(nodes);
     this.#commitBefore = commitPoint;
@@ -84,7 +85,7 @@ export class Attendance {
 
   /** The number of ticks before the one in which an election time ends. */
   get quietTicks(): number {
-    return this.#timing.electionTicks - this.#hearingTicks - 1;
+    return this.#periodTicks - this.#hearingTicks - 1;
   }
 
   pass(ticks: number): void {
@@ -93,7 +94,7 @@ export class Attendance {
 
   tick(commitPoint: Slot): void {
     this.#hearingTicks += 1;
-    if (this.#hearingTicks < this.#timing.electionTicks) return;
+    if (this.#hearingTicks < this.#periodTicks) return;
     this.#hearingTicks = 0;
     this.#heardBefore = this.#heard;
     this.#heard = new Set();

@@ -10,7 +10,7 @@
  * behind.
  */
 import { ballotOwner, noBallot, type Ballot } from "../ballot.ts";
-import type { Timing } from "../limits.ts";
+import { timeoutOf, type Timing } from "../limits.ts";
 import type { Random } from "../output.ts";
 import { isPhase1Quorum, isPhase2Quorum, shortageOf, type QuorumSystem, type Shortage } from "../quorum.ts";
 import { membersAmong, membershipOf, type Membership } from "../reconfiguration/memberships.ts";
@@ -256,9 +256,9 @@ export class Election {
   }
 
   #rest(): void {
-    const { electionTicks } = this.#configuration.timing;
+    const { timing } = this.#configuration;
     this.#probing = false;
     this.#silentTicks = 0;
-    this.#timeoutTicks = this.#slowness * (electionTicks + Math.floor(this.#random() * electionTicks));
+    this.#timeoutTicks = this.#slowness * (timeoutOf(timing) + Math.floor(this.#random() * timing.electionTicks));
   }
 }

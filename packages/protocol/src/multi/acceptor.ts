@@ -6,6 +6,7 @@
  */
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { noBallot, type Ballot } from "../ballot.ts";
+import { timeoutOf } from "../limits.ts";
 import type { Clock, RoleMachine, RoleStatus } from "../output.ts";
 import { isFormer, isMembershipValue, membersAmong } from "../reconfiguration/memberships.ts";
 import { AcceptorLog, lastSlot } from "../replication/acceptor-log.ts";
@@ -87,7 +88,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     const leases = leasing(configuration.lease, clock);
     this.#grant = leases && new Grant(leases);
     // A new acceptor has received no heartbeat, so it does not prevent any node from becoming the leader.
-    this.#silentTicks = configuration.timing.electionTicks;
+    this.#silentTicks = timeoutOf(configuration.timing);
   }
 
   step(from: Address, message: Message, out: Output): void {
@@ -408,7 +409,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   #probe(from: Address, { round }: Probe, out: Output): void {
     if (this.#needs(nodeOf(from), out)) return;
     this.#promise(this.#promised, out);
-    const isSilent = this.#silentTicks >= this.#configuration.timing.electionTicks;
+    const isSilent = this.#silentTicks >= timeoutOf(this.#configuration.timing);
     const leaderSilent = isSilent && this.#grant?.isRunning !== true;
     const memberships = this.#memberships.now.bytes;
     const { chosenThrough } = this.#log;

@@ -33,13 +33,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
   forgetful: ["learner"],
   sizes: ["phase1", "phase2"],
   leases: true,
-  settingsOf({
-    nodes,
-    quorums,
-    learning = "distinguished",
-    reads = "confirmed",
-    electionTicks = timing.electionTicks,
-  }) {
+  settingsOf({ nodes, quorums, learning = "distinguished", reads = "confirmed", timeoutTicks }) {
     const { phase1, phase2 } = { ...majority(nodes), ...quorums };
     const lease = reads === "leased" ? usualLease : undefined;
     return configurationOf(nodes, {
@@ -49,7 +43,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
       identities,
       wakesFew: true,
       // Even with the default timeout, a node may miss one heartbeat. With a write every 10 ms, no commit point needs a heartbeat.
-      timing: { ...timing, electionTicks, idleHeartbeatTicks: timing.electionTicks / 2, announceTicks: 2 },
+      timing: { ...timing, timeoutTicks, idleHeartbeatTicks: timing.electionTicks / 2, announceTicks: 2 },
     });
   },
   quorumsOf: ({ quorums: { phase1, phase2 } }) => ({ phase1, phase2 }),

@@ -6,7 +6,7 @@
  * A vote may also be lost, and chosen slots are not proposed again. So the leader asks the acceptor to promise once
  * more. That answer leaves only when everything that the acceptor had to write is durable.
  */
-import type { Timing } from "../limits.ts";
+import { timeoutOf, type Timing } from "../limits.ts";
 import type { Slot } from "./messages.ts";
 
 /** The number of election times for which the acceptor may be silent. Other nodes wait as long for a silent leader. */
@@ -26,7 +26,7 @@ export class OwnDisk {
   }
 
   get isStalled(): boolean {
-    return this.#silentTicks > patientElections * this.#timing.electionTicks;
+    return this.#silentTicks > patientElections * timeoutOf(this.#timing);
   }
 
   /** The acceptor of this node votes for a slot. Everything that it had to write before is durable. */
