@@ -131,8 +131,10 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       if (this.#transfers?.transfer?.isSilent === true) return;
       this.#leadership.tick(out);
       const { shortage } = this.#leadership;
-      if (this.#leadership.members.mustLeaderStop) this.#standDown(out);
-      else if (shortage !== undefined) this.#standDown(out, shortage);
+      if (this.#leadership.members.mustLeaderStop) {
+        this.#transfers?.stepsDown(out);
+        this.#standDown(out);
+      } else if (shortage !== undefined) this.#standDown(out, shortage);
       else if (!this.#leadership.attendance.isVouchedFor) this.#standDown(out);
       return;
     }

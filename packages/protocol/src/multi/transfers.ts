@@ -1,8 +1,8 @@
 /**
- * Decides when a leader transfers its leadership: when an administrator requests it, and when the disk of its own node
- * stalls.
+ * Decides when a leader transfers its leadership: when an administrator requests it, when the disk of its own node
+ * stalls, and when it has been removed.
  */
-import { nodeOf, type Address } from "../address.ts";
+import { addressOf, nodeOf, type Address } from "../address.ts";
 import type { Ballot } from "../ballot.ts";
 import type { Origin } from "../leader/queue.ts";
 import { isPhase1Quorum } from "../quorum.ts";
@@ -87,6 +87,14 @@ export class Transfers {
     this.#restTicks -= 1;
     if (this.transfer === undefined && this.ownDisk.isStalled && this.#restTicks <= 0) this.#giveUp();
     if (this.transfer?.tick(this.#leadership, out) === false) this.transfer = undefined;
+  }
+
+  /** A leader that was removed asks a member that has voted lately to lead. Otherwise clients would wait for the election timeout. */
+  stepsDown(out: Output): void {
+    const { mains } = this.#members;
+    const next = this.#leadership.window.lastVoters.find((node) => mains.includes(node));
+    if (next === undefined || mains.includes(this.#node)) return;
+    out.send.push({ to: addressOf("proposer", next), message: { kind: "TakeOver", ballot: this.#ballot } });
   }
 
   /** Transfers leadership to a member that has voted lately, so that its disk works. It tries each such member in turn. */

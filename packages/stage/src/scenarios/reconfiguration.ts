@@ -84,7 +84,7 @@ export const reconfigurationScenarios: readonly Scenario[] = [
   ),
   multiScenario(
     "leader-removed",
-    "The leader itself leaves: it leads until the change is in force, and then another leader is elected",
+    "The leader itself leaves: it leads until the change is in force, and then asks a member to lead",
     () => settings,
     (play) => {
       const { stage } = play;
