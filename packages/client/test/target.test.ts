@@ -30,6 +30,18 @@ test.each([
   expect(tries).toBeLessThan(100);
 });
 
+test.each([2, 3, 5])(
+  "while %i nodes name a silent leader, a client asks the next one together with its learner",
+  (nodes) => {
+    const target = new Target(leaderAccess([1, 2, 3, 4, 5].slice(0, nodes)), newRandom());
+    for (let times = 1; times <= 12; times++) {
+      target.follow(1, 1000 * times);
+      target.unanswered(1000 * times, target.learner, times);
+      expect([nodeOf(target.proposer), target.learner]).toEqual([2, 2]);
+    }
+  },
+);
+
 test("a client of two nodes finds the one that is left, even if that one redirects it to the dead node", () => {
   const target = new Target(leaderAccess([1, 2]), newRandom());
   let now = 0;

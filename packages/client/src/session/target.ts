@@ -38,6 +38,8 @@ export class Target {
   /** The leader that was followed last, and the learners that were silent with it. Redirects lead to the other learners first. */
   #followed = 0;
   readonly #silentLearners = new Set<number>();
+  /** How often an answer was missing since the last redirect. */
+  #misses = 0;
 
   /**
    * @param onlyLearner the only node whose learner may answer; by default, any node
@@ -130,9 +132,11 @@ export class Target {
    * learner, because with a fixed order, redirects could prevent that the two working ones are ever used together.
    *
    * @param asked the node whose learner should have answered. The client may have returned to another one since
-   * @param times how often this request got no answer
+   * @param timesInAll how often this request got no answer
    */
-  unanswered(now: number, asked = this.#learnerNode, times = 1): void {
+  unanswered(now: number, asked = this.#learnerNode, timesInAll = 1): void {
+    // A redirect shows that the next node works, and tries the other learners itself. It may only still name a leader that has failed.
+    const times = Math.min(timesInAll, ++this.#misses);
     if (asked !== everyReplica) this.#learnerNode = asked;
     this.#distrust(this.#learnerNode, now);
     if (this.followsLeader && nodeOf(this.proposer) === this.#followed) this.#silentLearners.add(this.#learnerNode);
@@ -198,6 +202,7 @@ export class Target {
   follow(leader: number, now: number): void {
     if (!this.#access.nodes.includes(leader)) return;
     this.proposer = addressOf("proposer", leader);
+    this.#misses = 0;
     const isDistrusted = this.#distrusted?.node === leader && now < this.#distrusted.until;
     if (!isDistrusted) this.#learnerNode = leader;
     // A random one could be on the node whose failure has caused the redirect.
