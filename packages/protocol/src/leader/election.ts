@@ -259,6 +259,7 @@ export class Election {
     const { timing } = this.#configuration;
     this.#probing = false;
     this.#silentTicks = 0;
-    this.#timeoutTicks = this.#slowness * (timeoutOf(timing) + Math.floor(this.#random() * timing.electionTicks));
+    const minTicks = Math.max(timeoutOf(timing), this.#slowness * timing.electionTicks);
+    this.#timeoutTicks = minTicks + this.#slowness * Math.floor(this.#random() * timing.electionTicks);
   }
 }
