@@ -148,3 +148,14 @@ describe("the log of an auxiliary", () => {
     expect(reserve.relief(unchanged, 0, known(0, 0))).toBeUndefined();
   });
 });
+
+test("a longer election timeout delays the removal of a silent main, but not the help of the auxiliaries", () => {
+  const timing = { ...configuration.timing, timeoutTicks: 100 };
+  const reserve = new cheap.Reserve({ ...configuration, timing }, first, new Set([1, 2]));
+  pass(reserve, suspectTicks + 1, [1]);
+  expect(reserve.called(first)).toEqual(acceptors(1, 2, 3));
+  pass(reserve, 200 - suspectTicks - 1, [1]);
+  expect(reserve.wanted(first, 0)).toBeUndefined();
+  pass(reserve, 1, [1]);
+  expect(reserve.wanted(first, 0)?.change).toEqual({ add: 0, remove: 2 });
+});
