@@ -42,6 +42,7 @@ export class Election {
   readonly #random: Random;
   /** The memberships in force. A leader needs a quorum of each. */
   #memberships: readonly Membership[];
+  #isMember = true;
 
   /** The highest known ballot. The next attempt uses a higher one. */
   #highest: Ballot = noBallot;
@@ -114,9 +115,10 @@ export class Election {
     return this.#shortage;
   }
 
-  /** Sets the memberships whose quorums must answer from now on. */
-  isAmong(memberships: readonly Membership[]): void {
+  /** Sets the memberships whose quorums must answer from now on, and whether its own node is in one of them. */
+  isAmong(memberships: readonly Membership[], isMember = true): void {
     this.#memberships = memberships;
+    this.#isMember = isMember;
   }
 
   /** A ballot is in use. */
@@ -259,7 +261,8 @@ export class Election {
     const { timing } = this.#configuration;
     this.#probing = false;
     this.#silentTicks = 0;
-    const minTicks = Math.max(timeoutOf(timing), this.#slowness * timing.electionTicks);
+    // A former member probes to learn that it may stop. With a long timeout, each removal notice would delay that again.
+    const minTicks = Math.max(this.#isMember ? timeoutOf(timing) : 0, this.#slowness * timing.electionTicks);
     this.#timeoutTicks = minTicks + this.#slowness * Math.floor(this.#random() * timing.electionTicks);
   }
 }

@@ -271,7 +271,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   #learnMemberships(bytes: Uint8Array, chosenThrough: Slot): void {
     this.#known.learn(bytes, chosenThrough);
-    this.#election.isAmong(this.#known.electorate);
+    this.#election.isAmong(this.#known.electorate, this.#known.isMember);
   }
 
   /**

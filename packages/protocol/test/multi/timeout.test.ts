@@ -3,9 +3,10 @@ import { expect, test } from "vitest";
 import { Attendance } from "../../src/leader/attendance.ts";
 import { Election } from "../../src/leader/election.ts";
 import { timing as usual } from "../../src/limits.ts";
-import { Acceptor, configurationOf } from "../../src/multi/index.ts";
+import { Acceptor, configurationOf, Proposer } from "../../src/multi/index.ts";
 import { OwnDisk } from "../../src/multi/own-disk.ts";
 import { membershipOf } from "../../src/reconfiguration/memberships.ts";
+import { Script } from "./script.ts";
 import { heartbeat, proposer, sentKind, step } from "./stage.ts";
 
 const timing = { ...usual, timeoutTicks: 100 };
@@ -49,4 +50,13 @@ test("a leader counts on silent acceptors, and on its own disk, for twice the ti
   expect(ticksUntil(() => (attendance.tick(0), !attendance.reaches(membershipOf(nodes, quorums))))).toBe(200);
   const disk = new OwnDisk(timing, 0);
   expect(ticksUntil(() => (disk.tick(1), disk.isStalled))).toBe(201);
+});
+
+test("a removed node stops, although the leader's removal notices come more often than the timeout", () => {
+  const changing = configurationOf(3, { timing, identities: 6 });
+  const script = new Script(changing, (node) => new Proposer(changing, node, () => 0.15 * node));
+  script.ticks(60);
+  script.tell("proposer", 1, { kind: "Reconfigure", sequence: 7, add: 0, remove: 3 });
+  script.ticks(timing.timeoutTicks);
+  expect(script.delivered("proposer", 3)).toMatchObject([{ kind: "removed" }]);
 });
