@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
-import { leaderOf, patient } from "./load.ts";
+import { changed, leaderOf, nodesOf, patient, untilNodes } from "./load.ts";
 
 test.concurrent.each(["multi", "cheap"])(
   "%s replaces a failed leader, but only after its election timeout",
@@ -21,3 +21,15 @@ test.concurrent.each(["multi", "cheap"])(
     expect(performance.now() - since).toBeGreaterThan(1200);
   },
 );
+
+test.concurrent.each(["multi", "cheap"])("a removed node of %s stops with the longest timeout", async (protocol) => {
+  await using cluster = await Cluster.start({
+    protocol,
+    placement: "node",
+    electionTimeoutMs: 2000,
+    onNotice: () => undefined,
+  });
+  const nodes = await nodesOf(cluster);
+  await changed(() => cluster.replace(1, 7, patient));
+  await untilNodes(cluster, [...nodes.slice(1), 7]);
+});
