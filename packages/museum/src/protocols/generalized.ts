@@ -18,7 +18,7 @@ const options = { nodes: 4, faults: ["partition", "loss", "delay"] };
 /** The first collision makes the next ballot a classic one. */
 const impatient: generalized.FallBack = { windowCommands: 32, mostCollisions: 0, classicTicks: 50 };
 
-/** The kind of an entry is the byte after its size: see `entries.ts` of @synod/machines. */
+/** The kind of an entry is the byte after its size: see `entries.ts` of @synod/replica. */
 const isRead = (command: Uint8Array): boolean => command[4] === 2;
 
 const readsCommute: Exhibit = {

@@ -1,6 +1,6 @@
 /**
  * Reads the entries in the values of a replicated state machine. This code is independent of the replicas' code, so
- * that it can find mistakes in it. `entries.ts` of @synod/machines describes the layout.
+ * that it can find mistakes in it. `entries.ts` of @synod/replica describes the layout.
  */
 import type { Value } from "@synod/protocol";
 import { ByteReader, DecodeError } from "@synod/wire";
