@@ -157,7 +157,7 @@ export class ReplyError extends Error {
 /** Advice for each kind of failure. */
 const remedies = {
   apply:
-    "this replica has halted; make apply use less, for example with a loop instead of recursion, and start the node again",
+    "this replica has halted; make that code use less stack or memory, or refuse such input, but keep its version; then start the node again",
   snapshot:
     "the node continues without snapshots, so its log grows; use only plain data in the state, and start the node again: it restores the state from the log",
   due: "this replica has halted; correct that method, and start the node again",
@@ -173,12 +173,13 @@ export class MachineError extends Error {
   override readonly name = "MachineError";
   readonly method: keyof typeof remedies;
 
-  constructor(machine: string, method: MachineError["method"], cause: unknown) {
+  /** @param culprit the part of the machine that has failed, if its author does not know it by the name of the method */
+  constructor(machine: string, method: MachineError["method"], cause: unknown, culprit: string = method) {
     const subject = { code: `the machine ${machine} cannot run`, comparison: "replicas differ" };
     const what =
       method === "code" || method === "comparison"
         ? subject[method]
-        : `${method} of the state machine ${machine} failed`;
+        : `${culprit} of the state machine ${machine} failed`;
     super(`${what}: ${messageOf(cause)}; ${remedies[method]}`, { cause });
     this.method = method;
   }

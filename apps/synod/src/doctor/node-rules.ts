@@ -7,9 +7,16 @@ const slowSyncMs = 50;
 /** Fewer syncs are no measure of a disk, because the first ones create files. */
 const minSyncs = 10;
 
+function remedyOfStop(why: string, isPeer: boolean): string {
+  if (why.includes("lacks its code")) return "Start it with the code of that version of the machine.";
+  if (/ of the state machine .* failed: /.test(why))
+    return 'Keep its data, and correct the code of the machine. For a command, follow "A command has halted the replicas" in docs/drills.md.';
+  const replace = isPeer ? "start the peer with an empty folder" : "replace the node";
+  return `Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, ${replace}.`;
+}
+
 export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;
-  const replace = status.isPeer === true ? "start the peer with an empty folder" : "replace the node";
   const failed = status.roles.filter(({ running, failure }) => !running || failure !== undefined);
   for (const [why, roles] of Map.groupBy(failed, ({ failure }) => failure ?? "it is being started again")) {
     const differs = /another state than|has applied other commands/.test(why);
@@ -20,9 +27,7 @@ export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
       problem: `node ${node} has a failed ${roles.map(({ role }) => role).join(", ")}: ${why}`,
       remedy: differs
         ? 'Read its log, and follow "Replicas that differ" in docs/machines.md.'
-        : why.includes("lacks its code")
-          ? "Start it with the code of that version of the machine."
-          : `Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, ${replace}.`,
+        : remedyOfStop(why, status.isPeer === true),
     };
   }
   const different = nodesIn(seen, "differentNodes");

@@ -1,5 +1,5 @@
 /** One defined machine on one replica: its state and timers, and the version of its code that runs them. */
-import { isExhaustion, messageOf, partBytes, partsOf, type PartsReader } from "@synod/replica/internal";
+import { isExhaustion, MachineError, messageOf, partBytes, partsOf, type PartsReader } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { checkInput } from "../standard-schema.ts";
 import { AnswerChecksums } from "./answer-checksums.ts";
@@ -102,18 +102,13 @@ export class RunningMachine {
 
   /** Runs a command, and writes its outcome. Returns what it has thrown, if anything. */
   command(name: string, input: unknown, reply: ByteWriter): { readonly thrown: unknown } | undefined {
-    const kept = this.#kept;
-    return this.#attempt(reply, () => {
-      const change = new Change();
-      const [added, cancelled]: [Timer[], number[]] = [[], []];
-      const run = this.#find("command", this.#code.commands, name);
-      const context = this.#context(added, cancelled);
-      writeAnswer(reply, run(change.view(kept.state), this.#checked(name, input), context));
-      kept.commit(change);
-      kept.lastTimer += added.length;
-      for (const timer of added) kept.timers.add(timer);
-      for (const id of cancelled) kept.timers.remove(id);
-    });
+    try {
+      return this.#attempt(reply, () => this.#run(name, input, reply));
+    } catch (failure) {
+      throw isExhaustion(failure)
+        ? new MachineError(this.#code.name, "apply", failure, `the command ${name}`)
+        : failure;
+    }
   }
 
   query(name: string, input: unknown, reply: ByteWriter): void {
@@ -147,6 +142,19 @@ export class RunningMachine {
     if (failure !== undefined)
       failed(`a timer of the machine ${this.#code.name} failed, and is not repeated: ${failure}${more}`);
     return count > 0;
+  }
+
+  #run(name: string, input: unknown, reply: ByteWriter): void {
+    const kept = this.#kept;
+    const change = new Change();
+    const [added, cancelled]: [Timer[], number[]] = [[], []];
+    const run = this.#find("command", this.#code.commands, name);
+    const context = this.#context(added, cancelled);
+    writeAnswer(reply, run(change.view(kept.state), this.#checked(name, input), context));
+    kept.commit(change);
+    kept.lastTimer += added.length;
+    for (const timer of added) kept.timers.add(timer);
+    for (const id of cancelled) kept.timers.remove(id);
   }
 
   #attempt(reply: ByteWriter, work: () => void): { readonly thrown: unknown } | undefined {

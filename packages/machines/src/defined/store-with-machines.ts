@@ -297,7 +297,7 @@ export class StoreWithMachines implements StateMachine {
       kept.commit(change);
       this.#states.set(name, Object.assign(kept, { version, state }));
     } catch (failure) {
-      if (isExhaustion(failure)) throw failure;
+      if (isExhaustion(failure)) throw new MachineError(name, "apply", failure, old ? "migrate" : "initial");
       this.#failedToBegin(code, failure);
     }
   }

@@ -82,8 +82,11 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
     memberships = memberships.chosen(slot, value);
     replica.apply(slot, isMembershipValue(value) ? noOp : value, () => undefined);
   }
-  if (replica.halted !== undefined)
-    throw new Error(`${replica.halted.message}; name the code that the nodes ran, with --machines or --machine-module`);
+  const { halted } = replica;
+  if (halted !== undefined) {
+    const code = halted.method === "code" ? "the code that the nodes ran" : "the corrected code";
+    throw new Error(`${halted.message}; name ${code}, with --machines or --machine-module`);
+  }
   confirmed ??= { slot: replica.appliedSlot, revision: revisionOf(replica) };
   return { replica, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
 }

@@ -206,10 +206,12 @@ class Replay {
       // The time of a node's clock that was far ahead must not hide later slots that are early enough. If there are
       // none, it may as well be this machine's clock that is behind.
       if (atMs > goalMs && (atMs <= this.#nowMs || slot > this.#earlySlot)) return true;
+      // Slots may have the same time, and a restore as of this point must not include this one.
+      const before = { ...this.#point, atMs: Math.min(this.#atMs, atMs - 1) };
       // A change of members is no entry for a replica, which skips it.
       replica.apply(slot, value, () => undefined);
       if (atMs <= this.#nowMs) this.#atMs = Math.max(this.#atMs, atMs);
-      this.#applied();
+      this.#applied(before);
       if ((this.#store?.revision ?? 0) >= revision) return true;
     }
     if (replica.appliedSlot < log.last.slot)
@@ -217,12 +219,13 @@ class Replay {
     return false;
   }
 
-  #applied(): void {
+  #applied(before?: LogPoint): void {
     const { replica } = this.#begun;
     const { halted } = replica;
     if (halted === undefined) return this.#options.onApplied?.(replica);
-    const remedy = halted.method === "code" ? "; name the modules of the nodes with --machines" : "";
-    throw new BackupError(`slot ${replica.appliedSlot} cannot be applied: ${halted.message}${remedy}`);
+    const message = `slot ${replica.appliedSlot} cannot be applied: ${halted.message}`;
+    if (halted.method === "code") throw new BackupError(`${message}; name the modules of the nodes with --machines`);
+    throw new BackupError(message, before && { lastGood: before });
   }
 
   /** The log has ended. That is right only if the backup has nothing later that the goal includes. */
