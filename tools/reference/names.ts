@@ -11,12 +11,16 @@ const section = (title: string, from: string, names: string): Section => ({ titl
 
 export const sections: readonly Section[] = [
   section("Clusters", "synod", "Cluster ClusterOptions connect ConnectOptions RemoteCluster ClusterStatus"),
-  section("Nodes", "synod/node", "Node NodeOptions loadNodeConfigPromise loadClientConfigPromise"),
+  section(
+    "Nodes",
+    "synod/node",
+    "joinCluster JoinOptions keysFromSecret Node NodeOptions loadNodeConfigPromise loadClientConfigPromise",
+  ),
   section("Machines", "synod", "defineMachine MachineOptions CommandContext"),
   section(
     "The store",
     "synod",
-    `KeyValueClient CallOptions QueryOptions PutOptions WatchOptions Collection TransactionRequest`,
+    `KeyValueClient CallOptions QueryOptions PutOptions WatchOptions Collection TransactionRequest Attempt`,
   ),
   section("Locks and elections", "synod", "Lock LockOptions Election"),
   section(
@@ -40,6 +44,7 @@ export const hiddenMembers: ReadonlySet<string> = new Set([
   "machineClient",
   "ask",
   "answer",
+  "commit",
   "free",
   "over",
   "options",

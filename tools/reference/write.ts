@@ -30,6 +30,7 @@ function shortened(code: string): string {
   return code
     .replaceAll(/<ArrayBuffer(Like)?>|: any\b/g, "")
     .replace(/\b(MachineDefinition)<unknown.*>|\b(Sources)<[^>]*>/, "$1$2")
+    .replace(/Record<"[^,]*, string>/, "Record<string, string>")
     .replace(/\(args: \[(.*)\]\)/, "($1)");
 }
 

@@ -9,6 +9,7 @@ import { StoreError, type LeaseRecord } from "@synod/machines";
 import { createHash } from "node:crypto";
 import { afterEarlierSteps } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
+import { showValue } from "../base/numbers.ts";
 import { putOf } from "./locked-writes.ts";
 import type { StoreClient } from "./store.ts";
 import { storeOptions, type WriteOptions } from "./write-options.ts";
@@ -56,7 +57,7 @@ export async function putExpiring(store: StoreClient, key: Data, value: Data, op
 function idOf(lease: PutOptions["lease"]): bigint {
   const id: unknown = typeof lease === "object" ? lease?.id : lease;
   if (typeof id === "bigint") return id;
-  throw new TypeError(`lease: expected what grantLease returns, or its id as a bigint, got ${String(lease)}`);
+  throw new TypeError(`lease: expected what grantLease returns, or its id as a bigint, got ${showValue(lease)}`);
 }
 
 function secondsOf(ttlMs: number): number {
