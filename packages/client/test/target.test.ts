@@ -42,6 +42,13 @@ test.each([2, 3, 5])(
   },
 );
 
+test("after a redirect, a client that has waited long soon mixes the roles of two nodes", () => {
+  const target = new Target(leaderAccess([1, 2]), newRandom());
+  target.follow(1, 0);
+  for (const times of [3, 4]) target.unanswered(1000 * times, target.learner, times);
+  expect(target.learner).not.toBe(nodeOf(target.proposer));
+});
+
 test("a client of two nodes finds the one that is left, even if that one redirects it to the dead node", () => {
   const target = new Target(leaderAccess([1, 2]), newRandom());
   let now = 0;

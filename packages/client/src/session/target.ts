@@ -38,8 +38,8 @@ export class Target {
   /** The leader that was followed last, and the learners that were silent with it. Redirects lead to the other learners first. */
   #followed = 0;
   readonly #silentLearners = new Set<number>();
-  /** How often an answer was missing since the last redirect. */
-  #misses = 0;
+  /** Whether no answer was missing since the last redirect. */
+  #isRedirected = false;
 
   /**
    * @param onlyLearner the only node whose learner may answer; by default, any node
@@ -136,7 +136,8 @@ export class Target {
    */
   unanswered(now: number, asked = this.#learnerNode, timesInAll = 1): void {
     // A redirect shows that the next node works, and tries the other learners itself. It may only still name a leader that has failed.
-    const times = Math.min(timesInAll, ++this.#misses);
+    const times = this.#isRedirected ? 1 : timesInAll;
+    this.#isRedirected = false;
     if (asked !== everyReplica) this.#learnerNode = asked;
     this.#distrust(this.#learnerNode, now);
     if (this.followsLeader && nodeOf(this.proposer) === this.#followed) this.#silentLearners.add(this.#learnerNode);
@@ -202,7 +203,7 @@ export class Target {
   follow(leader: number, now: number): void {
     if (!this.#access.nodes.includes(leader)) return;
     this.proposer = addressOf("proposer", leader);
-    this.#misses = 0;
+    this.#isRedirected = true;
     const isDistrusted = this.#distrusted?.node === leader && now < this.#distrusted.until;
     if (!isDistrusted) this.#learnerNode = leader;
     // A random one could be on the node whose failure has caused the redirect.
