@@ -11,7 +11,7 @@ import { refusal } from "./changing.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Output } from "./delivery.ts";
 import type { Leadership } from "./leadership.ts";
-import type { HeartbeatAck, Transfer as Asked } from "./messages.ts";
+import type { HeartbeatAck, Slot, Transfer as Asked } from "./messages.ts";
 import { OwnDisk } from "./own-disk.ts";
 import { Transfer } from "./transfer.ts";
 
@@ -29,6 +29,8 @@ export class Transfers {
   /** The last node that was chosen as successor because of the stalled disk. */
   #tried = 0;
   #restTicks = 0;
+  /** For each node, the last slot up to which it has every chosen value. */
+  readonly #known = new Map<number, Slot>();
 
   constructor(configuration: Configuration, node: number, ballot: Ballot, leadership: Leadership) {
     this.#configuration = configuration;
@@ -67,7 +69,9 @@ export class Transfers {
   }
 
   acknowledged(from: Address, answered: HeartbeatAck): void {
-    this.transfer?.hears(nodeOf(from), answered);
+    const node = nodeOf(from);
+    this.#known.set(node, answered.missingThrough === 0 ? answered.chosenThrough : 0);
+    this.transfer?.hears(node, answered);
   }
 
   /** The number of the next ticks in which neither a transfer nor the leader has anything to do. */
@@ -92,7 +96,10 @@ export class Transfers {
   /** A leader that was removed asks a member that has voted lately to lead. Otherwise clients would wait for the election timeout. */
   stepsDown(out: Output): void {
     const { mains } = this.#members;
-    const next = this.#leadership.window.lastVoters.find((node) => mains.includes(node));
+    // A node also votes while it is far behind. Clients would wait for its replica.
+    const [next] = this.#leadership.window.lastVoters
+      .filter((node) => mains.includes(node))
+      .sort((one, other) => (this.#known.get(other) ?? 0) - (this.#known.get(one) ?? 0));
     if (next === undefined || mains.includes(this.#node)) return;
     out.send.push({ to: addressOf("proposer", next), message: { kind: "TakeOver", ballot: this.#ballot } });
   }
