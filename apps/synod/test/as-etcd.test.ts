@@ -144,6 +144,7 @@ test.each([
   ["--election-timeout 1000", 1000, []],
   ["--election-timeout 50", 200, ["--election-timeout: Synod supports 200 to 2000, and uses 200"]],
   ["--election-timeout 5000", 2000, ["--election-timeout: Synod supports 200 to 2000, and uses 2000"]],
+  ["--election-timeout 1s", undefined, ["--election-timeout: expected milliseconds, got 1s; Synod uses its default"]],
 ])("%j gives the election timeout %s", (line, electionTimeoutMs, notices) => {
   expect(configOf(line)).toMatchObject({ peer: { electionTimeoutMs }, notices, faults: [] });
 });

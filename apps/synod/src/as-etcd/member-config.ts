@@ -70,6 +70,16 @@ class Reader {
     return value;
   }
 
+  /** Earlier releases start with any value of this flag, so an invalid one is no fault. */
+  electionTimeout(): number | undefined {
+    const [flag, form] = ["election-timeout", wholeNumber(0)] as const;
+    const text = this.#given.values.get(flag)?.text ?? "";
+    if (text === "" || form.read(text) !== undefined)
+      return this.bounded(flag, form, electionTimeouts.minMs, electionTimeouts.maxMs);
+    this.#given.notices.push(`${this.#where(flag)}: expected milliseconds, got ${text}; Synod uses its default`);
+    return undefined;
+  }
+
   fault(flag: SupportedFlag, message: string): void {
     const fault = `${this.#where(flag)}: ${message}`;
     if (!this.#given.faults.includes(fault)) this.#given.faults.push(fault);
@@ -106,12 +116,7 @@ export function memberConfigOf(given: Given): MemberConfig {
       etcd: { host: addresses[0].host, port: addresses[0].port },
       etcdTls: addresses.every(({ isPlain }) => isPlain) ? plainClients(read) : clientTlsOf(read),
       etcdHistorySeconds: seconds,
-      electionTimeoutMs: read.bounded(
-        "election-timeout",
-        wholeNumber(0),
-        electionTimeouts.minMs,
-        electionTimeouts.maxMs,
-      ),
+      electionTimeoutMs: read.electionTimeout(),
       quotaBytes: read.bounded("quota-backend-bytes", wholeNumber(-Infinity), minQuotaBytes, maxQuotaBytes),
     },
     options: {
