@@ -20,6 +20,7 @@ import { proposingDue } from "../multi/due.ts";
 import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
 import { delicateSituations, situations } from "../multi/situations.ts";
+import { withTimeout } from "../multi/timeouts.ts";
 import { audited } from "../multi/audited-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
@@ -137,11 +138,12 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     nodeAs: (part) => watcher.nodeAs(part),
     delicate: delicateSituations(membersChange, false),
     newRole(role, node, { random, clock }) {
+      const timed = withTimeout(configuration, setting, node);
       switch (role) {
         case "proposer":
-          return idle.watched(parts.proposer(configuration, node, random), node);
+          return idle.watched(parts.proposer(timed, node, random), node);
         case "acceptor":
-          return audited(parts.acceptor(configuration, node), node, checkers.consensus);
+          return audited(parts.acceptor(timed, node), node, checkers.consensus);
         case "learner":
           return replicas.learns(node, staleReads.counts(new cheap.Learner(configuration, node, { clock, random })));
         default:

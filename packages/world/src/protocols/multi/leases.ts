@@ -40,5 +40,8 @@ const patientTicks = 300;
  */
 export function withPatience(configuration: multi.Configuration, randomness: Randomness): multi.Configuration {
   if (configuration.lease === undefined || randomness.chance(0.5)) return configuration;
-  return { ...configuration, timing: { ...configuration.timing, electionTicks: patientTicks } };
+  return {
+    ...configuration,
+    timing: { ...configuration.timing, electionTicks: patientTicks, timeoutTicks: patientTicks },
+  };
 }

@@ -15,6 +15,7 @@ import { mostLater } from "./administrator.ts";
 import { proposingDue } from "./due.ts";
 import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
 import { audited } from "./audited-acceptor.ts";
+import { withTimeout } from "./timeouts.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { MultiCheckers } from "./checkers.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
@@ -128,8 +129,8 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const staleReads = new StatusCount("staleReads", "reads-stale");
   // A leader regularly asks former members to stop. If the leader had long times, that would happen too late for this
   // run. In a mild run, elections must end before the deadline of a call.
-  const timed = (node: number): multi.Configuration =>
-    membersChange || setting.isMild ? configuration : withPatience(configuration, randomness.stream("patience", node));
+  const timed = (own: multi.Configuration, node: number): multi.Configuration =>
+    membersChange || setting.isMild ? own : withPatience(own, randomness.stream("patience", node));
   const clients = {
     access: () => accessOf(() => checkers.consensus.members.members),
     mostlyReads: configuration.lease !== undefined && drawMostlyReads(randomness.stream("reads")),
@@ -166,11 +167,12 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     delicate: delicateSituations(membersChange, configuration.lease !== undefined),
     newRole(role, node, { address, random, clock }) {
       checkers.reads.starts(address, clock);
+      const own = withTimeout(configuration, setting, node);
       switch (role) {
         case "proposer":
-          return leasedReads.counts(parts.proposer(timed(node), node, random, clock));
+          return leasedReads.counts(parts.proposer(timed(own, node), node, random, clock));
         case "acceptor":
-          return audited(parts.acceptor(configuration, node, clock), node, checkers.consensus);
+          return audited(parts.acceptor(own, node, clock), node, checkers.consensus);
         case "learner": {
           const learner = staleReads.counts(new multi.Learner(configuration, node, { clock, random }));
           return parts.learner(replicas.learns(node, learner), configuration, node, clock);
