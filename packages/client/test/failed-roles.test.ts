@@ -137,6 +137,13 @@ describe.each(Object.entries(calls))("%s", (name, call) => {
     nodes.halted = [last];
     expect(await call(nodes, 5000)).toBe("ok");
   });
+
+  test("does not blame halted replicas that have been stopped since", async () => {
+    const nodes = newNodes({ halted: [1, 2, 3] });
+    expect(await call(nodes, 5000)).toBe("MachineHalted");
+    Object.assign(nodes, { halted: [], deadProposers: [1, 2, 3], deadLearners: [1, 2, 3] });
+    expect(await call(nodes, 5000)).toBe(name === "cancelled read" ? "Cancelled" : "Timeout");
+  });
 });
 
 test("a stale read leaves a failed replica while a write is refused again and again", async () => {

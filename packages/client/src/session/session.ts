@@ -454,9 +454,10 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#target.avoid(node, now);
     this.#retryAllSoon(now);
     if (!this.#options.access.nodes.every((each) => this.#halted.has(each))) return;
+    this.#expire(Infinity);
     // Later calls ask each replica again, because any of them may have restarted.
     this.#halted.clear();
-    this.#expire(Infinity);
+    this.#refusal = undefined;
   }
 
   #redirected(from: Address, redirect: Redirect): void {
