@@ -44,5 +44,6 @@ test("a cluster that a command has halted continues with the corrected code", { 
   expect(await store.get("city")).toBe("Vienna");
   await expect(machine.link(["leaf", "leaf"])).rejects.toThrow("it would be its own parent");
   expect(await machine.link(["leaf", "branch"])).toBe(2);
-  await drill.run(`synod backup verify --backup backup --machines ${corrected}`);
+  // The cluster may not have recorded a digest yet.
+  await vi.waitFor(() => drill.run(`synod backup verify --backup backup --machines ${corrected}`), patiently);
 });
