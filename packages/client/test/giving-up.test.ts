@@ -204,6 +204,34 @@ test("after an answer, an earlier NoQuorum is forgotten: later calls fail with T
   expect(await put).toBeInstanceOf(Timeout);
 });
 
+test.each([
+  { pauseMs: 500, error: NoQuorum },
+  { pauseMs: 60_000, error: Timeout },
+])("an unanswered call $pauseMs ms after a NoQuorum fails with $error.name", async ({ pauseMs, error }) => {
+  const cluster = opened();
+  const refused = failureOf(cluster.get("a", { deadlineMs: 20 }));
+  cluster.answer({ kind: "NoQuorum", sequence: ticketOf(cluster.turn()[0]), reachable: 1, needed: 2 });
+  cluster.wait(pauseMs);
+  expect(await refused).toBeInstanceOf(NoQuorum);
+  const unanswered = failureOf(cluster.get("a", { deadlineMs: 3000 }));
+  cluster.turn();
+  cluster.wait(3001);
+  expect(await unanswered).toBeInstanceOf(error);
+});
+
+test.each([undefined, { kind: "Overloaded" }, { kind: "Redirect", leader: 3 }] as const)(
+  "after the refusal %o, only the error of a command says that it may take effect",
+  async (refusal) => {
+    const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), reachable: [1, 2] } });
+    cluster.open();
+    const failures = [cluster.put("a", "1", { deadlineMs: 10 }), cluster.get("a", { deadlineMs: 10 })].map(failureOf);
+    for (const sent of cluster.turn()) if (refusal) cluster.answer({ ...refusal, sequence: ticketOf(sent) });
+    cluster.wait(11);
+    const messages = (await Promise.all(failures)).map(String);
+    expect(messages.map((message) => message.includes("may still take effect"))).toEqual([true, false]);
+  },
+);
+
 test("a call to a leader whose queue is full is repeated, and fails with Overloaded at its deadline", async () => {
   const cluster = opened();
   const put = failureOf(cluster.put("a", "1", { deadlineMs: 100 }));

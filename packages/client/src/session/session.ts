@@ -20,8 +20,8 @@ import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { CallOptions, WithAnySignal } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { Abandoned } from "./abandoned.ts";
-import { givenUpFor, type LastRefusal } from "./given-up.ts";
-import { Intake, type Batch, type ErrorOf } from "./intake.ts";
+import { givenUp, type HaltedReply, type LastRefusal } from "./given-up.ts";
+import { Intake, type Batch } from "./intake.ts";
 import {
   awaitAnswer,
   isAwaited,
@@ -447,9 +447,9 @@ export class Session implements HostedActor<ServiceMessage> {
   }
 
   /** Another replica may continue. If none does, no caller needs to wait. */
-  #replicaHalted(node: number, refusal: LastRefusal): void {
+  #replicaHalted(node: number, message: HaltedReply): void {
     const now = this.#options.now();
-    this.#refusal = refusal;
+    this.#refusal = { message, atMs: now };
     this.#halted.add(node);
     this.#target.avoid(node, now);
     this.#retryAllSoon(now);
@@ -468,9 +468,9 @@ export class Session implements HostedActor<ServiceMessage> {
     const { proposer } = this.#target;
     const isAtLeader = !("encode" in refused) && refused.proposer === proposer && leader === nodeOf(proposer);
     if (isAtLeader && from !== proposer) return;
-    if (this.#target.isUnreachable(leader)) this.#refusal = redirect;
-    else if (this.#refusal?.kind === "Redirect") this.#refusal = undefined;
     const now = this.#options.now();
+    if (this.#target.isUnreachable(leader)) this.#refusal = { message: redirect, atMs: now };
+    else if (this.#refusal?.message.kind === "Redirect") this.#refusal = undefined;
     if (!this.#target.followsLeader || !this.#target.mayFollow(leader)) {
       this.#target.refusedBy(from, now);
       return this.#sent.retrySoon(refused, now);
@@ -489,7 +489,7 @@ export class Session implements HostedActor<ServiceMessage> {
     // An overload says more than a redirect: a leader that steps down also redirects requests that it has proposed.
     if (message.kind === "Overloaded" && !refused.isRefused) refused.timesOverloaded += 1;
     const now = this.#options.now();
-    this.#refusal = message;
+    this.#refusal = { message, atMs: now };
     // The other proposers have the request, too. One that is behind, or lies, must not cause early copies for all of them.
     if (this.#options.access.requests === "proposers") return void (refused.isRefused = true);
     if (message.kind === "Overloaded") return this.#sent.resendSoon(refused, now);
@@ -499,9 +499,12 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #expire(readUntil: number, now = this.#options.now()): void {
     const { requests, reads } = this.#sent;
-    const givenUp: ErrorOf = (batch, since) => givenUpFor(this.#refusal, batch.alwaysRefused, Math.round(now - since));
-    for (const intake of [this.#commands, this.#queries]) intake.expire(readUntil, now, givenUp);
-    for (const sent of [requests, reads]) for (const batch of sent.values()) batch.expire(readUntil, now, givenUp);
+    const ofCommands = givenUp("commands", this.#refusal, now);
+    const ofReads = givenUp("reads", this.#refusal, now);
+    this.#commands.expire(readUntil, now, ofCommands);
+    this.#queries.expire(readUntil, now, ofReads);
+    for (const batch of requests.values()) batch.expire(readUntil, now, ofCommands);
+    for (const batch of reads.values()) batch.expire(readUntil, now, ofReads);
     this.#sent.expire(readUntil, this.#commands.waiting.open > 0 || this.#closed, this.#abandoned.add);
   }
 }
