@@ -5,6 +5,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { folder, loaded, nodes, placement, protocol, signatures, volatile } from "@synod/cli/cluster-flags";
 import { quorums, reads, recovery, replies, wholeNumber } from "@synod/cli/command-line";
+import { electionTimeouts } from "@synod/protocol/internal";
 import { etcd, etcdHistory } from "./etcd/flag.ts";
 import { failWith } from "@synod/cli/failure";
 import { up } from "./up.ts";
@@ -17,6 +18,10 @@ export const upCommand = Command.make(
     quorums,
     recovery,
     reads,
+    electionTimeoutMs: wholeNumber("election-timeout-ms", electionTimeouts.minMs, electionTimeouts.maxMs).pipe(
+      Flag.withDescription("Replace a leader that is silent for this many milliseconds. Default: 200"),
+      Flag.optional,
+    ),
     placement,
     signatures,
     volatile,
@@ -41,6 +46,7 @@ export const upCommand = Command.make(
         quorums: Option.getOrUndefined(settings.quorums),
         recovery: Option.getOrUndefined(settings.recovery),
         reads: Option.getOrUndefined(settings.reads),
+        electionTimeoutMs: Option.getOrUndefined(settings.electionTimeoutMs),
         quotaBytes: Option.getOrUndefined(settings.quotaBytes),
         etcd: Option.getOrUndefined(settings.etcd),
       });

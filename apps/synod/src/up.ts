@@ -20,6 +20,7 @@ export interface UpSettings extends ReplyOptions {
   readonly quorums: QuorumSizes | undefined;
   readonly recovery: Recovery | undefined;
   readonly reads: Reads | undefined;
+  readonly electionTimeoutMs?: number | undefined;
   readonly data: string;
   readonly placement: Placement;
   readonly signatures: "pool" | "inline";
@@ -36,7 +37,8 @@ const leaderWaitMs = 3000;
 export const up = Effect.fnUntraced(function* (
   settings: UpSettings,
 ): Effect.fn.Return<void, StartError | ProgramError | ReaderGone | Refused, Scope.Scope> {
-  const { protocol, nodes, quorums, recovery, reads, data, placement, signatures, volatile } = settings;
+  const { protocol, nodes, quorums, recovery, reads, electionTimeoutMs, data, placement, signatures, volatile } =
+    settings;
   const terminal = yield* Effect.acquireRelease(Effect.sync(openTerminal), (opened) =>
     Effect.sync(() => opened.close()),
   );
@@ -49,6 +51,7 @@ export const up = Effect.fnUntraced(function* (
     ...sizes,
     ...(recovery === undefined ? {} : { recovery }),
     ...(reads === undefined ? {} : { reads }),
+    ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
     placement,
     signatures,
     ...(settings.quotaBytes === undefined ? {} : { quotaBytes: settings.quotaBytes }),
@@ -62,7 +65,7 @@ export const up = Effect.fnUntraced(function* (
   yield* leaderKnown(cluster);
   if (settings.etcd !== undefined) {
     const { serveUp } = yield* Effect.promise(() => import("./etcd/serve-up.ts"));
-    notice(`clients of etcd are served at ${yield* serveUp(cluster, settings.etcd, settings.etcdHistory)}`);
+    notice(`clients of etcd are served at ${yield* serveUp(cluster, settings.etcd, settings)}`);
   }
   const target = { openCommands: (quit: () => void) => openCommands(cluster, quit), status: () => cluster.status() };
   yield* runCommands(target, terminal, settings);

@@ -86,7 +86,7 @@ class Member {
 }
 
 /** Returns a function that starts a node. Each message to or from a node takes `delayMs`. */
-async function newCluster(delayMs: number): Promise<(node: number) => Promise<Member>> {
+async function newCluster(delayMs: number, ...flags: readonly string[]): Promise<(node: number) => Promise<Member>> {
   const folder = newFolder();
   const ports = await freePorts(9);
   const portsOf = (node: number) => ports.slice(3 * node - 3, 3 * node) as [number, number, number];
@@ -102,7 +102,7 @@ async function newCluster(delayMs: number): Promise<(node: number) => Promise<Me
     const [, listen, etcd] = portsOf(node);
     const program = new Program(
       ...["node", "--config", join(folder, `node${node}`, "node.yaml"), "--listen", `127.0.0.1:${listen}`],
-      ...["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${etcd}`, "--etcd-tls", "plain"],
+      ...["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${etcd}`, "--etcd-tls", "plain", ...flags],
     );
     await program.noticed(/clients of etcd are served/);
     return new Member(program, etcd);
@@ -197,6 +197,20 @@ test("streams that require a leader outlast an election and end with the majorit
   const restarted = await start(members.indexOf(left) + 1);
   expect(await restarted.post("maintenance/status")).toMatchObject({ errors: [message] });
   expect([await restarted.get("/livez"), await restarted.get("/readyz")]).toEqual([200, 503]);
+});
+
+test("with the longest election timeout, a watch that requires a leader waits for more than two timeouts", async () => {
+  const start = await newCluster(0, "--election-timeout-ms", "2000");
+  const [left, ...others] = await Promise.all([start(1), start(2), start(3)]);
+  await expect.poll(() => left.get("/readyz")).toBe(200);
+  const watch = left.stream("watch", { "grpc-metadata-hasleader": "true" });
+  watch.send([{ create_request: { key: btoa("a") } }]);
+  await watch.next();
+
+  const lostAtMs = performance.now();
+  await Promise.all(others.map(({ node }) => node.signal("SIGKILL")));
+  expect(await watch.next()).toMatchObject({ error: { message: "etcdserver: no leader" } });
+  expect(performance.now() - lostAtMs).toBeGreaterThan(5000);
 });
 
 test("each node reads and reports every write of the others at once, also after the leader has ended", async () => {

@@ -10,6 +10,12 @@ import { changeHere, runHere } from "./run-here.ts";
 /** A cluster in memory that starts as fast as possible, for tests of the commands. */
 const quick = ["up", "--volatile", "--nodes", "1"];
 
+test("the election timeout reaches the protocol, which may refuse it", async () => {
+  const flags = [...quick, "--election-timeout-ms", "2000"];
+  expect(await runHere(flags, "put a b\n")).toMatchObject({ code: 0, stdout: "OK\n" });
+  expect((await runHere([...flags, "--protocol", "basic"])).stderr).toContain("only multi and cheap have it");
+});
+
 test("the first commands work, and the folder opens again", async () => {
   const data = newFolder();
   const commands = ["put k1 v1", "append k1 x", "get k1", "kill 1/acceptor", "get k1", "status", "restart 1/acceptor"];

@@ -20,6 +20,8 @@ export interface SeenCluster {
   /** The member that answers. */
   readonly node: number;
   readonly key?: string | undefined;
+  /** The setting of the nodes, if it is not the default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** Unless a client asks for the list, a recent one is enough. */
   readonly members: (isForClient: boolean) => readonly SeenMember[] | Promise<readonly SeenMember[]>;
   /** Running nodes that are not members. Only these can be added. */
@@ -41,6 +43,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
   return {
     clusterId: idFrom(name),
     memberId: idOf(seen),
+    electionTimeoutMs: seen.electionTimeoutMs,
     members: async () => (await seen.members(true)).map(withId),
     others: async () => ((await seen.others?.()) ?? []).map(withId),
     administration,

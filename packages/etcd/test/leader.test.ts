@@ -76,3 +76,19 @@ test("streams outlast elections and a busy leader, but not three seconds without
   await vi.advanceTimersByTimeAsync(3250);
   expect(end).toHaveBeenCalled();
 });
+
+test.each([
+  { timeoutMs: 200, endsAfterMs: 3000 },
+  { timeoutMs: 2000, endsAfterMs: 6000 },
+])(
+  "with an election timeout of $timeoutMs ms, streams end after $endsAfterMs ms",
+  async ({ timeoutMs, endsAfterMs }) => {
+    const end = vi.fn();
+    cluster = "leaderless";
+    new Leader({ read, isReported: async () => false }, timeoutMs).whenLost(end);
+    await vi.advanceTimersByTimeAsync(endsAfterMs - 1);
+    expect(end).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(end).toHaveBeenCalled();
+  },
+);

@@ -100,9 +100,18 @@ const serve = Effect.fnUntraced(function* (
 ): Effect.fn.Return<never, ProgramError, Scope.Scope> {
   const { config } = node;
   const present = (): ServerKeys => ({ own: copyOf(keys.own), shown: copyOf(keys.shown) });
-  const { cluster, node: number, tls, isPeer, advertise, etcdHistorySeconds, etcdHistoryBytes } = config;
+  const {
+    cluster,
+    node: number,
+    tls,
+    isPeer,
+    advertise,
+    electionTimeoutMs,
+    etcdHistorySeconds,
+    etcdHistoryBytes,
+  } = config;
   const plan = {
-    config: { cluster, node: number, tls, isPeer, advertise, etcdHistorySeconds, etcdHistoryBytes },
+    config: { cluster, node: number, tls, isPeer, advertise, electionTimeoutMs, etcdHistorySeconds, etcdHistoryBytes },
     settings,
     peer: peer && {
       name: peer.name,

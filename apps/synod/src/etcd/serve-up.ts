@@ -1,11 +1,12 @@
 /** Serves etcd's protocol for a cluster in this process. */
 import type { Cluster } from "@synod/cluster";
-import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
+import { clusterSource, EtcdServer } from "@synod/etcd";
 import { showPlace, type Place } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "@synod/cli/failure";
+import type { UpSettings } from "../up.ts";
 import { refusalOf } from "./refusal.ts";
 
 /** Clients of etcd see the process as one member, because they reach all its nodes at one address. */
@@ -15,7 +16,7 @@ const member = 1;
 export const serveUp = Effect.fnUntraced(function* (
   cluster: Cluster,
   place: Place,
-  history?: EtcdHistory,
+  { etcdHistory: history, electionTimeoutMs }: Pick<UpSettings, "etcdHistory" | "electionTimeoutMs">,
 ): Effect.fn.Return<string, ProgramError, Scope.Scope> {
   const openClient = Effect.acquireRelease(
     Effect.try({
@@ -29,6 +30,7 @@ export const serveUp = Effect.fnUntraced(function* (
   const source = clusterSource({
     name: cluster.options.data ?? randomUUID(),
     node: member,
+    electionTimeoutMs,
     members: () => [{ node: member, name: "default", peerUrls: [url], clientUrls: [url] }],
     status: () => cluster.status(),
     memberOf: () => member,

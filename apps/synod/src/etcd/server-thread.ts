@@ -44,7 +44,14 @@ export interface ServerKeys {
 export interface ServerPlan {
   readonly config: Pick<
     NodeConfig,
-    "cluster" | "node" | "tls" | "isPeer" | "advertise" | "etcdHistorySeconds" | "etcdHistoryBytes"
+    | "cluster"
+    | "node"
+    | "tls"
+    | "isPeer"
+    | "advertise"
+    | "electionTimeoutMs"
+    | "etcdHistorySeconds"
+    | "etcdHistoryBytes"
   >;
   readonly settings: EtcdSettings;
   readonly keys: ServerKeys;
@@ -183,7 +190,7 @@ function sourceOf(
   { config, settings, peer }: ServerPlan,
   main: Remote<ServerMain>,
 ): ClusterSource {
-  const { node } = config;
+  const { node, electionTimeoutMs } = config;
   const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, peer.cluster, peer));
   const status = () => nodes.status();
   const ownRoles = async () =>
@@ -191,7 +198,7 @@ function sourceOf(
       const report = { node, role, thread: threadId, status: local.statusOf(role) };
       return { node, role, running: true, failure: undefined, report };
     });
-  const seen = { name: config.cluster, node, status, ownRoles, administration: cluster };
+  const seen = { name: config.cluster, node, electionTimeoutMs, status, ownRoles, administration: cluster };
   if (peer?.announced === undefined)
     return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
   const membership = new AnnouncedMembers(

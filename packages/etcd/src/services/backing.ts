@@ -65,6 +65,8 @@ export interface ClusterSource {
   readonly clusterId: bigint;
   /** The member that answers. */
   readonly memberId: bigint;
+  /** If it is above a second, streams that require a leader wait longer for one. */
+  readonly electionTimeoutMs?: number | undefined;
   view(): Promise<ClusterView>;
   /** The term of the view, if it can be found with less work. */
   term?(): Promise<number>;
@@ -85,10 +87,7 @@ export class Backing {
   readonly cluster: ClusterSource;
   readonly access: Access;
   readonly term = new Term(async () => this.cluster.term?.() ?? (await this.cluster.view()).term);
-  readonly leader = new Leader({
-    read: (deadlineMs) => this.store.range(revisionOnly, { deadlineMs }),
-    isReported: async () => (await this.view()).leader !== 0n,
-  });
+  readonly leader: Leader;
   /** The highest revision that this server has seen; 0 before the first. */
   knownRevision = 0;
   /** Most answers have the same header as the one before. */
@@ -102,6 +101,13 @@ export class Backing {
     this.store = store;
     this.cluster = cluster;
     this.access = access;
+    this.leader = new Leader(
+      {
+        read: (deadlineMs) => store.range(revisionOnly, { deadlineMs }),
+        isReported: async () => (await this.view()).leader !== 0n,
+      },
+      cluster.electionTimeoutMs,
+    );
     this.serializableReads = new SerializableReads(store, () => this.knownRevision, internals);
   }
 

@@ -17,8 +17,8 @@ const readMs = 250;
 const reportsMs = 2000;
 /** How long a call waits for the read while the leader is known to be missing. It may just have returned. */
 const returnMs = 50;
-/** After how many checks in a row without a leader streams end, as in etcd. An election takes less time. */
-const maxMisses = 3;
+/** After how many election timeouts without a leader streams end, as in etcd. An election takes less time. */
+const maxTimeouts = 3;
 
 export interface LeaderSigns {
   /** A linearizable read. */
@@ -36,10 +36,13 @@ export class Leader {
   #checking: Promise<boolean> | undefined;
   readonly #streams = new Set<() => void>();
   #monitoring: ReturnType<typeof setInterval> | undefined;
+  /** The checks in a row that have found no leader, and how many of them end the streams. */
   #misses = 0;
+  readonly #maxMisses: number;
 
-  constructor(signs: LeaderSigns) {
+  constructor(signs: LeaderSigns, electionTimeoutMs = validMs) {
     this.#signs = signs;
+    this.#maxMisses = maxTimeouts * Math.max(1, electionTimeoutMs / validMs);
   }
 
   /** Never rejects. The result is available immediately while calls keep coming and the leader answers. */
@@ -70,7 +73,7 @@ export class Leader {
   async #monitor(): Promise<void> {
     if (await this.#check()) return;
     this.#misses += 1;
-    if (this.#misses >= maxMisses) for (const end of [...this.#streams]) end();
+    if (this.#misses >= this.#maxMisses) for (const end of [...this.#streams]) end();
   }
 
   #check(): Promise<boolean> {
