@@ -65,7 +65,8 @@ export const up = Effect.fnUntraced(function* (
   yield* leaderKnown(cluster);
   if (settings.etcd !== undefined) {
     const { serveUp } = yield* Effect.promise(() => import("./etcd/serve-up.ts"));
-    notice(`clients of etcd are served at ${yield* serveUp(cluster, settings.etcd, settings)}`);
+    const url = yield* serveUp(cluster, settings.etcd, settings.etcdHistory, electionTimeoutMs);
+    notice(`clients of etcd are served at ${url}`);
   }
   const target = { openCommands: (quit: () => void) => openCommands(cluster, quit), status: () => cluster.status() };
   yield* runCommands(target, terminal, settings);

@@ -1,12 +1,11 @@
 /** Serves etcd's protocol for a cluster in this process. */
 import type { Cluster } from "@synod/cluster";
-import { clusterSource, EtcdServer } from "@synod/etcd";
+import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
 import { showPlace, type Place } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "@synod/cli/failure";
-import type { UpSettings } from "../up.ts";
 import { refusalOf } from "./refusal.ts";
 
 /** Clients of etcd see the process as one member, because they reach all its nodes at one address. */
@@ -16,7 +15,8 @@ const member = 1;
 export const serveUp = Effect.fnUntraced(function* (
   cluster: Cluster,
   place: Place,
-  { etcdHistory: history, electionTimeoutMs }: Pick<UpSettings, "etcdHistory" | "electionTimeoutMs">,
+  history?: EtcdHistory,
+  electionTimeoutMs?: number,
 ): Effect.fn.Return<string, ProgramError, Scope.Scope> {
   const openClient = Effect.acquireRelease(
     Effect.try({
