@@ -60,10 +60,8 @@ export class Round {
     const place = `after slot ${this.slot}, node ${this.#node} has another state than`;
     const nodes = others.map(([node]) => node);
     if (majority === undefined) {
-      return {
-        kind: "undecided",
-        why: `${place} node ${nodes.join(" and ")}, and no majority is equal; probably ${cause}`,
-      };
+      const whom = nodes.map((node) => (node === this.#node ? "its own earlier process" : `node ${node}`));
+      return { kind: "undecided", why: `${place} ${whom.join(" and ")}, and no majority is equal; probably ${cause}` };
     }
     const right = trusted === undefined ? "the majority" : `the trusted node ${trusted}`;
     const whom = nodes.includes(this.#node) && this.sentAt === undefined ? "it had before its restart" : right;
