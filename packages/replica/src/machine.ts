@@ -156,8 +156,7 @@ export class ReplyError extends Error {
 
 /** Advice for each kind of failure. */
 const remedies = {
-  apply:
-    "this replica has halted; make that code use less stack or memory, or refuse such input, but keep its version; then start the node again",
+  apply: 'this replica has halted; keep its data, and follow "A command has halted the replicas" in docs/drills.md',
   snapshot:
     "the node continues without snapshots, so its log grows; use only plain data in the state, and start the node again: it restores the state from the log",
   due: "this replica has halted; correct that method, and start the node again",

@@ -11,6 +11,7 @@ import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";
 import { isUnreadable, type Survivor } from "./survivors.ts";
+import { whyHalted } from "./why-halted.ts";
 
 export interface Replayed {
   readonly replica: Replica;
@@ -84,8 +85,9 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
   }
   const { halted } = replica;
   if (halted !== undefined) {
-    const code = halted.method === "code" ? "the code that the nodes ran" : "the corrected code";
-    throw new Error(`${halted.message}; name ${code}, with --machines or --machine-module`);
+    const advice =
+      halted.method === "code" ? "; name the code that the nodes ran, with --machines or --machine-module" : "";
+    throw new Error(whyHalted(halted) + advice);
   }
   confirmed ??= { slot: replica.appliedSlot, revision: revisionOf(replica) };
   return { replica, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };

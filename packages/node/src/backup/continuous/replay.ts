@@ -9,6 +9,7 @@ import { readSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { whyHalted } from "../../recovery/why-halted.ts";
 import { encodeBackup, partBytes, type About } from "../backup-file.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
@@ -223,7 +224,7 @@ class Replay {
     const { replica } = this.#begun;
     const { halted } = replica;
     if (halted === undefined) return this.#options.onApplied?.(replica);
-    const message = `slot ${replica.appliedSlot} cannot be applied: ${halted.message}`;
+    const message = `slot ${replica.appliedSlot} cannot be applied: ${whyHalted(halted)}`;
     if (halted.method === "code") throw new BackupError(`${message}; name the modules of the nodes with --machines`);
     throw new BackupError(message, before && { lastGood: before });
   }
