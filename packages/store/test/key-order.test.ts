@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { EntrySet } from "../src/leases/entry-set.ts";
 import { inKeyOrder } from "../src/leases/key-order.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
@@ -19,4 +19,15 @@ test("the keys of a lease come in order, whether they are few or many among the 
       expect(Array.from(found, (entry) => Buffer.from(state.entries.key(entry)).toString())).toEqual(expected.sort());
     }),
   );
+});
+
+test("a later page of a large lease does not examine all its keys", () => {
+  const state = new KeyValueState();
+  const entries = new EntrySet();
+  for (let number = 10_000; number < 20_000; number++)
+    entries.add(state.add(Buffer.from(`${number}`), 0, 5, Buffer.alloc(0), 0, 0));
+  const compareKey = vi.spyOn(state.entries, "compareKey");
+  const { value: first = 0 } = inKeyOrder(state, entries, Buffer.from("15000")).next();
+  expect(Buffer.from(state.entries.key(first)).toString()).toBe("15001");
+  expect(compareKey.mock.calls.length).toBeLessThan(100);
 });

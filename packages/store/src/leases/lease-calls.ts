@@ -1,4 +1,5 @@
 /** The commands and queries about leases. */
+import { limits } from "@synod/protocol";
 import type { DueCommand, DueHost, Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { encodeExpire } from "../format/commands.ts";
@@ -141,8 +142,17 @@ export class LeaseCalls {
     writeNumber(reply, lease.id, "lease");
     reply.integer(lease.ttlSeconds);
     reply.integer(Math.max(0, 1000 * lease.ttlSeconds - Math.round(ageMs)));
-    const entries = withKeys ? this.#entriesOf(lease) : [];
-    reply.u32(entries.length);
-    for (const entry of entries) reply.bytes(this.#revisions.state.entries.key(entry));
+    reply.u32(withKeys ? lease.entries.size : 0);
+    if (withKeys) this.#writeKeys(lease, reply);
+  }
+
+  /** Stops when the replica will refuse the answer as too large. The client then asks for pages. */
+  #writeKeys({ entries }: Lease, reply: ByteWriter): void {
+    const { state } = this.#revisions;
+    const maxLength = reply.length + limits.answerBytes;
+    for (const entry of inKeyOrder(state, entries)) {
+      if (reply.length > maxLength) return;
+      reply.bytes(state.entries.key(entry));
+    }
   }
 }
