@@ -138,6 +138,18 @@ test("a watch of one very long key reports only that key", async () => {
   await watch.return();
 });
 
+test("a lease names all its keys in order, if they need many pages and lie between other keys", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const { id } = await client.grantLease({ ttlSeconds: 600 });
+  const keys = Array.from({ length: 12_000 }, (_, index) => String((index * 7919) % 12_000).padEnd(1024, "-"));
+  const puts = keys.map((key, index) => ({ kind: "put", key, value: "", lease: index % 3 ? id : 0n }) as const);
+  for (let at = 0; at < puts.length; at += 500) await client.transact({ success: puts.slice(at, at + 500) });
+  const text = (key: Uint8Array) => Buffer.from(key).toString();
+  expect((await client.lease(id, { keys: true })).keys.map(text)).toEqual(keys.filter((_, at) => at % 3).sort());
+  const { records } = await client.range({ key: "0", end: ":" });
+  expect(records.map(({ key }) => text(key))).toEqual(keys.toSorted());
+});
+
 test("a lease names all its keys, also above the size of an answer", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
   const { id } = await client.grantLease({ ttlSeconds: 60 });

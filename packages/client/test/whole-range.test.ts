@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import { promiseOf } from "../src/base/routine.ts";
 import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
 
-const keys = [..."abcde"].map((key) => Uint8Array.of(key.charCodeAt(0)));
 const all: RangeRequest = { key: new Uint8Array(0), end: Uint8Array.of(255) };
 
 /** A store with five keys, of which an answer contains two. The revision is compacted after the first page. */
-function newPages(compactions = 0) {
+function newPages(compactions = 0, keyBytes = 1) {
+  const keys = [..."abcde"].map((key) => new Uint8Array(keyBytes).fill(key.charCodeAt(0)));
   const requests: PageRequest[] = [];
   let revision = 7;
   let left = compactions;
@@ -28,7 +28,7 @@ function newPages(compactions = 0) {
   };
   const read = async (request: RangeRequest): Promise<string> => {
     const { records } = await promiseOf(readRange(request, readPage));
-    return records.map(({ key }) => String.fromCharCode(...key)).join("");
+    return records.map(({ key }) => String.fromCharCode(key[0] ?? 0)).join("");
   };
   return { read, readPage, requests };
 }
@@ -39,6 +39,17 @@ test("a range that is too large for one answer is read in pages, all of the same
   expect(await read({ ...all, limit: 3 })).toBe("abc");
   expect(await read({ ...all, order: { by: "modRevision" } })).toBe("abcde");
   expect(requests.map(({ revision }) => revision)).toEqual([undefined, 7, 7, undefined, 7, undefined, 7, 7]);
+});
+
+test.each([
+  { keyBytes: 1024, skips: [1, 1] },
+  { keyBytes: 100_000, skips: [1, 1] },
+  { keyBytes: 1_000_000, skips: [2, 4] },
+])("with keys of $keyBytes bytes, later pages pass $skips keys again", async ({ keyBytes, skips }) => {
+  const { read, requests } = newPages(0, keyBytes);
+  expect(await read(all)).toBe("abcde");
+  expect(requests.slice(1).map(({ skip }) => skip)).toEqual(skips);
+  expect(Math.max(...requests.map(({ key }) => key.length))).toBeLessThanOrEqual(keyBytes);
 });
 
 test("the replica neither sorts a range without a limit, nor counts its later pages", async () => {
@@ -63,6 +74,6 @@ test("later pages may also come from a replica that is behind, unless it has not
     return yield* readPage(request, mayBeBehind);
   };
   const { records } = await promiseOf(readRange(all, readBehind));
-  expect(records).toHaveLength(keys.length);
+  expect(records).toHaveLength(5);
   expect(asked).toEqual([true, true, true, false]);
 });

@@ -11,8 +11,8 @@ import { nextOf, resultOf, type Routine, type Telling } from "../base/routine.ts
 /** How often the client starts a range again if its revision is compacted while the client reads it. */
 const maxReadings = 5;
 
-/** A page continues after a key of at most this length. Two long keys would not fit into a query. */
-const maxBoundBytes = 1000;
+/** A page continues at the last key only if both bounds have at most this length together. Two very long keys would not fit into a query. */
+const maxBoundsBytes = 512 * 1024;
 
 /**
  * Reads one page. If `mayBeBehind` is false, the page must come from an up-to-date replica, even if the caller accepts
@@ -105,12 +105,14 @@ export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage:
   const first = yield* request.isContinued === true ? readLaterPage(request, readPage) : readPage(request, true);
   const revision = request.revision || first.revision;
   const isByKey = request.order === undefined || (request.order.by === "key" && request.order.descending !== true);
+  const maxKeyBytes = maxBoundsBytes - (request.end?.length ?? 0);
   let { key, limit = 0 } = request;
   let skip = 0;
   for (let page = first; ;) {
     // The records may be overwritten once they are told.
     const last = page.endsEarly ? page.records.at(-1)?.key : undefined;
-    if (isByKey && last !== undefined && last.length <= maxBoundBytes) [key, skip] = [keyBehind(last), 0];
+    // The next key in the order of bytes is one byte longer, which may be too long for the store.
+    if (isByKey && last !== undefined && last.length <= maxKeyBytes) [key, skip] = [new Uint8Array(last), 1];
     else skip += page.records.length;
     yield { ...page, revision: first.revision, count: first.count };
     if (!page.endsEarly) return;
@@ -139,11 +141,4 @@ function* readLaterPage<Page>(request: PageQuery, readPage: ReadPage<Page>): Rou
     if (!(failure instanceof StoreError && failure.reason === "futureRevision")) throw failure;
     return yield* readPage(request, false);
   }
-}
-
-/** The next key in the order of bytes. */
-function keyBehind(key: Uint8Array): Uint8Array {
-  const behind = new Uint8Array(key.length + 1);
-  behind.set(key);
-  return behind;
 }
