@@ -110,6 +110,24 @@ describe("a watch from a revision", () => {
     expect(await (await watch(3)).next()).toMatchObject({ canceled: true, compact_revision: 4, events: [] });
   });
 
+  test("can be cancelled once after a compaction has ended it, as in etcd", async () => {
+    const { store, put, client } = await start();
+    for (const each of "abc") await put([each]);
+    await store.compact(4);
+    const stream = client.open("/etcdserverpb.Watch/Watch");
+    const answers = messagesOf(stream, WatchResponse);
+    const next = async () => (await answers.next()).value;
+    stream.write(encodeFrame(WatchRequest, { create_request: { key, start_revision: 2, watch_id: 7 } }));
+    expect([await next(), await next()]).toMatchObject([{ created: true }, { compact_revision: 4 }]);
+    const cancel = { cancel_request: { watch_id: 7 } };
+    for (const request of [cancel, cancel, { create_request: { key } }])
+      stream.write(encodeFrame(WatchRequest, request));
+    expect([await next(), await next()]).toMatchObject([
+      { watch_id: 7, canceled: true, compact_revision: 0 },
+      { created: true },
+    ]);
+  });
+
   test("includes what its node has answered, and what the replica lacks", async () => {
     const { state, client, put, watch, first } = await start();
     await put(["b"]);

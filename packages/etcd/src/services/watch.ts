@@ -39,6 +39,9 @@ const maxPastReads = 8;
 const maxWatchBytes = 128 * 1024 * 1024;
 const watchBytes = 1024;
 
+/** How many watches that a compaction has ended a stream remembers. Some clients never cancel them. */
+const maxCompacted = 65_536;
+
 /** The events of a fragment leave room for its other fields. */
 const maxFragmentBytes = mostMessageBytes - 128;
 
@@ -76,6 +79,8 @@ class WatchStream {
   readonly #call: Call;
   readonly #usage: Usage;
   readonly #watchers = new Map<WatchId, Watcher>();
+  /** etcd also confirms the cancellation of these watches, and Go's client keeps their ids until then. */
+  readonly #compacted = new Set<WatchId>();
   readonly #pastReads = new Semaphore(maxPastReads);
   readonly #backlogSends = new Semaphore(1);
   readonly #failed = Promise.withResolvers<never>();
@@ -178,6 +183,7 @@ class WatchStream {
       },
     );
     this.#watchers.set(id, watcher);
+    this.#compacted.delete(id);
     this.#usage.sizeBytes += sizeOf(request);
     const room = this.#write(position, { watch_id: id, created: true });
     watcher.start(isPastCompacted);
@@ -210,8 +216,8 @@ class WatchStream {
 
   async #cancel(id: WatchId): Promise<void> {
     const watcher = this.#watchers.get(id);
-    if (watcher === undefined) return;
-    this.#remove(watcher);
+    if (watcher !== undefined) this.#remove(watcher);
+    else if (!this.#compacted.delete(id)) return;
     await this.#write(this.#feed.position, { watch_id: id, canceled: true });
   }
 
@@ -224,6 +230,7 @@ class WatchStream {
     const oldest = compactedAt(failure);
     if (oldest === undefined) return this.#failed.reject(grpcErrorOf(failure));
     this.#remove(watcher);
+    if (this.#compacted.size < maxCompacted) this.#compacted.add(watcher.id);
     void this.#write(0, { watch_id: watcher.id, canceled: true, compact_revision: oldest });
   }
 
