@@ -1,6 +1,5 @@
 /** The two ends of a range of keys. */
 import type { KeyRange } from "../format/types.ts";
-import { compareBytes } from "../memory/sorted-keys.ts";
 import type { Versions } from "../memory/versions.ts";
 
 /** A range: its first key, and the first key after it. `end` is undefined if the range has no end. */
@@ -16,13 +15,6 @@ export function boundsOf({ key, end }: KeyRange): Bounds {
     return { start: key, end: behind };
   }
   return { start: key, end: end.length === 1 && end[0] === 0 ? undefined : end };
-}
-
-/** Whether a key is within a range. */
-export function isWithin({ start, end }: Bounds, key: Uint8Array): boolean {
-  return (
-    compareBytes(key, start, 0, start.length) >= 0 && (end === undefined || compareBytes(key, end, 0, end.length) < 0)
-  );
 }
 
 /** Whether the key of the version at a place is within a range. */

@@ -1,17 +1,30 @@
 /** Determines which keys a transaction may write, before it runs. */
 import { byteString } from "@synod/wire";
-import { boundsOf, isWithin, type Bounds } from "./bounds.ts";
+import { boundsOf } from "./bounds.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { Operation, Transaction } from "../format/types.ts";
 
 const fewPuts = 8;
 
+/**
+ * A write has the position of its operation in the list. Writes with the same position do not conflict: they are in one nested
+ * transaction, whose lists are checked by themselves, and of which only one runs.
+ */
+interface Put {
+  readonly key: string;
+  readonly position: number;
+}
+
+interface Delete {
+  readonly start: string;
+  readonly end: string | undefined;
+  readonly position: number;
+}
+
 interface Writes {
-  readonly puts: Map<string, Uint8Array>;
-  /** Deletes of single keys, by name like the puts. They need no search. */
-  readonly deletedKeys: Set<string>;
-  readonly deletes: Bounds[];
+  readonly puts: Put[];
+  readonly deletes: Delete[];
 }
 
 /** Refuses a transaction that writes a key twice, or writes a key of a range that it deletes. @throws StoreError */
@@ -43,45 +56,48 @@ function isWrite(operation: Operation): boolean {
 }
 
 function writesOfList(operations: readonly Operation[]): Writes {
-  const writes: Writes = { puts: new Map(), deletedKeys: new Set(), deletes: [] };
-  for (const operation of operations) {
-    if (operation.kind === "put") {
-      const name = byteString(operation.key);
-      requireUnwritten(writes, name, operation.key);
-      writes.puts.set(name, operation.key);
-    } else if (operation.kind === "delete" && operation.end === undefined) {
-      const name = byteString(operation.key);
-      if (writes.puts.has(name)) throw new StoreError("duplicateKey");
-      writes.deletedKeys.add(name);
-    } else if (operation.kind === "delete") {
-      const range = boundsOf(operation);
-      requireNoPut(writes, range);
-      writes.deletes.push(range);
-    } else if (operation.kind === "transaction") addNested(writes, operation.transaction);
+  const writes: Writes = { puts: [], deletes: [] };
+  for (const [position, operation] of operations.entries()) {
+    if (operation.kind === "put") writes.puts.push({ key: byteString(operation.key), position });
+    else if (operation.kind === "delete") {
+      const { start, end } = boundsOf(operation);
+      writes.deletes.push({ start: byteString(start), end: end && byteString(end), position });
+    } else if (operation.kind === "transaction") {
+      for (const list of [operation.transaction.success, operation.transaction.failure]) {
+        const { puts, deletes } = writesOfList(list);
+        for (const put of puts) writes.puts.push({ ...put, position });
+        for (const range of deletes) writes.deletes.push({ ...range, position });
+      }
+    }
   }
+  if (hasConflict(writes)) throw new StoreError("duplicateKey");
   return writes;
 }
 
-/** Only one of the two lists runs, so both may write the same key. */
-function addNested(writes: Writes, { success, failure }: Transaction): void {
-  const lists = [writesOfList(success), writesOfList(failure)];
-  for (const { puts, deletedKeys, deletes } of lists) {
-    for (const [name, key] of puts) requireUnwritten(writes, name, key);
-    for (const name of deletedKeys) if (writes.puts.has(name)) throw new StoreError("duplicateKey");
-    for (const range of deletes) requireNoPut(writes, range);
+/** Sorts the puts, because comparing each of them with each delete would block a node. */
+function hasConflict({ puts, deletes }: Writes): boolean {
+  puts.sort((one, other) => (one.key < other.key ? -1 : one.key > other.key ? 1 : 0));
+  /** For each put, the next one of another operation. */
+  const others = Array.from<Put | undefined>({ length: puts.length });
+  for (let at = puts.length - 2; at >= 0; at--) {
+    const [put, next] = [puts[at], puts[at + 1]];
+    others[at] = next?.position === put?.position ? others[at + 1] : next;
+    if (others[at]?.key === put?.key) return true;
   }
-  for (const { puts, deletedKeys, deletes } of lists) {
-    for (const [name, key] of puts) writes.puts.set(name, key);
-    for (const name of deletedKeys) writes.deletedKeys.add(name);
-    writes.deletes.push(...deletes);
-  }
+  return deletes.some(({ start, end, position }) => {
+    const at = firstFrom(puts, start);
+    const put = puts[at]?.position === position ? others[at] : puts[at];
+    return put !== undefined && (end === undefined || put.key < end);
+  });
 }
 
-function requireUnwritten({ puts, deletedKeys, deletes }: Writes, name: string, key: Uint8Array): void {
-  if (puts.has(name) || deletedKeys.has(name) || deletes.some((range) => isWithin(range, key)))
-    throw new StoreError("duplicateKey");
-}
-
-function requireNoPut({ puts }: Writes, range: Bounds): void {
-  for (const key of puts.values()) if (isWithin(range, key)) throw new StoreError("duplicateKey");
+/** The index of the first put whose key is not below this one, by binary search. */
+function firstFrom(puts: readonly Put[], key: string): number {
+  let [low, high] = [0, puts.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((puts[middle]?.key ?? key) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
