@@ -10,10 +10,13 @@ function draftOf(keys: readonly unknown[]) {
 test("evicting the oldest key again and again takes linear time", () => {
   const { model, view, draft } = draftOf(Array.from({ length: 500 }, (_, index) => index));
   for (const key of model.keys()) {
-    expect(draft.keys().next().value).toBe(key);
+    const keys = draft.keys();
+    expect(keys.next().value).toBe(key);
     draft.delete(key);
+    // A loop that ends with `break` also gets the second key.
+    expect(keys.next().value).toBe([...model.keys()][Number(key) + 1]);
   }
-  expect(view.mock.calls.length).toBeLessThan(4 * model.size);
+  expect(view.mock.calls.length).toBeLessThan(6 * model.size);
 });
 
 test("after every sequence of five steps, new and running iterators give the keys of a Map", () => {

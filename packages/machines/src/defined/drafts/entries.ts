@@ -17,8 +17,8 @@ class Edits {
   readonly removed = new Set<unknown>();
   readonly replaced = new Map<unknown, unknown>();
   readonly added = new Map<unknown, unknown>();
-  /** A position in the keys of the original, before which all are removed. */
-  cursor: { readonly keys: Iterator<unknown>; readonly at: IteratorResult<unknown> } | undefined;
+  /** The keys of the original that were read so far, and the later ones. All before `first` are removed. */
+  cursor: { readonly read: unknown[]; readonly later: Iterator<unknown>; first: number } | undefined;
 }
 
 export class Entries {
@@ -70,11 +70,8 @@ export class Entries {
   }
 
   *keys(): Generator<unknown, undefined> {
-    const oldest = this.#oldestKept();
-    if (oldest?.done === false) yield this.#drafts.view(oldest.value);
-    for (const original of oldest?.done === true ? [] : this.#original.keys()) {
+    for (const original of this.#edits?.removed.size ? this.#fromOldestKept(this.#edits) : this.#original.keys()) {
       if (this.#edits?.isCleared === true) break;
-      if (oldest !== undefined && Object.is(original, oldest.value)) continue;
       const key = this.#drafts.view(original);
       if (this.#edits?.removed.has(key) !== true) yield key;
     }
@@ -93,15 +90,19 @@ export class Entries {
     };
   }
 
-  /** A command may evict the oldest key again and again, and must not pass all removed ones each time. Undefined if none is removed. */
-  #oldestKept(): IteratorResult<unknown> | undefined {
-    const edits = this.#edits;
-    if (edits === undefined || edits.removed.size === 0) return undefined;
-    const keys = edits.cursor?.keys ?? this.#original.keys()[Symbol.iterator]();
-    let at = edits.cursor?.at ?? keys.next();
-    while (at.done !== true && edits.removed.has(this.#drafts.view(at.value))) at = keys.next();
-    edits.cursor = { keys, at };
-    return at;
+  /** A command may evict the oldest key again and again, and must not pass all removed ones each time. */
+  *#fromOldestKept(edits: Edits): Generator<unknown, undefined> {
+    const cursor = (edits.cursor ??= { read: [], later: this.#original.keys()[Symbol.iterator](), first: 0 });
+    const { read, later } = cursor;
+    for (let at = cursor.first; ; at++) {
+      if (at === read.length) {
+        const next = later.next();
+        if (next.done === true) return undefined;
+        read.push(next.value);
+      }
+      if (at === cursor.first && edits.removed.has(this.#drafts.view(read[at]))) cursor.first += 1;
+      else yield read[at];
+    }
   }
 
   /** Whether the key is in the original, and was not removed. */
