@@ -1,6 +1,16 @@
 import { expect, test } from "vitest";
-import { admit } from "../src/base/admission.ts";
+import { admit, afterEarlierSteps } from "../src/base/admission.ts";
+import { Timeout } from "../src/index.ts";
 
 test("a deadline from the environment counts as a number, because it is added to the time", () => {
   expect(admit({ deadlineMs: "5000" as never })).toBe(5000);
+});
+
+test("if a read times out after earlier steps of its call, the error says that these may have taken effect", () => {
+  const failure = afterEarlierSteps(new Timeout({ afterMs: 5, reason: "no answer to a read" }));
+  expect(failure).toMatchObject({
+    _tag: "Timeout",
+    afterMs: 5,
+    message: expect.stringMatching(/read; .*taken effect/),
+  });
 });

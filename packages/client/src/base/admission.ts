@@ -2,7 +2,7 @@
  * The options of a call, and the checks before it is sent.
  */
 import { limits } from "@synod/protocol";
-import { Cancelled, Overloaded } from "../errors.ts";
+import { Cancelled, Overloaded, Timeout } from "../errors.ts";
 import type { Signal } from "./abort-listeners.ts";
 import { amountOf, showValue } from "./numbers.ts";
 
@@ -61,7 +61,11 @@ export function admit(options: WithAnySignal<CallOptions> | undefined, waiting =
 export function afterEarlierSteps(failure: unknown): unknown {
   if (failure instanceof Cancelled) return new Cancelled({ reason: failure.reason, mayTakeEffect: true });
   if (failure instanceof Overloaded) return new Overloaded({ message: failure.message, mayTakeEffect: true });
-  return failure;
+  if (!(failure instanceof Timeout) || failure.reason === undefined) return failure;
+  return new Timeout({
+    afterMs: failure.afterMs,
+    reason: `${failure.reason}; a part of the call may have taken effect`,
+  });
 }
 
 /** Callers without type checks may pass anything. @throws TypeError */
