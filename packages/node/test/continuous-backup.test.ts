@@ -1,3 +1,4 @@
+import { encodeCheck, LogTail } from "@synod/machines/internal";
 import { encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol";
 import { ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
@@ -17,7 +18,7 @@ import { requireOwnLog } from "../src/backup/continuous/own-log.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
-import { checkFiles } from "../src/backup/continuous/verify.ts";
+import { checkFiles, lastRecorded } from "../src/backup/continuous/verify.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
 import { newFolder } from "./folders.ts";
 
@@ -62,6 +63,19 @@ test("files that are removed as old during a check are no problem, and other mis
   expect((await checkFiles(archive, catalog, {})).problems).toEqual([]);
   for (const path of globSync(join(folder, "**", "*.{log,part}"))) rmSync(path);
   expect((await checkFiles(archive, catalog, {})).problems).toHaveLength(4);
+});
+
+test("a backup is compared with the newest digest, also if a node has reported an older one later", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const log = new LogTail(2 ** 20);
+  const check = { step: "compare", node: 1, slot: 0, digest: 0, fingerprint: 0 } as const;
+  const digest = (node: number, slot: number) => ({ ...check, step: "digest", node, slot, digest: 10 * slot }) as const;
+  for (const [at, each] of [check, check, digest(1, 2), digest(2, 2), digest(3, 1)].entries())
+    log.add(at + 1, encodeCheck(each), 0, 1);
+  const { first = 0, last = pointOf(0), bytes = body } = log.read(0, 0) ?? {};
+  await archive.write(logName(logFolder(first), { first, last, since: 1 }), bytes);
+  const recorded = await lastRecorded(archive, await archive.catalog(), {});
+  expect([recorded?.slot, Object.fromEntries(recorded?.digests ?? [])]).toEqual([2, { 1: 20, 2: 20 }]);
 });
 
 test("a snapshot that loses a part while it is written does not count as complete", async () => {

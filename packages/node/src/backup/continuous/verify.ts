@@ -106,7 +106,7 @@ export async function checkFiles(archive: Archive, catalog: Catalog, { onProgres
 }
 
 /** Searches the log from its end, because a digest of a large state takes seconds: only one is computed. */
-async function lastRecorded(
+export async function lastRecorded(
   archive: Archive,
   { logs }: Catalog,
   { signal }: VerifyOptions,
@@ -126,7 +126,8 @@ async function lastRecorded(
       for (const { kind, check } of headersOf(value)) {
         if (kind === "request" || kind === "due") changedAt = slot;
         if (check?.step !== "digest") continue;
-        found ??= { slot: check.slot, digests: new Map() };
+        // A node that replays its log may report an old comparison after a newer one.
+        if (found === undefined || check.slot > found.slot) found = { slot: check.slot, digests: new Map() };
         if (check.slot === found.slot) found.digests.set(check.node, check.digest);
       }
     }
