@@ -194,7 +194,7 @@ const control: WorkerControl = {
     link?.renew(tls);
   },
   async handOver() {
-    await link?.handOver(host);
+    await link?.handOver();
   },
   locate(addresses) {
     link?.locate(addresses);

@@ -1,8 +1,8 @@
-/** Before the leader's node stops, it makes another member the leader, so that no client waits for an election. */
-import { addressOf, tickMilliseconds, type AnyMessage, type RoleStatus, type Transfer } from "@synod/protocol";
-import type { Host } from "@synod/driver";
+/** The leader's node makes another member the leader, so that no client waits for an election. */
+import { addressOf, tickMilliseconds, type RoleStatus, type Transfer } from "@synod/protocol";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
+import type { RoleHost } from "./slow/slow-connections.ts";
 
 /** The time for one successor, and for all of them, in milliseconds. */
 const [successorMs, maxMs] = [500, 2000];
@@ -10,17 +10,18 @@ const [successorMs, maxMs] = [500, 2000];
 /**
  * Resolves when another node leads, or none can.
  *
+ * @param connected the other nodes, in the order in which they are asked
  * @param status the status of this node's proposer
  */
 export async function handOver(
-  host: Host<AnyMessage>,
+  host: RoleHost,
   node: number,
   connected: readonly number[],
   status: () => RoleStatus,
 ): Promise<void> {
   const listOf = (name: string): readonly number[] => String(status()[name]).split(",").map(Number);
-  const successors = listOf("members").filter(
-    (each) => connected.includes(each) && !listOf("witnesses").includes(each),
+  const successors = connected.filter(
+    (each) => listOf("members").includes(each) && !listOf("witnesses").includes(each),
   );
   // Only protocols whose members can change have transfers, and only they report this.
   if (status()["state"] !== "leading" || status()["highestNode"] === undefined) return;

@@ -3,8 +3,8 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
-import { nodeOf, roleOf, type Address, type AnyMessage, type NodeRole, type RoleStatus } from "@synod/protocol";
-import type { AppliedValues, Host } from "@synod/driver";
+import { nodeOf, roleOf, type Address, type NodeRole, type RoleStatus } from "@synod/protocol";
+import type { AppliedValues } from "@synod/driver";
 import { errorCode, StorageError } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import { endpointOfNode, networkEndpointOf, NetworkTransport, Refused, showPlace } from "@synod/transports/network";
@@ -20,6 +20,7 @@ import type { NetworkNotice, NoticeEvent, Question, RevokedKeys } from "../contr
 import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
 import { NodeGate } from "./gate.ts";
+import { HaltedLeader } from "./halted-leader.ts";
 import { handOver } from "./handover.ts";
 import { Progress } from "./progress.ts";
 import { KnownPlaces } from "./known-places.ts";
@@ -73,6 +74,7 @@ export class NodeLink {
   readonly #lastEvents = new Map<string, { readonly state: string; readonly atMs: number }>();
   readonly #agreement: Agreement | undefined;
   readonly #revocations: Revocations;
+  readonly #haltedLeader = new HaltedLeader();
   #timer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
   #rounds = 0;
@@ -245,13 +247,13 @@ export class NodeLink {
     };
   }
 
-  handOver(host: Host<AnyMessage>): Promise<void> {
-    return handOver(
-      host,
-      this.#options.node,
-      this.report().connectedNodes,
-      () => this.#options.statusOf?.("proposer") ?? {},
+  /** Makes another member the leader, if this node leads. The nodes with a number above `after` are asked first. */
+  async handOver(after = 0): Promise<void> {
+    const { host, node, statusOf } = this.#options;
+    const connected = this.report().connectedNodes.toSorted(
+      (one, other) => Number(one <= after) - Number(other <= after) || one - other,
     );
+    if (host !== undefined) await handOver(host, node, connected, () => statusOf?.("proposer") ?? {});
   }
 
   /** The peer of this node has found other nodes at these addresses. */
@@ -279,7 +281,10 @@ export class NodeLink {
     const { statusOf } = this.#options;
     if (statusOf === undefined) return;
     const learner = statusOf("learner");
-    progress.look(statusOf("proposer"), learner);
+    const proposer = statusOf("proposer");
+    progress.look(proposer, learner);
+    // The next node may have halted, too, so they take turns.
+    if (this.#haltedLeader.look(proposer, learner)) void this.handOver(this.#options.node);
     // The thread sends nothing while a user's machine, or a protocol without members, restores a snapshot.
     const seconds = Math.floor(Number(learner["incomingBytes"] ?? 0) / installedBytesPerSecond);
     if (seconds > 0) this.transport.announcePause(seconds);
