@@ -128,6 +128,8 @@ export interface TailReport {
   /** The slot and the size of the node's newest snapshot. */
   readonly snapshotSlot: number;
   readonly snapshotBytes: number;
+  /** The replicas have differed until this slot, so the log before it may not give their state. */
+  readonly settledSlot?: number;
   readonly records: LogRecords | undefined;
 }
 

@@ -171,12 +171,13 @@ const control: WorkerControl = {
     await Promise.all(learners.map((learner) => freshSnapshot(learner, () => runningLearners().includes(learner))));
   },
   tail(after, minBytes) {
-    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0 } = statusOf("learner");
+    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = statusOf("learner");
     const status = {
       leader: Number(statusOf("proposer")["leader"] ?? 0),
       slot: Number(delivered),
       snapshotSlot: Number(snapshotSlot),
       snapshotBytes: Number(snapshotBytes),
+      settledSlot: Number(settledSlot),
     };
     const records = tail?.read(after, minBytes);
     const moved = records === undefined ? [] : [records.bytes.buffer as ArrayBuffer];

@@ -195,6 +195,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const newest = this.#snapshots.latest();
     const halted = this.#options.replica.halted ?? this.#comparisons?.doubt;
     const failure = halted ?? this.#writing.failure;
+    const settledSlot = this.#comparisons?.settledSlot ?? 0;
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
@@ -207,6 +208,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       sessions: this.#options.replica.sessions.size,
       commands: this.#options.replica.counters.commands,
       ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),
+      ...(settledSlot > 0 && { settledSlot }),
       ...(this.damage && { damagedSnapshot: this.damage.message }),
       ...(failure && { machineFailure: failure.message, halted: halted !== undefined }),
     };

@@ -148,3 +148,50 @@ test("a repaired replica asks for one comparison soon, even if its digests are s
   comparisons.applied(13, [{ step: "digest", node: 1, slot: 12, digest: 0, fingerprint: 0 }]);
   expect([proposalsAfter(1000), proposalsAfter(98_000), proposalsAfter(1000)]).toEqual([0, 0, 3]);
 });
+
+/** Replays comparisons whose digests take two steps. This node had another state from the second one on. */
+function replayed({ hasReportedFirst }: { readonly hasReportedFirst: boolean }) {
+  const node = newNode();
+  const { replica, comparisons } = node;
+  replica.machine.snapshot = () => Array.from({ length: 10 }, () => new Uint8Array(0));
+  for (const slot of [2, 4, 6]) {
+    replica.commandSlot = slot - 1;
+    const nodes = slot === 2 && !hasReportedFirst ? [2, 3] : [1, 2, 3];
+    const report = { slot, digest: slot === 2 ? 0 : 1, fingerprint: 0 };
+    const digests = nodes.map((node) => ({ ...report, step: "digest" as const, node }));
+    comparisons.applied(slot, [{ ...report, step: "compare", node: 2 }, ...digests]);
+  }
+  const finish = (): void => {
+    for (let ticks = 0; ticks < 2; ticks++) {
+      comparisons.tick();
+      for (const job of node.jobs.splice(0)) job();
+    }
+  };
+  return { ...node, finish };
+}
+
+test("a replay checks its last comparison, although commands follow it", () => {
+  const { replica, comparisons, finish } = replayed({ hasReportedFirst: true });
+  replica.commandSlot = 7;
+  finish();
+  expect(comparisons.doubt?.message).toContain("after slot 6, node 1 has another state than it had before its restart");
+});
+
+test.each([
+  { commandSlot: 6, isChecked: true },
+  { commandSlot: 7, isChecked: false },
+])("a comparison at slot 6 that had to wait, with commands up to $commandSlot", ({ commandSlot, isChecked }) => {
+  const { replica, comparisons, finish } = replayed({ hasReportedFirst: false });
+  replica.commandSlot = commandSlot;
+  finish();
+  expect([comparisons.agreedSlot, comparisons.doubt !== undefined]).toEqual([2, isChecked]);
+});
+
+test("a replica of the majority remembers the last comparison in which another one differed", () => {
+  const { comparisons, compare } = newNode();
+  compare(4, true, true);
+  expect(comparisons.settledSlot).toBe(0);
+  compare(6, true, false);
+  compare(8, true, true);
+  expect(comparisons.settledSlot).toBe(6);
+});

@@ -69,6 +69,8 @@ export class Comparisons {
   readonly #digests: StateDigests;
   /** From the oldest to the newest. */
   #rounds: Round[] = [];
+  /** The last comparison, if its digest could not begin. It still can while no command changes the state. */
+  #postponed: Round | undefined;
   #comparedAt: number;
   #proposedAt = -Infinity;
   /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
@@ -89,6 +91,8 @@ export class Comparisons {
   #nonce = 0;
   /** Why this replica must not answer clients or write snapshots. */
   doubt: MachineError | undefined;
+  /** The slot of the last comparison that settled a difference. Running the log up to there again may give another state. */
+  settledSlot = 0;
 
   constructor(replica: Replica, options: Comparing, snapshots: Snapshots) {
     this.#replica = replica;
@@ -117,7 +121,8 @@ export class Comparisons {
       if (step === "compare" && this.#nonce === 0) this.#compare(slot);
       else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
       else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
-      const round = step === "digest" ? this.#rounds.find((each) => each.slot === compared) : undefined;
+      const round =
+        step === "digest" ? [...this.#rounds, this.#postponed].find((each) => each?.slot === compared) : undefined;
       if (round === undefined || round.reports.has(node)) continue;
       round.reports.set(node, report);
       this.#judge(round);
@@ -134,6 +139,9 @@ export class Comparisons {
     if (this.#replica.halted?.method === "code") this.#repair ??= newRepair([]);
     if (this.#repair !== undefined) return this.#continueRepair(this.#repair, now);
     if (this.#replica.halted !== undefined) return;
+    const postponed = this.#postponed;
+    if (postponed !== undefined && this.#replica.commandSlot <= postponed.slot && this.#digests.canBegin)
+      this.#begin(postponed);
     this.#report(now);
     this.#proposeWhenDue(now);
   }
@@ -177,6 +185,7 @@ export class Comparisons {
   installed(slot: number, appliedSlot: number): void {
     this.#digests.abandon();
     this.#rounds = [];
+    this.#postponed = undefined;
     this.#firstSlot = Math.max(slot, appliedSlot + 1);
     if (!this.needs(slot)) return;
     this.#repair = undefined;
@@ -191,11 +200,19 @@ export class Comparisons {
 
   #compare(slot: number): void {
     const { node, nowMs, trustedNode } = this.#options;
-    const { halted, machine } = this.#replica;
+    const last = this.#rounds.at(-1);
     this.#comparedAt = nowMs();
-    const isUseless = halted !== undefined || this.#repair !== undefined || this.#rounds.at(-1)?.slot === slot;
-    if (isUseless || !this.#digests.canBegin) return;
+    if (this.#replica.halted !== undefined || this.#repair !== undefined || last?.slot === slot) return;
+    // In a replay, the log already has this node's report. Then the newest comparison matters most, because it covers the most commands.
+    if (last?.reports.has(node) === true && this.#digests.hasTime) this.#digests.abandon();
     const round = new Round(slot, node, this.#snapshots.voters(), trustedNode);
+    if (this.#digests.canBegin) this.#begin(round);
+    else this.#postponed = round;
+  }
+
+  #begin(round: Round): void {
+    const { machine } = this.#replica;
+    this.#postponed = undefined;
     this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
     const { fingerprint = 0 } = machine;
     this.#digests.begin(
@@ -216,6 +233,7 @@ export class Comparisons {
     if (verdict.kind === "agrees") {
       // After an operator's decision, a restart must not find the earlier comparisons.
       const needsSnapshot = this.doubt !== undefined || (trustedNode !== undefined && this.#agreed === 0);
+      if (needsSnapshot || round.isDisputed) this.settledSlot = slot;
       this.#agreed = slot;
       this.doubt = undefined;
       if (slot >= (this.#wanted?.slot ?? 0)) this.#wanted = undefined;

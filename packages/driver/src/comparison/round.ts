@@ -37,6 +37,11 @@ export class Round {
     this.#trustedNode = trustedNode;
   }
 
+  /** Whether any replica has reported another state than this process has. */
+  get isDisputed(): boolean {
+    return [...this.reports.values()].some(({ digest }) => digest !== this.own?.digest);
+  }
+
   /** Undefined while too little is known. */
   get verdict(): Verdict | undefined {
     const { own } = this;

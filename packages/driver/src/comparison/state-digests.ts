@@ -2,7 +2,7 @@
 import type { StateMachine } from "@synod/machines";
 import { crc32c } from "@synod/wire";
 
-/** The number of parts of a snapshot that are read at once, so that a small state takes one step. */
+/** The number of parts of a snapshot that are read at once. */
 const partsAtOnce = 8;
 /** A replay finds many comparisons in a row. Digests may take this long, and then a share of the time. */
 const freeMs = 1000;
@@ -29,8 +29,12 @@ export class StateDigests {
     return this.#parts !== undefined;
   }
 
+  get hasTime(): boolean {
+    return this.#spentMs <= freeMs + maxShare * (this.#nowMs() - this.#startMs);
+  }
+
   get canBegin(): boolean {
-    return !this.isBusy && this.#spentMs <= freeMs + maxShare * (this.#nowMs() - this.#startMs);
+    return !this.isBusy && this.hasTime;
   }
 
   /** @param failed gets the error of a machine that cannot save its state */

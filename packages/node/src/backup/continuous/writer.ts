@@ -97,6 +97,7 @@ export class BackupWriter {
   #sawLeaderAtMs = Date.now();
   #leads = false;
   #snapshotBytes = 0;
+  #settledSlot = 0;
   /** The earliest time for the next snapshot, on the clock of `performance`. */
   #nextSnapshotAt = 0;
 
@@ -181,8 +182,9 @@ export class BackupWriter {
     return hasMore;
   }
 
-  #writes({ leader, slot, snapshotBytes }: TailReport, nowMs: number): boolean {
+  #writes({ leader, slot, snapshotBytes, settledSlot = 0 }: TailReport, nowMs: number): boolean {
     this.#snapshotBytes = snapshotBytes;
+    this.#settledSlot = settledSlot;
     if (leader !== 0) this.#sawLeaderAtMs = nowMs;
     this.#leads = leader === this.#source.node;
     const wrote = this.#writesSinceMs !== undefined;
@@ -269,6 +271,8 @@ export class BackupWriter {
   #isSnapshotDue(position: Position): boolean {
     const { snapshot, newest, bytesSinceSnapshot } = position;
     if (snapshot === undefined || !isRestorable(position)) return true;
+    // A restore would run the command again that made the replicas differ, with yet another result.
+    if (snapshot.slot < this.#settledSlot) return true;
     // A snapshot may have the time of a clock that was far ahead.
     const isOld = Math.abs(Date.now() - snapshot.atMs) >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
     const isLong = bytesSinceSnapshot >= Math.max(minLogBytes, logFactor * this.#snapshotBytes);

@@ -1,0 +1,89 @@
+/** The cases of "Replicas that differ" in docs/machines.md, on three processes. */
+import type { RemoteCluster } from "@synod/client";
+import { fileURLToPath } from "node:url";
+import { afterEach, expect, test, vi } from "vitest";
+import { all, Drill, patiently } from "./drill.ts";
+import { till } from "./till.ts";
+
+const machines = ["--machines", fileURLToPath(new URL("till.ts", import.meta.url))];
+
+afterEach(() => void vi.unstubAllEnvs());
+
+async function started(...flags: readonly string[]): Promise<Drill> {
+  const drill = await Drill.of("init");
+  drill.flags = [...machines, ...flags];
+  await drill.startAll();
+  return drill;
+}
+
+/** Resolves when all replicas have agreed on the state after this slot or a later one. */
+async function compared(cluster: RemoteCluster, since: number): Promise<void> {
+  await vi.waitUntil(async () => Math.min(...(await ofLearners(cluster, "agreedSlot"))) >= since, patiently);
+}
+
+async function ofLearners(cluster: RemoteCluster, field: string): Promise<readonly number[]> {
+  const { roles } = await cluster.status();
+  return roles.filter(({ role }) => role === "learner").map(({ report }) => Number(report?.status[field] ?? 0));
+}
+
+test("edited code is noticed, although the first comparisons in the log do not show it", async () => {
+  const drill = await started();
+  await using cluster = await drill.connect();
+  for (const amount of [0, 0, 1]) {
+    const before = Math.max(...(await ofLearners(cluster, "delivered")));
+    await cluster.clientOf(till).add(amount);
+    await cluster.clientOf(till).add(amount);
+    await compared(cluster, before + 2);
+  }
+  await drill.stop(all, "SIGTERM");
+  vi.stubEnv("TILL_FACTOR", "2");
+  for (const index of all) drill.start(index);
+  for (const index of all) await drill.logged(index, "has another state than");
+
+  await drill.stop(all, "SIGTERM");
+  vi.unstubAllEnvs();
+  await drill.startAll();
+  expect(await cluster.clientOf(till).sum()).toBe(2);
+});
+
+test("the backup has the state of the trusted node", async () => {
+  const drill = await started("--backup", "backup");
+  await using cluster = await drill.connect();
+  const machine = cluster.clientOf(till);
+  await machine.add(1);
+  await vi.waitUntil(() => drill.logs.join().includes("has backed up"), patiently);
+  await machine.addRandom();
+  for (const index of all) await drill.logged(index, "no majority is equal");
+
+  await drill.stop(all, "SIGTERM");
+  drill.logs.fill("");
+  vi.stubEnv("SYNOD_TRUST_NODE", "2");
+  await drill.startAll();
+  await vi.waitUntil(() => drill.logs.join().includes("has backed up a snapshot"), patiently);
+  const sum = await machine.sum();
+  await drill.stop(all, "SIGTERM");
+
+  vi.unstubAllEnvs();
+  await drill.lose(all);
+  await drill.run(`synod backup restore --backup backup --dir D ${machines.join(" ")}`);
+  await drill.startAll();
+  await using restored = await drill.connect();
+  expect(await restored.clientOf(till).sum()).toBe(sum);
+});
+
+test("keys expire although a node with a halted replica was made the leader", async () => {
+  vi.stubEnv("TILL_VERSION", "2");
+  const drill = await started();
+  await using cluster = await drill.connect();
+  await cluster.clientOf(till).add(1);
+  await drill.stop([0], "SIGTERM");
+  vi.unstubAllEnvs();
+  drill.start(0);
+  await drill.logged(0, "this node lacks its code");
+
+  await vi.waitFor(() => cluster.transferLeadership(1), patiently);
+  const store = cluster.client();
+  await store.put("key", "value", { ttlMs: 1000, deadlineMs: patiently.timeout });
+  await vi.waitUntil(async () => (await store.get("key")) === undefined, patiently);
+  expect((await cluster.status()).leader).not.toBe(1);
+});
