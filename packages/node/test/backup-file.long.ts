@@ -63,17 +63,17 @@ test("a backup that was changed or cut at any byte starts no cluster, and leaves
 });
 
 test.each([
-  ["a text", newFile("backup", "greeting=hello\n"), "expected a backup, which synod snapshot writes"],
-  ["nothing", newFile("backup", ""), "expected a backup, which synod snapshot writes"],
-  ["no file", "/nowhere/backup", "there is no such file"],
-  ["a folder", newFolder(), "it is a folder"],
+  ["a text", () => newFile("backup", "greeting=hello\n"), "expected a backup, which synod snapshot writes"],
+  ["nothing", () => newFile("backup", ""), "expected a backup, which synod snapshot writes"],
+  ["no file", () => "/nowhere/backup", "there is no such file"],
+  ["a folder", newFolder, "it is a folder"],
   [
     "another machine",
-    newFile("backup", backupOf({ machine: "bank/1" })),
+    () => newFile("backup", backupOf({ machine: "bank/1" })),
     "it contains the state of bank/1, but the cluster would run kv/1",
   ],
-])("%s is refused", async (_, snapshot, why) => {
-  const failure = await beginWith(snapshot).catch((refusal: unknown) => refusal);
+])("%s is refused", async (_, newPath, why) => {
+  const failure = await beginWith(newPath()).catch((refusal: unknown) => refusal);
   expect(failure).toMatchObject({ _tag: "ConfigurationError" });
   expect(String(failure)).toContain(why);
 });

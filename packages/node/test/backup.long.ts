@@ -3,8 +3,7 @@ import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/nod
 import { addClient, addNode, initCluster, type InitOptions, type NewCluster } from "@synod/node/init";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { once } from "node:events";
-import { createWriteStream } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
@@ -39,10 +38,7 @@ async function reach(client: string): Promise<RemoteCluster> {
 /** Takes a backup into a file. */
 async function save(cluster: RemoteCluster): Promise<string> {
   const path = join(newFolder(), "backup");
-  const file = createWriteStream(path);
-  for await (const part of cluster.snapshot()) file.write(part);
-  file.end();
-  await once(file, "finish");
+  await writeFile(path, cluster.snapshot());
   return path;
 }
 
