@@ -38,9 +38,11 @@ export interface Terminal {
   close(): void;
 }
 
+const ignore = (): void => undefined;
+
 export function openTerminal(): Terminal {
   // Without a listener, an error of stdout would end the process. Errors are reported to `reply`.
-  process.stdout.on("error", () => undefined);
+  if (!process.stdout.listeners("error").includes(ignore)) process.stdout.on("error", ignore);
   return process.stdin.isTTY && process.stdout.isTTY ? openPrompt() : openPipe();
 }
 
