@@ -1,4 +1,5 @@
 import { newStore, Replica } from "@synod/machines";
+import { headersOf } from "@synod/machines/internal";
 import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Comparisons } from "../src/comparison/comparisons.ts";
@@ -7,12 +8,16 @@ import { Comparisons } from "../src/comparison/comparisons.ts";
 function newNode(voters = [1, 2, 3]) {
   const replica = new Replica({ machine: newStore(), node: 1 });
   const own = [...replica.machine.snapshot()].reduce((sum, part) => crc32c(part, 0, part.length, sum), 0);
-  const seen = { nowMs: 0, proposals: 0, fetchedFrom: [] as number[], voters, isBehind: false };
+  const seen = { nowMs: 0, proposals: 0, steps: [] as unknown[], fetchedFrom: [] as number[], voters, isBehind: false };
   const jobs: (() => void)[] = [];
   const ignore = (): void => undefined;
+  const propose = (_: number, entry: Uint8Array): void => {
+    seen.proposals += 1;
+    for (const { check } of headersOf(entry)) seen.steps.push(check?.step);
+  };
   const comparisons = new Comparisons(
     replica,
-    { node: 1, intervalMs: 10_000, nowMs: () => seen.nowMs, propose: () => void (seen.proposals += 1) },
+    { node: 1, intervalMs: 10_000, nowMs: () => seen.nowMs, propose },
     {
       later: (job) => void jobs.push(job),
       isBehind: () => seen.isBehind,
@@ -120,6 +125,7 @@ test("a repair continues with new members if the majority has been replaced", ()
 test("a replica that differs and is behind does not make the others write a snapshot each second", () => {
   const { comparisons, seen, compare } = newNode();
   compare(6, false, false);
+  comparisons.applied(7, [{ step: "digest", node: 1, slot: 6, digest: 0, fingerprint: 0 }]);
   seen.isBehind = true;
   for (; seen.nowMs < 5000; seen.nowMs += 1000) comparisons.tick();
   expect(seen.proposals).toBe(3);
@@ -149,7 +155,7 @@ test("a repaired replica asks for one comparison soon, even if its digests are s
   expect([proposalsAfter(1000), proposalsAfter(98_000), proposalsAfter(1000)]).toEqual([0, 0, 3]);
 });
 
-/** Replays comparisons whose digests take two steps. This node had another state from the second one on. */
+/** Replays comparisons whose digests take two steps. This node had another state in the last one. */
 function replayed({ hasReportedFirst }: { readonly hasReportedFirst: boolean }) {
   const node = newNode();
   const { replica, comparisons } = node;
@@ -157,7 +163,7 @@ function replayed({ hasReportedFirst }: { readonly hasReportedFirst: boolean }) 
   for (const slot of [2, 4, 6]) {
     replica.commandSlot = slot - 1;
     const nodes = slot === 2 && !hasReportedFirst ? [2, 3] : [1, 2, 3];
-    const report = { slot, digest: slot === 2 ? 0 : 1, fingerprint: 0 };
+    const report = { slot, digest: slot === 6 ? 1 : 0, fingerprint: 0 };
     const digests = nodes.map((node) => ({ ...report, step: "digest" as const, node }));
     comparisons.applied(slot, [{ ...report, step: "compare", node: 2 }, ...digests]);
   }
@@ -177,6 +183,13 @@ test("a replay checks its last comparison, although commands follow it", () => {
   expect(comparisons.doubt?.message).toContain("after slot 6, node 1 has another state than it had before its restart");
 });
 
+test("a replay also checks the comparison before one that has no reports", () => {
+  const { comparisons, finish, compare } = replayed({ hasReportedFirst: true });
+  compare(8);
+  finish();
+  expect(comparisons.doubt?.message).toContain("after slot 6");
+});
+
 test.each([
   { commandSlot: 6, isChecked: true },
   { commandSlot: 7, isChecked: false },
@@ -191,7 +204,15 @@ test("a replica of the majority remembers the last comparison in which another o
   const { comparisons, compare } = newNode();
   compare(4, true, true);
   expect(comparisons.settledSlot).toBe(0);
-  compare(6, true, false);
+  compare(6, true);
   compare(8, true, true);
+  comparisons.applied(9, [{ step: "digest", node: 3, slot: 6, digest: 1, fingerprint: 0 }]);
   expect(comparisons.settledSlot).toBe(6);
+});
+
+test("a replica reports its digest even if it already knows that it differs", () => {
+  const { comparisons, seen, compare } = newNode();
+  compare(6, false, false);
+  comparisons.tick();
+  expect(seen.steps).toEqual(["digest", "digest", "digest", "snapshot", "snapshot", "snapshot"]);
 });

@@ -55,6 +55,8 @@ const hourMs = 3_600_000;
 interface Repair {
   /** The nodes that are known to have the right state. */
   readonly sources: readonly number[];
+  /** The comparison in which this replica has differed. */
+  readonly round?: Round;
   /** The slot in which the others were asked for a snapshot; undefined until it is known. */
   slot?: number;
   askedAt: number;
@@ -142,7 +144,10 @@ export class Comparisons {
     const postponed = this.#postponed;
     if (postponed !== undefined && this.#replica.commandSlot <= postponed.slot && this.#digests.canBegin)
       this.#begin(postponed);
-    this.#report(now);
+    this.#report(
+      this.#rounds.findLast(({ own }) => own !== undefined),
+      now,
+    );
     this.#proposeWhenDue(now);
   }
 
@@ -203,11 +208,12 @@ export class Comparisons {
     const last = this.#rounds.at(-1);
     this.#comparedAt = nowMs();
     if (this.#replica.halted !== undefined || this.#repair !== undefined || last?.slot === slot) return;
-    // In a replay, the log already has this node's report. Then the newest comparison matters most, because it covers the most commands.
-    if (last?.reports.has(node) === true && this.#digests.hasTime) this.#digests.abandon();
     const round = new Round(slot, node, this.#snapshots.voters(), trustedNode);
-    if (this.#digests.canBegin) this.#begin(round);
-    else this.#postponed = round;
+    const isReplay = last?.reports.has(node) === true;
+    if (!(isReplay ? this.#digests.hasTime : this.#digests.canBegin)) return void (this.#postponed = round);
+    // The newest comparison of a replay covers the most commands. But it may have no reports, so the one before it continues, too.
+    this.#digests.abandon(1);
+    this.#begin(round);
   }
 
   #begin(round: Round): void {
@@ -227,13 +233,14 @@ export class Comparisons {
   #judge(round: Round): void {
     const { verdict, slot } = round;
     const { trustedNode, nowMs } = this.#options;
+    if (verdict?.kind === "agrees" && round.isDisputed) this.settledSlot = Math.max(this.settledSlot, slot);
     if (verdict === undefined || slot < this.#judged || this.#repair !== undefined) return;
     const isFirst = this.#judged === 0;
     this.#judged = slot;
     if (verdict.kind === "agrees") {
       // After an operator's decision, a restart must not find the earlier comparisons.
       const needsSnapshot = this.doubt !== undefined || (trustedNode !== undefined && this.#agreed === 0);
-      if (needsSnapshot || round.isDisputed) this.settledSlot = slot;
+      if (needsSnapshot) this.settledSlot = Math.max(this.settledSlot, slot);
       this.#agreed = slot;
       this.doubt = undefined;
       if (slot >= (this.#wanted?.slot ?? 0)) this.#wanted = undefined;
@@ -244,12 +251,11 @@ export class Comparisons {
     if (isFirst || this.doubt === undefined || verdict.kind === "differs")
       this.#alarmAt = nowMs() + (verdict.kind === "differs" ? 0 : againMs);
     this.doubt = this.#failure(verdict.why);
-    if (verdict.kind === "differs") this.#repair = newRepair(verdict.sources);
+    if (verdict.kind === "differs") this.#repair = { ...newRepair(verdict.sources), round };
   }
 
-  /** Reports the newest digest. This waits for a tick, because in a replay the log has the report already. */
-  #report(now: number): void {
-    const round = this.#rounds.findLast(({ own }) => own !== undefined);
+  /** This waits for a tick, because in a replay the log has the report already. */
+  #report(round: Round | undefined, now: number): void {
     if (round?.own === undefined || round.reports.has(this.#options.node)) return;
     if (now < (round.sentAt ?? -Infinity) + againMs) return;
     round.sentAt = now;
@@ -281,6 +287,8 @@ export class Comparisons {
   }
 
   #continueRepair(repair: Repair, now: number): void {
+    // The others may have agreed before this replica had its digest. Without the report, the leader's backup would not know of the difference.
+    this.#report(repair.round, now);
     const isRefused = this.#repairedAt.length === maxRepairs && now < (this.#repairedAt[0] ?? 0) + hourMs;
     // The members may have changed since the comparison.
     const known = this.#others.filter((node) => repair.sources.includes(node));

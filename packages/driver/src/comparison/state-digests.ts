@@ -8,13 +8,20 @@ const partsAtOnce = 8;
 const freeMs = 1000;
 const maxShare = 0.25;
 
+interface Digest {
+  parts?: Iterator<Uint8Array>;
+  checksum: number;
+  spentMs: number;
+}
+
 export class StateDigests {
   readonly #machine: StateMachine;
   readonly #later: (job: () => void) => void;
   readonly #nowMs: () => number;
   readonly #startMs: number;
   #spentMs = 0;
-  #parts: Iterator<Uint8Array> | undefined;
+  /** From the oldest to the newest. */
+  readonly #running = new Set<Digest>();
   /** The processor time of the last digest. */
   lastMs = 0;
 
@@ -26,7 +33,7 @@ export class StateDigests {
   }
 
   get isBusy(): boolean {
-    return this.#parts !== undefined;
+    return this.#running.size > 0;
   }
 
   get hasTime(): boolean {
@@ -39,40 +46,45 @@ export class StateDigests {
 
   /** @param failed gets the error of a machine that cannot save its state */
   begin(done: (digest: number) => void, failed: (failure: unknown) => void): void {
-    let digest = 0;
-    const before = this.#spentMs;
-    /** Returns whether the state has more parts. */
-    const read = (): boolean => {
-      this.#parts ??= this.#machine.snapshot(true)[Symbol.iterator]();
-      for (let left = partsAtOnce; left > 0; left--) {
-        const part = this.#parts.next();
-        if (part.done === true) return false;
-        digest = crc32c(part.value, 0, part.value.length, digest);
-      }
-      return true;
-    };
+    const digest: Digest = { checksum: 0, spentMs: 0 };
     const step = (): void => {
       const since = this.#nowMs();
       let hasMore: boolean;
       try {
-        hasMore = read();
+        hasMore = this.#read(digest);
       } catch (failure) {
         this.abandon();
         return failed(failure);
       } finally {
-        this.#spentMs += this.#nowMs() - since;
-        this.lastMs = this.#spentMs - before;
+        const stepMs = this.#nowMs() - since;
+        this.#spentMs += stepMs;
+        this.lastMs = digest.spentMs += stepMs;
       }
-      const parts = this.#parts;
-      if (hasMore) return this.#later(() => void (this.#parts === parts && step()));
-      this.#parts = undefined;
-      done(digest);
+      if (hasMore) return this.#later(() => void (this.#running.has(digest) && step()));
+      this.#running.delete(digest);
+      done(digest.checksum);
     };
+    this.#running.add(digest);
     step();
   }
 
-  abandon(): void {
-    this.#parts?.return?.();
-    this.#parts = undefined;
+  /** @param kept how many of the newest digests continue */
+  abandon(kept = 0): void {
+    for (const digest of this.#running) {
+      if (this.#running.size <= kept) return;
+      this.#running.delete(digest);
+      digest.parts?.return?.();
+    }
+  }
+
+  /** Returns whether the state has more parts. */
+  #read(digest: Digest): boolean {
+    digest.parts ??= this.#machine.snapshot(true)[Symbol.iterator]();
+    for (let left = partsAtOnce; left > 0; left--) {
+      const part = digest.parts.next();
+      if (part.done === true) return false;
+      digest.checksum = crc32c(part.value, 0, part.value.length, digest.checksum);
+    }
+    return true;
   }
 }
