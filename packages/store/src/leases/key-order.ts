@@ -1,6 +1,7 @@
 /** Orders the entries of a lease by their keys, because the order of their numbers differs between replicas. */
 import type { KeyValueState } from "../memory/key-value-state.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
+import { keyBehind } from "../revisions/bounds.ts";
 import type { EntrySet } from "./entry-set.ts";
 
 /** Sorting a key costs about as much as passing this many in the store's sorted index. */
@@ -31,10 +32,4 @@ export function* inKeyOrder(state: KeyValueState, entries: EntrySet, after?: Uin
 function* among(entries: EntrySet, candidates: Iterable<number>): Generator<number, undefined> {
   for (const entry of candidates) if (entries.has(entry)) yield entry;
   return undefined;
-}
-
-function keyBehind(key: Uint8Array): Uint8Array {
-  const behind = new Uint8Array(key.length + 1);
-  behind.set(key);
-  return behind;
 }

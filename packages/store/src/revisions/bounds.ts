@@ -9,12 +9,15 @@ export interface Bounds {
 }
 
 export function boundsOf({ key, end }: KeyRange): Bounds {
-  if (end === undefined) {
-    const behind = new Uint8Array(key.length + 1);
-    behind.set(key);
-    return { start: key, end: behind };
-  }
+  if (end === undefined) return { start: key, end: keyBehind(key) };
   return { start: key, end: end.length === 1 && end[0] === 0 ? undefined : end };
+}
+
+/** The next key in the order of bytes. */
+export function keyBehind(key: Uint8Array): Uint8Array {
+  const behind = new Uint8Array(key.length + 1);
+  behind.set(key);
+  return behind;
 }
 
 /** Whether the key of the version at a place is within a range. */
