@@ -10,19 +10,20 @@ const [successorMs, maxMs] = [500, 2000];
 /**
  * Resolves when another node leads, or none can.
  *
- * @param connected the other nodes, in the order in which they are asked
  * @param status the status of this node's proposer
+ * @param after the members with a higher number are asked first
  */
 export async function handOver(
   host: RoleHost,
   node: number,
   connected: readonly number[],
   status: () => RoleStatus,
+  after: number,
 ): Promise<void> {
   const listOf = (name: string): readonly number[] => String(status()[name]).split(",").map(Number);
-  const successors = connected.filter(
-    (each) => listOf("members").includes(each) && !listOf("witnesses").includes(each),
-  );
+  const successors = listOf("members")
+    .filter((each) => connected.includes(each) && !listOf("witnesses").includes(each))
+    .toSorted((one, other) => Number(one <= after) - Number(other <= after));
   // Only protocols whose members can change have transfers, and only they report this.
   if (status()["state"] !== "leading" || status()["highestNode"] === undefined) return;
   const proposer = addressOf("proposer", node);

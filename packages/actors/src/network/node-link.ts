@@ -250,10 +250,8 @@ export class NodeLink {
   /** Makes another member the leader, if this node leads. The nodes with a number above `after` are asked first. */
   async handOver(after = 0): Promise<void> {
     const { host, node, statusOf } = this.#options;
-    const connected = this.report().connectedNodes.toSorted(
-      (one, other) => Number(one <= after) - Number(other <= after) || one - other,
-    );
-    if (host !== undefined) await handOver(host, node, connected, () => statusOf?.("proposer") ?? {});
+    const status = (): RoleStatus => statusOf?.("proposer") ?? {};
+    if (host !== undefined) await handOver(host, node, this.report().connectedNodes, status, after);
   }
 
   /** The peer of this node has found other nodes at these addresses. */
