@@ -67,8 +67,16 @@ test(
       async () => expect((await backup("verify")).stderr).toContain("differs from that of node 1"),
       patiently,
     );
-    vi.unstubAllEnvs();
     await world.node.close();
+    const restoring = async (...words: string[]) => (await backup("restore", "--output", output, ...words)).stdout;
+    const recovering = async () =>
+      (await runHere(["recover", "--dir", world.dir, "--machines", machines, "--dry-run"])).stdout;
+    const warning = /warning: after slot \d+, the restored state differs from that of node 1/;
+    for (const report of [await restoring(), await recovering()]) expect(report).toMatch(warning);
+    expect(await restoring("--revision", `${before + 2}`)).toMatch(/^(?![^]*warning)[^]*wrote/);
+    vi.unstubAllEnvs();
+    for (const report of [await restoring(), await recovering()])
+      expect(report).toMatch(/^(?![^]*warning)[^]*revision/);
     expect(await backup("verify")).toMatchObject({ code: 0, stdout: expect.stringContaining("as recorded by node 1") });
     const without = async (...words: string[]) =>
       (await runHere(["backup", "verify", "--backup", target, ...words])).stderr;

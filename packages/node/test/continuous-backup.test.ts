@@ -15,11 +15,13 @@ import { lastMembership } from "../src/backup/continuous/last-membership.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
 import { requireOwnLog } from "../src/backup/continuous/own-log.ts";
+import { newestFirst } from "../src/backup/continuous/replay.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
-import { checkFiles, lastRecorded } from "../src/backup/continuous/verify.ts";
+import { checkFiles } from "../src/backup/continuous/verify.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
+import { lastRecorded } from "../src/recovery/recorded-digests.ts";
 import { newFolder } from "./folders.ts";
 
 const cluster = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11";
@@ -74,7 +76,7 @@ test("a backup is compared with the newest digest, also if a node has reported a
     log.add(at + 1, encodeCheck(each), 0, 1);
   const { first = 0, last = pointOf(0), bytes = body } = log.read(0, 0) ?? {};
   await archive.write(logName(logFolder(first), { first, last, since: 1 }), bytes);
-  const recorded = await lastRecorded(archive, await archive.catalog(), {});
+  const recorded = await lastRecorded(newestFirst(archive, (await archive.catalog()).logs, {}));
   expect([recorded?.slot, Object.fromEntries(recorded?.digests ?? [])]).toEqual([2, { 1: 20, 2: 20 }]);
 });
 

@@ -2,7 +2,7 @@
 import { readGeneration } from "@synod/actors";
 import { addressOf, leaderAccess, unchanged } from "@synod/protocol";
 import { layout, type Entry } from "@synod/protocol/multi";
-import { encodeDue } from "@synod/replica/internal";
+import { encodeCheck, encodeDue } from "@synod/replica/internal";
 import { FileLog } from "@synod/storage";
 import { encodePut } from "@synod/store";
 import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/network";
@@ -82,6 +82,20 @@ test("a value that was learned as chosen wins against a vote with a higher ballo
   const learned = await nodeWith(1, [accept(3, 9, "c"), chosen]);
   const voted = await nodeWith(2, [accept(1, 1, "a"), accept(2, 1, "outvoted")]);
   expect(await unconfirmedKeys(voted, learned)).toEqual(["a", "chosen", "c"]);
+});
+
+test("a state that differs from the recorded digests is reported, unless a gap explains that", async () => {
+  const check = { step: "compare", node: 2, slot: 0, digest: 0, fingerprint: 0 } as const;
+  const later = [check, { ...check, step: "digest", slot: 3, digest: 1 } as const].map((each, at) => ({
+    ...accept(3 + at, 1, "", 2 + at),
+    value: encodeCheck(each),
+  }));
+  const warningsAfter = async (...entries: Entry[]) =>
+    (await plan(await nodeWith(1, [...entries, ...later]))).findings.warnings;
+  expect(await warningsAfter(accept(1, 1, "a"), accept(2, 1, "b"))).toEqual([
+    expect.stringContaining("after slot 3, the restored state differs from that of node 2"),
+  ]);
+  expect(await warningsAfter(accept(1, 1, "a"))).toEqual([]);
 });
 
 test("a damaged segment is named, and the later ones are still taken", async () => {

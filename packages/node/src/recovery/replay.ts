@@ -10,6 +10,7 @@ import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/stor
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";
+import { compare, lastRecorded, type Comparison, type Slot } from "./recorded-digests.ts";
 import { isUnreadable, type Survivor } from "./survivors.ts";
 import { whyHalted } from "./why-halted.ts";
 
@@ -50,7 +51,7 @@ export function revisionOf({ machine }: Replica): number | undefined {
 
 /** Rejects with an Error that says why there is no state. */
 export async function replay(survivors: readonly Survivor[], replaying: Replaying): Promise<Replayed> {
-  const { plan, machine, signal, onProgress } = replaying;
+  const { plan, machine, signal, warn, onProgress } = replaying;
   const replica = new Replica({ machine, node: 0 });
   const first = firstMemberships(plan.configuration as Configuration);
   let memberships = first.from(restoreNewest(replica, survivors, replaying)) ?? first;
@@ -60,6 +61,8 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
     throw new Error(
       "the survivors have neither a snapshot nor the beginning of the log; name another survivor with --from, or restore a backup",
     );
+  const recorded = await lastRecorded([newestFirst(survivors, last, start)]);
+  let comparison: Comparison | undefined;
   const notRun = (): number => replica.counters.outOfOrder + replica.counters.expired;
   const gaps: [number, number][] = [];
   let confirmed: Replayed["confirmed"] | undefined;
@@ -82,6 +85,8 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
     const value = found?.value ?? noOp;
     memberships = memberships.chosen(slot, value);
     replica.apply(slot, isMembershipValue(value) ? noOp : value, () => undefined);
+    // After a gap or a value that may not have been chosen, the state may differ with the right code, too.
+    if (confirmed === undefined && replica.halted === undefined) comparison ??= compare(replica, recorded);
   }
   const { halted } = replica;
   if (halted !== undefined) {
@@ -89,8 +94,18 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
       halted.method === "code" ? "; name the code that the nodes ran, with --machines or --machine-module" : "";
     throw new Error(whyHalted(halted) + advice);
   }
+  if (comparison?.difference !== undefined) warn(comparison.difference);
   confirmed ??= { slot: replica.appliedSlot, revision: revisionOf(replica) };
   return { replica, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
+}
+
+function* newestFirst(survivors: readonly Survivor[], last: number, after: number): Generator<Slot, undefined> {
+  const logs = survivors.map(({ log }) => log);
+  for (let slot = last; slot > after; slot--) {
+    const value = survivingValue(logs, slot)?.value;
+    if (value !== undefined) yield { slot, value };
+  }
+  return undefined;
 }
 
 /** Restores the newest snapshot that is not damaged. Returns its history of memberships. */

@@ -9,6 +9,7 @@ import { readSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { compare, lastRecorded, type Comparison, type Recorded, type Slot } from "../../recovery/recorded-digests.ts";
 import { whyHalted } from "../../recovery/why-halted.ts";
 import { encodeBackup, partBytes, type About } from "../backup-file.ts";
 import type { Archive, Catalog } from "./archive.ts";
@@ -31,8 +32,8 @@ export interface ReplayOptions extends MachineCode {
   /** The folder for a temporary copy of the snapshot; by default, that of the system. */
   readonly temporary?: string | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
-  /** Called with the state after the snapshot, and after each slot. */
-  readonly onApplied?: (replica: Replica) => void;
+  /** The digests to compare the state with; by default, the last ones before the goal. */
+  readonly recorded?: Recorded | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -44,6 +45,8 @@ export interface Replayed {
   readonly store: KeyValueMachine | undefined;
   /** Damaged or missing files, each in a sentence. Other files had their contents. */
   readonly problems: readonly string[];
+  /** Undefined if no recorded state was on the way. */
+  readonly comparison: Comparison | undefined;
   /** Reasons why this may not be the state that was meant. */
   readonly warnings: readonly string[];
 }
@@ -61,14 +64,35 @@ export async function replay(archive: Archive, options: ReplayOptions = {}): Pro
       problems.push(failure.message);
     });
     if (begun === undefined) continue;
-    const replayed = await new Replay(archive, catalog, options, { ...begun, snapshot, problems }).run();
-    const ambiguity = ambiguityOf(catalog, atMs);
-    return { ...replayed, warnings: ambiguity === undefined ? [] : [ambiguity] };
+    const logs = catalog.logs.filter(
+      ({ last }) => last.slot > snapshot.slot && last.atMs <= atMs && last.revision < revision,
+    );
+    const recorded = options.recorded ?? (await lastRecorded(newestFirst(archive, logs, options)));
+    const replayed = await new Replay(
+      archive,
+      catalog,
+      { ...options, recorded },
+      { ...begun, snapshot, problems },
+    ).run();
+    const warnings = [ambiguityOf(catalog, atMs), replayed.comparison?.difference];
+    return { ...replayed, warnings: warnings.filter((warning) => warning !== undefined) };
   }
   if (problems.length > 0) throw new BackupError(`${problems.join("; ")}; there is no earlier snapshot to begin with`);
   if (complete.length > 0) throw new BackupError("the backup begins later; synod backup list shows what it has");
   const unfinished = catalog.snapshots.map(({ folder }) => `: ${archive.show(manifestName(folder))} is missing`).at(-1);
   throw new BackupError(`${archive.show()} has no complete snapshot${unfinished ?? ""}`);
+}
+
+/** The slots of the files that can be read, file by file. */
+export async function* newestFirst(
+  archive: Archive,
+  logs: readonly LogEntry[],
+  { signal }: Pick<ReplayOptions, "signal">,
+): AsyncGenerator<readonly Slot[]> {
+  for await (const [log, file] of archive.readEach(logs.toReversed())) {
+    signal?.throwIfAborted();
+    if (!(file instanceof BadFile)) yield [...recordsOf(log.first, file.body)].reverse();
+  }
 }
 
 interface Begun {
@@ -131,6 +155,7 @@ class Replay {
   readonly #earlySlot: number;
   /** The latest time of all that was applied. */
   #atMs: number;
+  #comparison: Comparison | undefined;
 
   constructor(
     archive: Archive,
@@ -168,6 +193,7 @@ class Replay {
       replica,
       store: this.#store?.store,
       problems: this.#problems,
+      comparison: this.#comparison,
     };
   }
 
@@ -223,7 +249,7 @@ class Replay {
   #applied(before?: LogPoint): void {
     const { replica } = this.#begun;
     const { halted } = replica;
-    if (halted === undefined) return this.#options.onApplied?.(replica);
+    if (halted === undefined) return void (this.#comparison ??= compare(replica, this.#options.recorded));
     const message = `slot ${replica.appliedSlot} cannot be applied: ${whyHalted(halted)}`;
     if (halted.method === "code") throw new BackupError(`${message}; name the modules of the nodes with --machines`);
     throw new BackupError(message, before && { lastGood: before });
