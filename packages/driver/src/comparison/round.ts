@@ -61,7 +61,7 @@ export class Round {
     if (majority === undefined && trusted !== undefined) return { kind: "undecided", why: whyWaitingFor(trusted) };
     const cause = others.some(([, { fingerprint }]) => fingerprint !== own.fingerprint)
       ? "the code of a machine was changed without a new version: restore it, and make the change in a new version"
-      : "a command is not deterministic, as with Date.now() or Math.random(), code that it calls was changed, or memory is faulty";
+      : "a command is not deterministic, as with Date.now() or Math.random(), it depends on the time zone or the version of Node, code that it calls was changed, or memory is faulty";
     const place = `after slot ${this.slot}, node ${this.#node} has another state than`;
     const nodes = others.map(([node]) => node);
     if (majority === undefined) {
