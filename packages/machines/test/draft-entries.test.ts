@@ -19,6 +19,15 @@ test("evicting the oldest key again and again takes linear time", () => {
   expect(view.mock.calls.length).toBeLessThan(6 * model.size);
 });
 
+test("evicting again and again takes linear time, also if some keys stay", () => {
+  const { model, view, draft } = draftOf(Array.from({ length: 500 }, (_, index) => index));
+  const staying = [0, 100, 300];
+  for (let left = model.size - staying.length; left > 0; left--)
+    draft.delete(draft.keys().find((key) => !staying.includes(Number(key))));
+  expect([...draft.keys()]).toEqual(staying);
+  expect(view.mock.calls.length).toBeLessThan(15 * model.size);
+});
+
 test("after every sequence of five steps, new and running iterators give the keys of a Map", () => {
   const keys = ["a", NaN, undefined];
   type Step = (map: Entries | Map<unknown, number>, running: Iterator<unknown>) => unknown;

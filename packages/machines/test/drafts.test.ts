@@ -1,7 +1,8 @@
 /** Real objects are the model: the same steps on drafts must show and leave the same. */
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { inspect } from "node:util";
+import { expect, test, vi } from "vitest";
 import { Change } from "../src/defined/change.ts";
 import { Timers } from "../src/defined/timers.ts";
 import { readValue, ValueWriter, writeValue } from "../src/defined/value-bytes.ts";
@@ -78,6 +79,9 @@ test("commands see and leave the same with drafts as with the objects themselves
       for (const [step, one, other] of command) {
         expect(textOf(steps[step]?.(draft, one, other))).toBe(encodeState(steps[step]?.(real, one, other)));
       }
+      expect(inspect(draft, { depth: 5, breakLength: Infinity })).toBe(
+        inspect(real, { depth: 5, breakLength: Infinity }),
+      );
       expect(encodeState(kept)).toBe(before);
       change.commit(() => undefined);
       expect(encodeState(kept)).toBe(encodeState(real));
@@ -100,6 +104,49 @@ test("a snapshot contains nothing of the commands that run while it is written",
     expect(encodeState(readValue(new ByteReader(writer.view())))).toBe(encodeState(newState()));
   });
   fc.assert(check, runs);
+});
+
+const setMethods = ["intersection", "isSubsetOf", "isSupersetOf", "isDisjointFrom"];
+const call = (set: object, method: string, other: unknown): unknown => Reflect.get(set, method).call(set, other);
+
+test.each([...setMethods, "union", "difference", "symmetricDifference"])("%s answers as for a real set", (method) => {
+  const members = fc.array(fc.nat(5), { maxLength: 6 });
+  const check = fc.property(members, members, (own, others) => {
+    const draft = new Change().view(new Set(own));
+    const expected = textOf(call(new Set(own), method, new Set(others)));
+    for (const other of [
+      new Set(others),
+      new Map(others.map((each) => [each, "value"])),
+      new Change().view(new Set(others)),
+    ])
+      expect(textOf(call(draft, method, other))).toBe(expected);
+  });
+  fc.assert(check, runs);
+});
+
+test.each(setMethods)("%s does not read a large set for a few members", (method) => {
+  const change = new Change();
+  const draft = change.view(new Set(Array.from({ length: 1000 }, (_, index) => index)));
+  const view = vi.spyOn(change, "view");
+  call(draft, method, new Set([1, -1]));
+  expect(view.mock.calls.length).toBeLessThan(10);
+});
+
+test("console.log shows a cycle, and each change of a draft", () => {
+  const newCycle = () => {
+    const state = { list: [] as unknown[], map: new Map<number, unknown>(), bare: Object.create(null) };
+    state.map.set(state.list.push(state), state.list);
+    return state;
+  };
+  const shown = (state: ReturnType<typeof newCycle>) =>
+    [1, 2].map((count) => ((state.bare.count = count), inspect(state, { depth: null })));
+  expect(shown(new Change().view(newCycle()))).toEqual(shown(newCycle()));
+});
+
+test("a key that a snapshot would lose is refused", () => {
+  const { list, object } = new Change().view(newState());
+  expect(() => (list[-1] = 1)).toThrow(TypeError);
+  expect(() => Object.assign(object, { [Symbol("id")]: 1 })).toThrow(TypeError);
 });
 
 test("a value that is not plain data leaves the state unchanged", () => {

@@ -1,12 +1,15 @@
 /** The draft of an array. It has no holes: missing elements are `undefined`. */
 import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
+import { shownAsCopy } from "./shown.ts";
 
 /** One assignment must not fill the memory of all replicas, for example with an index that a client has chosen. */
 const maxSkippedElements = 2 ** 20;
+/** The target of all proxies. It makes them arrays, and the traps give the rest. */
+const sharedTarget = shownAsCopy<unknown[]>([]);
 
 export function arrayDraft(original: unknown[], drafts: Drafts): Draft {
   const elements = new Elements(original, drafts);
-  return { view: new Proxy(original, elements), prepare: (own) => elements.prepare(own) };
+  return { view: new Proxy(sharedTarget, elements), prepare: (own) => elements.prepare(own) };
 }
 
 class Elements implements ProxyHandler<unknown[]> {
@@ -29,7 +32,7 @@ class Elements implements ProxyHandler<unknown[]> {
     Object.assign(this.prototype, sharedTraps);
   }
 
-  get(original: unknown[], key: string | symbol): unknown {
+  get(_target: unknown[], key: string | symbol): unknown {
     if (key === "length") return this.#length;
     // The built-in method would move every element, and so make a draft of each.
     if (key === "shift") return () => this.#shift();
@@ -37,15 +40,15 @@ class Elements implements ProxyHandler<unknown[]> {
     if (index === undefined) return key === "__proto__" ? undefined : Reflect.get(Array.prototype, key);
     const at = this.#start + index;
     if (this.#written.has(at)) return this.#written.get(at);
-    return at < this.#kept ? this.#drafts.view(original[at]) : undefined;
+    return at < this.#kept ? this.#drafts.view(this.#original[at]) : undefined;
   }
 
-  has(_original: unknown[], key: string | symbol): boolean {
+  has(_target: unknown[], key: string | symbol): boolean {
     const index = indexOf(key);
     return index === undefined ? key in Array.prototype : index < this.#length;
   }
 
-  set(_original: unknown[], key: string | symbol, value: unknown): boolean {
+  set(_target: unknown[], key: string | symbol, value: unknown): boolean {
     const index = indexOf(key === "length" ? String(value) : key);
     if (index === undefined) return false;
     if (index > this.#length + maxSkippedElements) {
@@ -59,21 +62,21 @@ class Elements implements ProxyHandler<unknown[]> {
     return true;
   }
 
-  defineProperty(original: unknown[], key: string | symbol, property: PropertyDescriptor): boolean {
-    return "value" in property && this.set(original, key, property.value);
+  defineProperty(target: unknown[], key: string | symbol, property: PropertyDescriptor): boolean {
+    return "value" in property && this.set(target, key, property.value);
   }
 
-  deleteProperty(original: unknown[], key: string | symbol): boolean {
-    return (indexOf(key) ?? Infinity) >= this.#length || this.set(original, key, undefined);
+  deleteProperty(target: unknown[], key: string | symbol): boolean {
+    return (indexOf(key) ?? Infinity) >= this.#length || this.set(target, key, undefined);
   }
 
   ownKeys(): string[] {
     return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
   }
 
-  getOwnPropertyDescriptor(original: unknown[], key: string | symbol): PropertyDescriptor | undefined {
+  getOwnPropertyDescriptor(target: unknown[], key: string | symbol): PropertyDescriptor | undefined {
     if (key === "length") return { value: this.#length, writable: true };
-    return (indexOf(key) ?? Infinity) < this.#length ? plainProperty(this.get(original, key)) : undefined;
+    return (indexOf(key) ?? Infinity) < this.#length ? plainProperty(this.get(target, key)) : undefined;
   }
 
   prepare(own: (value: unknown) => unknown): (() => void) | undefined {
@@ -95,7 +98,7 @@ class Elements implements ProxyHandler<unknown[]> {
 
   #shift(): unknown {
     if (this.#length === 0) return undefined;
-    const first = this.get(this.#original, "0");
+    const first = this.get(sharedTarget, "0");
     this.#written.delete(this.#start++);
     return first;
   }

@@ -4,6 +4,7 @@
  */
 import type { Draft, Drafts } from "./draft.ts";
 import { Entries } from "./entries.ts";
+import { shownAsCopy } from "./shown.ts";
 
 export function mapDraft(original: Map<unknown, unknown>, drafts: Drafts): Draft {
   const entries = new Entries(original, drafts);
@@ -136,19 +137,28 @@ for (const [{ prototype }, Real] of [
   [SetView, Set],
 ] as const) {
   Object.setPrototypeOf(prototype, Real.prototype);
-  Object.assign(prototype, {
-    constructor: Real,
-    [Symbol.for("nodejs.util.inspect.custom")](this: never): unknown {
-      return new (Real as SetConstructor)(this);
-    },
-  });
+  Object.assign(shownAsCopy(prototype), { constructor: Real });
 }
 
-// These methods only read, so they can run on a copy.
-for (const name of "union intersection difference symmetricDifference isSubsetOf isSupersetOf isDisjointFrom".split(
-  " ",
-)) {
+type Members = ReadonlySet<unknown> | ReadonlyMap<unknown, unknown>;
+
+/** The methods that take another set, and the answer if that is smaller and the common members are enough to know it. */
+const setMethods: Record<string, ((common: Set<unknown>, other: Members) => unknown) | undefined> = {
+  union: undefined,
+  difference: undefined,
+  symmetricDifference: undefined,
+  intersection: (common) => common,
+  isSubsetOf: () => false,
+  isSupersetOf: (common, other) => common.size === other.size,
+  isDisjointFrom: (common) => common.size === 0,
+};
+
+// These methods only read, so they can run on a copy. But a question about a few members must not copy a large set.
+for (const [name, fromCommon] of Object.entries(setMethods)) {
   Reflect.set(SetView.prototype, name, function (this: SetView, other: unknown): unknown {
-    return Reflect.apply(Reflect.get(Set.prototype, name), new Set(this), [other]);
+    const isSmaller = (other instanceof Set || other instanceof Map) && other.size < this.size;
+    return fromCommon !== undefined && isSmaller
+      ? fromCommon(new Set([...other.keys()].filter((member) => this.has(member))), other)
+      : Reflect.apply(Reflect.get(Set.prototype, name), new Set(this), [other]);
   });
 }

@@ -17,8 +17,15 @@ class Edits {
   readonly removed = new Set<unknown>();
   readonly replaced = new Map<unknown, unknown>();
   readonly added = new Map<unknown, unknown>();
-  /** The keys of the original that were read so far, and the later ones. All before `first` are removed. */
-  cursor: { readonly read: unknown[]; readonly later: Iterator<unknown>; first: number } | undefined;
+  cursor: Cursor | undefined;
+}
+
+interface Cursor {
+  /** The keys of the original that were read so far, and the later ones. */
+  readonly read: unknown[];
+  readonly later: Iterator<unknown>;
+  /** Runs of removed keys in `read`: the place of the first, and that after the last. */
+  readonly skips: Map<number, number>;
 }
 
 export class Entries {
@@ -70,7 +77,7 @@ export class Entries {
   }
 
   *keys(): Generator<unknown, undefined> {
-    for (const original of this.#edits?.removed.size ? this.#fromOldestKept(this.#edits) : this.#original.keys()) {
+    for (const original of this.#edits?.removed.size ? this.#kept(this.#edits) : this.#original.keys()) {
       if (this.#edits?.isCleared === true) break;
       const key = this.#drafts.view(original);
       if (this.#edits?.removed.has(key) !== true) yield key;
@@ -90,18 +97,24 @@ export class Entries {
     };
   }
 
-  /** A command may evict the oldest key again and again, and must not pass all removed ones each time. */
-  *#fromOldestKept(edits: Edits): Generator<unknown, undefined> {
-    const cursor = (edits.cursor ??= { read: [], later: this.#original.keys()[Symbol.iterator](), first: 0 });
-    const { read, later } = cursor;
-    for (let at = cursor.first; ; at++) {
+  /** A command may evict a key in each of many loops, and must not pass all removed ones each time. */
+  *#kept(edits: Edits): Generator<unknown, undefined> {
+    const { read, later, skips }: Cursor = (edits.cursor ??= {
+      read: [],
+      later: this.#original.keys()[Symbol.iterator](),
+      skips: new Map(),
+    });
+    for (let from = 0, at = 0; ;) {
       if (at === read.length) {
         const next = later.next();
         if (next.done === true) return undefined;
         read.push(next.value);
       }
-      if (at === cursor.first && edits.removed.has(this.#drafts.view(read[at]))) cursor.first += 1;
-      else yield read[at];
+      if (edits.removed.has(this.#drafts.view(read[at]))) skips.set(from, (at = skips.get(at) ?? at + 1));
+      else {
+        yield read[at];
+        from = at += 1;
+      }
     }
   }
 

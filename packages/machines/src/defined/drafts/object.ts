@@ -2,10 +2,16 @@
 import { setProperty } from "../plain-data.ts";
 import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
 import { Entries, type Original } from "./entries.ts";
+import { shownAsCopy } from "./shown.ts";
+
+/** The targets of all proxies. They give the prototype, and the traps give the rest. */
+const plainTarget = shownAsCopy({});
+const bareTarget = shownAsCopy<object>(Object.create(null));
 
 export function objectDraft(original: Record<string, unknown>, drafts: Drafts): Draft {
   const entries = new Entries(new Properties(original), drafts);
-  return { view: new Proxy(original, new Traps(entries)), prepare: (own) => entries.prepare(own) };
+  const target = Object.getPrototypeOf(original) === null ? bareTarget : plainTarget;
+  return { view: new Proxy(target, new Traps(entries)), prepare: (own) => entries.prepare(own) };
 }
 
 class Properties implements Original {
@@ -47,26 +53,26 @@ class Traps implements ProxyHandler<object> {
     Object.assign(this.prototype, sharedTraps);
   }
 
-  get(original: object, key: string | symbol): unknown {
+  get(target: object, key: string | symbol): unknown {
     if (this.#entries.has(key)) return this.#entries.get(key);
     // A client may choose the key, and must not reach `Object.prototype` itself.
-    return key === "__proto__" ? undefined : Object.getPrototypeOf(original)?.[key];
+    return key === "__proto__" ? undefined : Object.getPrototypeOf(target)?.[key];
   }
 
-  has(original: object, key: string | symbol): boolean {
-    return this.#entries.has(key) || (Object.getPrototypeOf(original) !== null && key in Object.prototype);
+  has(target: object, key: string | symbol): boolean {
+    return this.#entries.has(key) || (Object.getPrototypeOf(target) !== null && key in Object.prototype);
   }
 
-  set(_original: object, key: string | symbol, value: unknown): boolean {
+  set(_target: object, key: string | symbol, value: unknown): boolean {
     if (typeof key === "string") this.#entries.set(key, value);
     return typeof key === "string";
   }
 
-  defineProperty(original: object, key: string | symbol, property: PropertyDescriptor): boolean {
-    return "value" in property && this.set(original, key, property.value);
+  defineProperty(target: object, key: string | symbol, property: PropertyDescriptor): boolean {
+    return "value" in property && this.set(target, key, property.value);
   }
 
-  deleteProperty(_original: object, key: string | symbol): boolean {
+  deleteProperty(_target: object, key: string | symbol): boolean {
     this.#entries.delete(key);
     return true;
   }
@@ -76,7 +82,7 @@ class Traps implements ProxyHandler<object> {
     return Object.keys(Object.fromEntries(Array.from(this.#entries.keys(), (key) => [key, 0])));
   }
 
-  getOwnPropertyDescriptor(_original: object, key: string | symbol): PropertyDescriptor | undefined {
+  getOwnPropertyDescriptor(_target: object, key: string | symbol): PropertyDescriptor | undefined {
     return this.#entries.has(key) ? plainProperty(this.#entries.get(key)) : undefined;
   }
 }

@@ -10,5 +10,11 @@ export function dateDraft(original: Date): Draft {
 export function bytesDraft(original: Uint8Array): Draft {
   const view = original.slice();
   const write = (): void => original.set(view);
-  return { view, prepare: () => (view.every((byte, at) => byte === original[at]) ? undefined : write) };
+  return { view, prepare: () => (areEqual(view, original) ? undefined : write) };
+}
+
+/** `every` takes twenty times as long. */
+function areEqual(view: Uint8Array, original: Uint8Array): boolean {
+  for (let at = 0; at < view.length; at++) if (view[at] !== original[at]) return false;
+  return true;
 }
