@@ -107,7 +107,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
     this.#writing = new SnapshotWriting(options, this.#snapshots, {
       memberships: () => this.#memberships,
-      isInDoubt: () => this.#comparisons?.doubt !== undefined,
+      isInDoubt: () => this.#comparisons?.forbidsSnapshot === true,
     });
     this.#reads = new ReadQueue({
       answer: (client, query) => options.replica.query(client, query, this.#respond),

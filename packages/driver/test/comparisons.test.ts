@@ -216,3 +216,22 @@ test("a replica reports its digest even if it already knows that it differs", ()
   comparisons.tick();
   expect(seen.steps).toEqual(["digest", "digest", "digest", "snapshot", "snapshot", "snapshot"]);
 });
+
+test.each([true, false])(
+  "a replay with a wrong state allows no snapshot, also before its last digest (begun: %s)",
+  (hasReportedFirst) => {
+    const { comparisons, jobs } = replayed({ hasReportedFirst });
+    const answers = [comparisons.forbidsSnapshot];
+    for (const job of jobs.splice(0)) job();
+    expect([...answers, comparisons.forbidsSnapshot]).toEqual([true, true]);
+  },
+);
+
+test("a comparison that is new, or that can no longer be made, delays no snapshot", () => {
+  const fresh = newNode();
+  fresh.replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));
+  fresh.compare(6, true);
+  const { replica, comparisons } = replayed({ hasReportedFirst: false });
+  replica.commandSlot = 7;
+  expect([fresh.comparisons.forbidsSnapshot, comparisons.forbidsSnapshot]).toEqual([false, false]);
+});

@@ -1,4 +1,7 @@
 import { addressOf } from "@synod/protocol";
+import { encodeCheck } from "@synod/machines/internal";
+import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
+import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
 import { LearnerStage, opened, putValue } from "./learner-stage.ts";
 
@@ -54,4 +57,54 @@ test("a replica that differs asks for no further snapshot while it installs one 
   expect(ms).toBeGreaterThan(20_000);
   expect(wrong.get("key")?.[0]).toBe("a");
   expect(stages.slice(0, 2).map(({ replication }) => replication.status()["snapshotsTaken"])).toEqual([1, 1]);
+});
+
+/** A restarted node applies a log in which all three have reported the state with the letter "a". */
+function restartedWith(letter: string) {
+  const proposed: Uint8Array[] = [];
+  const comparing = {
+    node: 1,
+    propose: (_: number, entry: Uint8Array) => void proposed.push(entry),
+    nowMs: () => 0,
+    intervalMs: 1000,
+  };
+  const snapshots = new MemorySnapshots(newMemorySnapshotArea(10_000_000));
+  const [earlier, stage] = [
+    new LearnerStage({ snapshotBytes: 2 ** 30 }),
+    new LearnerStage({ comparing, snapshots, snapshotBytes: 2 ** 30 }),
+  ];
+  // The digest of this state takes several steps.
+  const puts = (text: string) => Array.from({ length: 40 }, (_, at) => putValue(at + 2, `${at}`, text.repeat(100_000)));
+  earlier.choose(opened(), ...puts("a"));
+  let digest = 0;
+  for (const part of earlier.replica.machine.snapshot(true)) digest = crc32c(part, 0, part.length, digest);
+  const check = { node: 2, slot: 42, digest, fingerprint: 0 };
+  const log = [opened(), ...puts(letter), encodeCheck({ ...check, step: "compare" })];
+  log.push(...[1, 2, 3].map((node) => encodeCheck({ ...check, step: "digest", node })));
+  return { log, proposed, stage };
+}
+
+test.each([
+  { letter: "a", snapshotSlot: 47 },
+  { letter: "b", snapshotSlot: 0 },
+])("a replay saves its state for another node only if it is the earlier one ($letter)", ({ letter, snapshotSlot }) => {
+  const { log, stage } = restartedWith(letter);
+  const asking = encodeCheck({ step: "snapshot", node: 2, slot: 0, digest: 0, fingerprint: 0 });
+  stage.choose(...log, asking);
+  stage.work();
+  stage.choose(asking);
+  stage.work();
+  expect(stage.replication.status()["snapshotSlot"]).toBe(snapshotSlot);
+});
+
+test("the others learn of a difference that a replica finds only in its replay", () => {
+  const [right, wrong] = [restartedWith("a"), restartedWith("b")];
+  for (const { log, stage } of [right, wrong]) {
+    stage.choose(...log);
+    stage.work();
+    stage.replication.tick?.();
+  }
+  expect(right.stage.replication.status()["settledSlot"]).toBeUndefined();
+  right.stage.choose(...wrong.proposed);
+  expect(right.stage.replication.status()["settledSlot"]).toBe(42);
 });

@@ -23,7 +23,7 @@ test("evicting again and again takes linear time, also if some keys stay", () =>
   const { model, view, draft } = draftOf(Array.from({ length: 500 }, (_, index) => index));
   const staying = [0, 100, 300];
   for (let left = model.size - staying.length; left > 0; left--)
-    draft.delete(draft.keys().find((key) => !staying.includes(Number(key))));
+    for (const key of draft.keys()) if (!staying.includes(Number(key)) && draft.delete(key)) break;
   expect([...draft.keys()]).toEqual(staying);
   expect(view.mock.calls.length).toBeLessThan(15 * model.size);
 });

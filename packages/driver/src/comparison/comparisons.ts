@@ -116,6 +116,16 @@ export class Comparisons {
     return this.#agreed;
   }
 
+  /**
+   * Whether the state may be wrong, or a replay is about to compare it with the one before the restart. A snapshot would make a wrong
+   * state permanent, because the next start would begin after that comparison.
+   */
+  get forbidsSnapshot(): boolean {
+    const pending = this.#digests.isBusy ? this.#rounds.slice(-2) : [];
+    if (this.#postponed !== undefined && this.#hasStateOf(this.#postponed)) pending.push(this.#postponed);
+    return this.doubt !== undefined || pending.some(({ awaitsReplay }) => awaitsReplay);
+  }
+
   /** The slot that was just applied contains these steps. */
   applied(slot: number, checks: readonly Check[]): void {
     for (const { step, node, slot: compared, ...report } of checks) {
@@ -123,6 +133,7 @@ export class Comparisons {
       if (step === "compare" && this.#nonce === 0) this.#compare(slot);
       else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
       else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
+      if (step === "snapshot") this.settledSlot = Math.max(this.settledSlot, compared);
       const round =
         step === "digest" ? [...this.#rounds, this.#postponed].find((each) => each?.slot === compared) : undefined;
       if (round === undefined || round.reports.has(node)) continue;
@@ -142,8 +153,7 @@ export class Comparisons {
     if (this.#repair !== undefined) return this.#continueRepair(this.#repair, now);
     if (this.#replica.halted !== undefined) return;
     const postponed = this.#postponed;
-    if (postponed !== undefined && this.#replica.commandSlot <= postponed.slot && this.#digests.canBegin)
-      this.#begin(postponed);
+    if (postponed !== undefined && this.#hasStateOf(postponed) && this.#digests.canBegin) this.#begin(postponed);
     this.#report(
       this.#rounds.findLast(({ own }) => own !== undefined),
       now,
@@ -287,7 +297,7 @@ export class Comparisons {
   }
 
   #continueRepair(repair: Repair, now: number): void {
-    // The others may have agreed before this replica had its digest. Without the report, the leader's backup would not know of the difference.
+    // The others may have agreed before this replica had its digest. After too many repairs, only the report tells them of the difference.
     this.#report(repair.round, now);
     const isRefused = this.#repairedAt.length === maxRepairs && now < (this.#repairedAt[0] ?? 0) + hourMs;
     // The members may have changed since the comparison.
@@ -299,7 +309,8 @@ export class Comparisons {
     const isLost = repair.slot === undefined && !this.#snapshots.isBehind();
     if (now >= repair.askedAt + (isLost ? againMs : askAgainMs)) {
       repair.askedAt = now;
-      this.#propose({ step: "snapshot" }, this.#snapshots.voters());
+      // The slot tells the leader's backup of the difference. A late report does not, and after a restart there is no new one.
+      this.#propose({ step: "snapshot", slot: repair.round?.slot ?? 0 }, this.#snapshots.voters());
     }
     if (repair.slot === undefined || now < repair.fetchedAt + fetchAgainMs) return;
     repair.fetchedAt = now;
@@ -311,6 +322,10 @@ export class Comparisons {
     const { node, propose } = this.#options;
     const entry = encodeCheck({ node, slot: 0, digest: 0, fingerprint: 0, ...check });
     for (const each of nodes) propose(each, entry);
+  }
+
+  #hasStateOf({ slot }: Round): boolean {
+    return this.#replica.commandSlot <= slot;
   }
 
   get #others(): readonly number[] {

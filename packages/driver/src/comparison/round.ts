@@ -42,6 +42,11 @@ export class Round {
     return [...this.reports.values()].some(({ digest }) => digest !== this.own?.digest);
   }
 
+  /** Whether an earlier process of this node has reported a digest, and this one has none yet. */
+  get awaitsReplay(): boolean {
+    return this.own === undefined && this.reports.has(this.#node);
+  }
+
   /** Undefined while too little is known. */
   get verdict(): Verdict | undefined {
     const { own } = this;
