@@ -1,30 +1,91 @@
 import { newStore } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
-import { expect, test } from "vitest";
-import { Cancelled, KeyValue, KeyValueClient } from "../src/index.ts";
+import { expect, test, vi } from "vitest";
+import { Cancelled, KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 type Wait = (client: KeyValueClient, signal?: AbortSignal) => Promise<unknown>;
 
-test.each<[string, Wait, boolean]>([
+const waits: [string, Wait, boolean][] = [
   ["lock", (client, signal) => client.lock("a", signal && { signal }), true],
   ["semaphore", (client, signal) => client.semaphore("a", { size: 1, ...(signal && { signal }) }), true],
   ["barrier", (client, signal) => client.barrier("a", { size: 2, ...(signal && { signal }) }), false],
-])("a client that gives up at a %s and closes at once leaves no key", async (_, wait, isTaken) => {
+];
+
+test.each(waits)(
+  "a client that gives up at a %s and closes in the same turn leaves no key",
+  async (_, wait, isTaken) => {
+    const store = newStore();
+    const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
+    if (isTaken) await answerTo(wait(client));
+    const [keys, givingUp] = [store.size, new AbortController()];
+    const waiting = wait(client, givingUp.signal);
+    await after(200);
+    expect(store.size).toBe(keys + 1);
+    givingUp.abort();
+    client.close();
+    await expect(waiting).rejects.toThrow();
+    await after(200);
+    expect(store.size).toBe(keys);
+  },
+);
+
+test("the signal of a call does not release the place that the call has got", async () => {
+  using client = new KeyValueClient(connectToOneNode(heldTime).connection);
+  const givingUp = new AbortController();
+  const place = await answerTo(client.semaphore("a", { size: 1, signal: givingUp.signal }));
+  givingUp.abort();
+  await answerTo(client.put("key", "value", { lock: place }));
+  expect(place.isHeld).toBe(true);
+});
+
+test("an entry that is released in the turn in which its client closes leaves no key", async () => {
   const store = newStore();
   const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
-  if (isTaken) await answerTo(wait(client));
-  const [keys, givingUp] = [store.size, new AbortController()];
-  const waiting = wait(client, givingUp.signal).finally(() => client.close());
+  const entry = await answerTo(client.register("services", "address"));
+  const releasing = Promise.allSettled([entry.release()]);
+  client.close();
+  await answerTo(releasing);
   await after(200);
-  expect(store.size).toBe(keys + 1);
+  expect(store.size).toBe(0);
+});
+
+test("a waiter leaves the queue of a lock although its session has expired", async () => {
+  const store = newStore();
+  const { connection } = connectToOneNode(heldTime, store);
+  using client = new KeyValueClient(connection);
+  await answerTo(client.lock("a"));
+  const givingUp = new AbortController();
+  const waiting = client.lock("a", { signal: givingUp.signal });
+  await after(200);
+  expect(store.size).toBe(2);
+  vi.spyOn(connection.session, "submitCommand").mockImplementationOnce((_encode, _decode, _resolve, reject) =>
+    reject(new SessionExpired()),
+  );
   givingUp.abort();
   await expect(waiting).rejects.toThrow(Cancelled);
   await after(200);
-  expect(store.size).toBe(keys);
+  expect(store.size).toBe(1);
 });
+
+test.each(waits)(
+  "a client that gives up at a %s and closes when the call has failed leaves no key",
+  async (_, wait, isTaken) => {
+    const store = newStore();
+    const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
+    if (isTaken) await answerTo(wait(client));
+    const [keys, givingUp] = [store.size, new AbortController()];
+    const waiting = wait(client, givingUp.signal).finally(() => client.close());
+    await after(200);
+    expect(store.size).toBe(keys + 1);
+    givingUp.abort();
+    await expect(waiting).rejects.toThrow(Cancelled);
+    await after(200);
+    expect(store.size).toBe(keys);
+  },
+);
 
 test("an effect that is interrupted at a barrier leaves no key, although its client closes at once", async () => {
   const store = newStore();

@@ -79,3 +79,15 @@ test("the leaders end when the signal fires while the caller handles one", async
   ending.abort();
   expect(await leaders.next()).toEqual({ done: true, value: undefined });
 });
+
+test("a slow reader of the leaders is not given one that has died meanwhile", async () => {
+  using store = newStore();
+  const leaders = store.election("leader").leaders();
+  const leadership = await answerTo(store.lock("leader", { ttlMs, holder: "one" }));
+  expect((await answerTo(leaders.next())).value).toMatchObject({ holder: "one" });
+  await answerTo(leadership.release());
+  await answerTo(store.put("leader", JSON.stringify({ token: 99, id: "gone", holder: "gone", ttlMs, beat: 3 })));
+  pass(3 * ttlMs);
+  expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
+  await answerTo(leaders.return(undefined));
+});

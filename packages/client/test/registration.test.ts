@@ -1,3 +1,4 @@
+import { newStore as newStoreMachine } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import { once } from "node:events";
 import { expect, test, vi } from "vitest";
@@ -7,6 +8,7 @@ import {
   KeyValue,
   KeyValueClient,
   LimitError,
+  LockLost,
   Overloaded,
   SessionExpired,
   Timeout,
@@ -190,4 +192,30 @@ test("the release of a lost entry does not fail while the cluster is down", asyn
   closeNode();
   await after(2 * ttlMs);
   await expect(answerTo(entry.release())).resolves.toBeUndefined();
+});
+
+test("an entry and a place notice that a recovery has lost their last write", async () => {
+  const machine = newStoreMachine();
+  using store = new KeyValueClient(connectToOneNode(heldTime, machine).connection);
+  const entry = await answerTo(store.register("billing", "old", { ttlMs }));
+  const first = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
+  const waiting = store.semaphore("uploads", { size: 1, ttlMs });
+  await after(200);
+  const backup = Array.from(machine.snapshot(), (part) => part.slice());
+  await answerTo(Promise.all([entry.update("new"), first.release()]));
+  const place = await answerTo(waiting);
+  await after(ttlMs);
+  expect(place.isHeld).toBe(true);
+  machine.restore(backup);
+  await after(ttlMs);
+  expect((await answerTo(store.entries("billing/"))).entries.map(({ value }) => value)).toEqual(["new"]);
+  expect(place.signal.reason).toBeInstanceOf(LockLost);
+});
+
+test("an update takes effect before the next write of its client", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "old", { ttlMs }));
+  const from = await answerTo(store.revision());
+  await answerTo(Promise.all([entry.update("new"), store.put("later", "put")]));
+  expect((await answerTo(store.watch("", { from }).next())).value).toMatchObject({ value: "new" });
 });

@@ -7,7 +7,7 @@ import type { KeyRecord } from "@synod/machines";
 import { admit, afterEarlierSteps, lasting, type CallOptions } from "../base/admission.ts";
 import { encodeValue } from "../base/texts.ts";
 import { BarrierMissed, SessionExpired } from "../errors.ts";
-import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
+import { LeasedKey, leaveToExpire, prefixOf, releaseOnAbort, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { requireSize } from "./semaphore.ts";
 import type { StoreClient } from "./store.ts";
@@ -35,8 +35,10 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
   admit(untilThere);
   for (;;) {
     let key: LeasedKey | undefined;
+    let stopListening: (() => void) | undefined;
     try {
       key = await LeasedKey.create(place, prefix, JSON.stringify({ size, holder } satisfies Waiting), options, missed);
+      stopListening = releaseOnAbort(signal, key);
       await openIfFull(place.store, key, size, untilThere);
       const number = await numberOf(place.store, name, key, untilThere);
       if (number !== undefined) return number;
@@ -44,6 +46,7 @@ export async function passBarrier(place: LeasedStore, name: string, options: Bar
       // Others may have passed because of this client's key.
       throw afterEarlierSteps(failure);
     } finally {
+      stopListening?.();
       key?.release().catch(leaveToExpire);
     }
   }

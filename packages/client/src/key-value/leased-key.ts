@@ -3,6 +3,7 @@
  * reached the cluster for `ttlMs`.
  */
 import { StoreError } from "@synod/machines";
+import { onAbort } from "../base/abort-listeners.ts";
 import { lasting, type CallOptions } from "../base/admission.ts";
 import { answerTo } from "../base/routine.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
@@ -32,6 +33,8 @@ export class LeasedKey implements Held {
   readonly #store: StoreClient;
   readonly #lease: bigint;
   readonly #tenure: Tenure;
+  /** The revision of the last write that was answered. */
+  #writtenAt = 0;
 
   private constructor({ store, time, isClosed }: LeasedStore, { key, queue, entry, lease }: Joined, terms: Terms) {
     this.key = key;
@@ -107,8 +110,9 @@ export class LeasedKey implements Held {
 
   /** Replaces the value. Returns false if the key does not exist any more. */
   async write(value: Data, options?: CallOptions): Promise<boolean> {
-    const { exists } = await this.queue.write(this.entry, encodeValue(value), options);
-    if (!exists) this.#tenure.lose();
+    const { exists, revision } = await this.queue.write(this.entry, encodeValue(value), options);
+    if (exists) this.#writtenAt = Math.max(this.#writtenAt, revision);
+    else this.#tenure.lose();
     return exists;
   }
 
@@ -142,15 +146,25 @@ export class LeasedKey implements Held {
     return { key: this.key, token: this.token };
   }
 
-  /** Returns false if another client has deleted the key or taken its lease, because the lease lasts nevertheless. */
+  /**
+   * Returns false if another client has deleted the key or taken its lease, or if a recovery or restore has lost its last write. The lease
+   * lasts nevertheless.
+   */
   async #renew(options: CallOptions): Promise<boolean> {
     const range = { key: this.entry.key, keysOnly: true };
+    const writtenAt = this.#writtenAt;
     const [{ records }] = await Promise.all([
       this.#store.range(range, options),
       this.#store.renewLease(this.#lease, options),
     ]);
-    return records[0]?.createRevision === this.token && records[0].lease === this.#lease;
+    const [record] = records;
+    return record?.createRevision === this.token && record.lease === this.#lease && record.modRevision >= writtenAt;
   }
+}
+
+/** Its client may be closed before a cancelled call has rejected. Returns the function that stops listening. */
+export function releaseOnAbort(signal: AbortSignal | undefined, key: LeasedKey): (() => void) | undefined {
+  return signal && onAbort(signal, () => void key.release().catch(leaveToExpire));
 }
 
 /**

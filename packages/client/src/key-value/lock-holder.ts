@@ -4,7 +4,7 @@
  */
 import { lasting } from "../base/admission.ts";
 import { Cancelled, Closed } from "../errors.ts";
-import { readRecord, Sightings } from "./lock-record.ts";
+import { leastTtlMs, readRecord, Sightings } from "./lock-record.ts";
 import { textAt, type LockStore } from "./lock-store.ts";
 import { nextOf, run, type Routine, type Telling } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
@@ -40,7 +40,8 @@ export function* tellHolders(store: LockStore, time: Time, key: string, signal?:
   for (;;) {
     const { slot, text } = yield* textAt(store, key, asking);
     const { id, holder, token } = readRecord(key, text);
-    const restMs = sightings.restMs(key, text, time.now());
+    const seenAt = time.now();
+    const restMs = sightings.restMs(key, text, seenAt);
     if (restMs === 0) {
       // Records that the lock is free, so that the next question need not wait as long.
       if (text !== undefined && id !== undefined) run(store.cas(key, text, JSON.stringify({ token })), ignore, ignore);
@@ -50,7 +51,8 @@ export function* tellHolders(store: LockStore, time: Time, key: string, signal?:
       if (told !== token) yield { by: { holder, token } };
       told = token;
     }
-    last = { text };
+    // After a slow reader, a change of the text may be old, and its writer dead.
+    last = time.now() - seenAt < leastTtlMs ? { text } : undefined;
     yield* writtenOrAfter(restMs === 0 ? longestMs : restMs, store, time, key, { from: slot + 1, signal });
   }
 }

@@ -22,7 +22,7 @@ export interface LockRecord {
 }
 
 export const usualTtlMs = 10_000;
-const leastTtlMs = 1000;
+export const leastTtlMs = 1000;
 const mostTtlMs = 24 * 60 * 60 * 1000;
 /** The number of times that a client confirms its record within its `ttlMs`. */
 export const beatsOfTtl = 3;

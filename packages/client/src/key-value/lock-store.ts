@@ -15,6 +15,7 @@ import {
 import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { CallOptions } from "../base/admission.ts";
 import { answerTo, type Routine, type Telling } from "../base/routine.ts";
+import { SessionExpired } from "../errors.ts";
 import type { Session } from "../session/session.ts";
 import { decodeText, encodeKey, readText } from "../base/texts.ts";
 import { watch, type Told, type WatchOptions } from "./watching.ts";
@@ -60,6 +61,16 @@ export function* textAt(
   const [first] = entries;
   const isThere = first !== undefined && byteString(first.key) === byteString(encodeKey(key));
   return { slot, text: isThere ? decodeText(first.value, "getBytes") : undefined };
+}
+
+/** For a write that may be repeated. Its client may have written nothing for long, and the next command opens a new session. */
+export function* againIfExpired<Result>(write: () => Routine<Result>): Routine<Result> {
+  try {
+    return yield* write();
+  } catch (failure) {
+    if (!(failure instanceof SessionExpired)) throw failure;
+    return yield* write();
+  }
 }
 
 export function lockStoreOf(

@@ -3,13 +3,12 @@
  * key does not change for the time that the holder announced, a waiting client takes the lock. Each client uses its own
  * clock; the clocks may show different times, but must run at about the same speed.
  */
-import { SessionExpired } from "../errors.ts";
 import { lasting, type CallOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
 import { promiseOf, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import { readRecord, type LockRecord } from "./lock-record.ts";
-import type { LockStore } from "./lock-store.ts";
+import { againIfExpired, type LockStore } from "./lock-store.ts";
 import { Tenure, type Held } from "./tenure.ts";
 
 export interface LockOptions {
@@ -67,7 +66,8 @@ export class Lock implements Held {
   /** Releases the lock for the next client. Rejects like `cas`; then call it again, or let the lock expire. */
   release(): Promise<void> {
     // Frees a lost lock in the background, so that others need not wait for another `ttlMs` after an outage. It expires if that fails.
-    if (this.#tenure.isLost) promiseOf(this.#writeFree(lasting(undefined))).catch(() => undefined);
+    if (this.#tenure.isLost)
+      promiseOf(againIfExpired(() => this.#writeFree(lasting(undefined)))).catch(() => undefined);
     this.#releasing ??= promiseOf(this.free()).finally(() => (this.#releasing = undefined));
     return this.#releasing;
   }
@@ -76,13 +76,7 @@ export class Lock implements Held {
   *free(): Routine<void> {
     if (this.#tenure.isLost) return;
     yield* this.#tenure.end();
-    try {
-      yield* this.#writeFree();
-    } catch (failure) {
-      // The holder may have written nothing for long. The next command opens a new session, and repeating this one is harmless.
-      if (!(failure instanceof SessionExpired)) throw failure;
-      yield* this.#writeFree();
-    }
+    yield* againIfExpired(() => this.#writeFree());
   }
 
   *#writeFree(options?: CallOptions): Routine<void> {

@@ -23,7 +23,8 @@ export class Registration implements AsyncDisposable {
   /** The last value that was stored, and those of later updates that have not ended. */
   readonly #values: { readonly value: Data }[];
   #entry: Promise<LeasedKey>;
-  #isEntering = false;
+  /** The result of `#entry`, so that calls need not wait for a later turn; undefined while an entry is made. */
+  #present: LeasedKey | undefined;
   /** The entry that was lost last. Its key may still exist. */
   #lost: LeasedKey | undefined;
 
@@ -70,7 +71,7 @@ export class Registration implements AsyncDisposable {
   /** Deletes the entry. If this fails, call it again, or let the entry expire. */
   async release(): Promise<void> {
     this.#over.abort(new DOMException("the entry is released: to store a value again, call register", "AbortError"));
-    const entry = await this.#entry.catch(leaveToExpire);
+    const entry = this.#present ?? (await this.#entry.catch(leaveToExpire));
     if (entry !== undefined) return entry.release();
     // Commands take effect in order, so this also waits for the deletion of a new key whose creation was just cancelled.
     if (this.#lost !== undefined) await LeasedKey.revoke(this.#lost).catch(leaveToExpire);
@@ -89,10 +90,10 @@ export class Registration implements AsyncDisposable {
   }
 
   async #write(value: Data, options: CallOptions | undefined): Promise<void> {
-    for (let waitsForEntry = this.#isEntering; ; waitsForEntry = true) {
+    for (let waitsForEntry = this.#present === undefined; ; waitsForEntry = true) {
       this.signal.throwIfAborted();
       try {
-        const entry = await (this.#isEntering ? this.#nextEntry(options) : this.#entry);
+        const entry = this.#present ?? (await this.#nextEntry(options));
         // During that wait, a later update may have overtaken this one.
         if (await entry.write(waitsForEntry ? this.#value : value, options)) return;
       } catch (failure) {
@@ -124,9 +125,9 @@ export class Registration implements AsyncDisposable {
   }
 
   async #enter(signal = this.#over.signal): Promise<LeasedKey> {
-    this.#isEntering = true;
+    this.#present = undefined;
     const entry = await LeasedKey.create(this.#store, `${this.#name}/`, this.#value, { ...this.#ttlMs, signal });
-    this.#isEntering = false;
+    this.#present = entry;
     entry.signal.addEventListener("abort", () => this.#enterAgain(entry));
     return entry;
   }

@@ -9,7 +9,7 @@ import { lasting, type CallOptions } from "../base/admission.ts";
 import { passed } from "../base/pause.ts";
 import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
-import { LeasedKey, leaveToExpire, prefixOf, type LeasedStore } from "./leased-key.ts";
+import { LeasedKey, leaveToExpire, prefixOf, releaseOnAbort, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import type { Held } from "./tenure.ts";
@@ -40,6 +40,7 @@ export async function takePlace(store: LeasedStore, name: string, options: Semap
   const waiting: Place = { token: 0, holder, ttlMs: null };
   for (;;) {
     const place = await LeasedKey.create(store, prefix, JSON.stringify(waiting), options);
+    const stopListening = releaseOnAbort(signal, place);
     try {
       const isWaiting = ({ version }: { readonly version: number }): boolean => version === 1;
       await place.queue.waitForTurn(place.entry, { size, isWaiting, lost: place.signal }, untilThere);
@@ -50,6 +51,8 @@ export async function takePlace(store: LeasedStore, name: string, options: Semap
     } catch (failure) {
       place.release().catch(leaveToExpire);
       if (!(failure instanceof SessionExpired)) throw failure;
+    } finally {
+      stopListening?.();
     }
   }
 }

@@ -22,7 +22,7 @@ import {
   usualTtlMs,
   type LockRecord,
 } from "./lock-record.ts";
-import { textAt, type LockStore } from "./lock-store.ts";
+import { againIfExpired, textAt, type LockStore } from "./lock-store.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { pause } from "../base/pause.ts";
 import { both, run, type Routine } from "../base/routine.ts";
@@ -103,7 +103,13 @@ class Contender {
 
   /** Removes the client's key from the queue. If this fails, the other clients notice that the key stays unchanged. */
   leaveQueue(): void {
-    if (this.#place !== undefined) run(this.#store.delete(this.#place), ignore, ignore);
+    const place = this.#place;
+    if (place !== undefined)
+      run(
+        againIfExpired(() => this.#store.delete(place)),
+        ignore,
+        ignore,
+      );
   }
 
   *#try(): Routine<Lock | undefined> {
@@ -177,7 +183,8 @@ class Contender {
       return undefined;
     } catch (failure) {
       if (failure instanceof Cancelled) {
-        run(store.cas(this.#key, JSON.stringify(own), JSON.stringify({ token: own.token })), ignore, ignore);
+        const free = () => store.cas(this.#key, JSON.stringify(own), JSON.stringify({ token: own.token }));
+        run(againIfExpired(free), ignore, ignore);
       }
       throw failure;
     }
