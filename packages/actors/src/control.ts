@@ -128,7 +128,7 @@ export interface TailReport {
   /** The slot and the size of the node's newest snapshot. */
   readonly snapshotSlot: number;
   readonly snapshotBytes: number;
-  /** The replicas have differed until this slot, so the log before it may not give their state. */
+  /** The replicas have differed, or a machine has migrated, up to this slot. So the log before it may not give their state. */
   readonly settledSlot?: number;
   readonly records: LogRecords | undefined;
 }

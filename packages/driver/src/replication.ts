@@ -90,6 +90,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #reads: ReadQueue;
   /** The number of the machine's migrations for which a snapshot was requested. */
   #migrations = 0;
+  /** A slot at or after the last of them. The log before it needs code that may have been corrected or deleted since. */
+  #migratedSlot = 0;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
   #memberships: Memberships | undefined;
@@ -195,7 +197,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const newest = this.#snapshots.latest();
     const halted = this.#options.replica.halted ?? this.#comparisons?.doubt;
     const failure = halted ?? this.#writing.failure;
-    const settledSlot = this.#comparisons?.settledSlot ?? 0;
+    const settledSlot = Math.max(this.#comparisons?.settledSlot ?? 0, this.#migratedSlot);
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
@@ -223,6 +225,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       voters: () => this.#memberships?.latest.membership.mains ?? [],
       isBehind: () => learner.isBehind === true,
       write: () => this.#writing.soon(),
+      writeIfDue: () => this.#writing.whenDue(),
       fetch: (node, after) => act((out) => learner.fetchReplacement?.(node, after, out)),
       failed: (failure) => this.#writing.machineFailed(failure),
     });
@@ -233,8 +236,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     ticked?.();
     this.#comparisons?.tick();
     const { migrations = 0 } = replica.machine;
-    if (migrations > this.#migrations) this.#writing.soon();
+    if (migrations === this.#migrations) return;
     this.#migrations = migrations;
+    this.#migratedSlot = replica.commandSlot;
+    this.#writing.soon();
   };
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */

@@ -22,6 +22,7 @@ function newNode(voters = [1, 2, 3]) {
       later: (job) => void jobs.push(job),
       isBehind: () => seen.isBehind,
       write: ignore,
+      writeIfDue: ignore,
       failed: ignore,
       voters: () => seen.voters,
       fetch: (node) => seen.fetchedFrom.push(node),

@@ -85,14 +85,12 @@ function restartedWith(letter: string) {
 }
 
 test.each([
-  { letter: "a", snapshotSlot: 47 },
+  { letter: "a", snapshotSlot: 46 },
   { letter: "b", snapshotSlot: 0 },
 ])("a replay saves its state for another node only if it is the earlier one ($letter)", ({ letter, snapshotSlot }) => {
   const { log, stage } = restartedWith(letter);
   const asking = encodeCheck({ step: "snapshot", node: 2, slot: 0, digest: 0, fingerprint: 0 });
   stage.choose(...log, asking);
-  stage.work();
-  stage.choose(asking);
   stage.work();
   expect(stage.replication.status()["snapshotSlot"]).toBe(snapshotSlot);
 });
@@ -107,4 +105,14 @@ test("the others learn of a difference that a replica finds only in its replay",
   expect(right.stage.replication.status()["settledSlot"]).toBeUndefined();
   right.stage.choose(...wrong.proposed);
   expect(right.stage.replication.status()["settledSlot"]).toBe(42);
+});
+
+test("a migration makes the backup take a snapshot, because the log before it needs the earlier code", () => {
+  const { log, stage } = restartedWith("a");
+  stage.choose(...log.slice(0, 5));
+  stage.replication.tick?.();
+  expect(stage.replication.status()["settledSlot"]).toBeUndefined();
+  Object.assign(stage.replica.machine, { migrations: 1 });
+  stage.replication.tick?.();
+  expect(stage.replication.status()["settledSlot"]).toBe(5);
 });

@@ -32,6 +32,7 @@ interface Snapshots {
   /** Whether the replica lacks slots that are known to be chosen. */
   readonly isBehind: () => boolean;
   readonly write: () => void;
+  readonly writeIfDue: () => void;
   /** Fetches the snapshot of a node, if that is of a slot after `after`. */
   readonly fetch: (node: number, after: number) => void;
   readonly failed: (failure: MachineError) => void;
@@ -233,8 +234,10 @@ export class Comparisons {
     const { fingerprint = 0 } = machine;
     this.#digests.begin(
       (digest) => {
+        const { awaitsReplay } = round;
         round.own = { digest, fingerprint };
         this.#judge(round);
+        if (awaitsReplay) this.#snapshots.writeIfDue();
       },
       (failure) => this.#snapshots.failed(new MachineError(machine.name, "snapshot", failure)),
     );

@@ -251,7 +251,8 @@ class Replay {
     const { halted } = replica;
     if (halted === undefined) return void (this.#comparison ??= compare(replica, this.#options.recorded));
     const message = `slot ${replica.appliedSlot} cannot be applied: ${whyHalted(halted)}`;
-    if (halted.method === "code") throw new BackupError(`${message}; name the modules of the nodes with --machines`);
+    if (halted.method === "code")
+      throw new BackupError(`${message}; name the modules of the nodes with --machines, as they were at that time`);
     throw new BackupError(message, before && { lastGood: before });
   }
 

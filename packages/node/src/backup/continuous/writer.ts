@@ -271,7 +271,7 @@ export class BackupWriter {
   #isSnapshotDue(position: Position): boolean {
     const { snapshot, newest, bytesSinceSnapshot } = position;
     if (snapshot === undefined || !isRestorable(position)) return true;
-    // A restore would run the command again that made the replicas differ, with yet another result.
+    // A restore would run the command again that made the replicas differ, or a migration whose code has changed since.
     if (snapshot.slot < this.#settledSlot) return true;
     // A snapshot may have the time of a clock that was far ahead.
     const isOld = Math.abs(Date.now() - snapshot.atMs) >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
