@@ -141,6 +141,7 @@ test("console.log shows a cycle, and each change of a draft", () => {
   const shown = (state: ReturnType<typeof newCycle>) =>
     [1, 2].map((count) => ((state.bare.count = count), inspect(state, { depth: null })));
   expect(shown(new Change().view(newCycle()))).toEqual(shown(newCycle()));
+  expect(inspect(new Change().view([1]), { customInspect: false })).toContain("use console.log");
 });
 
 test("a key that a snapshot would lose is refused", () => {

@@ -1,11 +1,11 @@
 /** The draft of an array. It has no holes: missing elements are `undefined`. */
 import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
-import { shownAsCopy } from "./shown.ts";
+import { newTarget } from "./shown.ts";
 
 /** One assignment must not fill the memory of all replicas, for example with an index that a client has chosen. */
 const maxSkippedElements = 2 ** 20;
 /** The target of all proxies. It makes them arrays, and the traps give the rest. */
-const sharedTarget = shownAsCopy<unknown[]>([]);
+const sharedTarget = newTarget<unknown[]>([]);
 
 export function arrayDraft(original: unknown[], drafts: Drafts): Draft {
   const elements = new Elements(original, drafts);

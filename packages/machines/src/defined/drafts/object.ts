@@ -2,11 +2,11 @@
 import { setProperty } from "../plain-data.ts";
 import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
 import { Entries, type Original } from "./entries.ts";
-import { shownAsCopy } from "./shown.ts";
+import { newTarget } from "./shown.ts";
 
 /** The targets of all proxies. They give the prototype, and the traps give the rest. */
-const plainTarget = shownAsCopy({});
-const bareTarget = shownAsCopy<object>(Object.create(null));
+const plainTarget = newTarget({});
+const bareTarget = newTarget<object>(Object.create(null));
 
 export function objectDraft(original: Record<string, unknown>, drafts: Drafts): Draft {
   const entries = new Entries(new Properties(original), drafts);

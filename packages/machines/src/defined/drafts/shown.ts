@@ -11,6 +11,11 @@ export function shownAsCopy<Holder extends object>(holder: Holder): Holder {
   return Object.defineProperty(holder, Symbol.for("nodejs.util.inspect.custom"), { value: copyOf, configurable: true });
 }
 
+/** `console.dir`, `assert` and debuggers still show the target itself, which must not look like an empty part of the state. */
+export function newTarget<Target extends object>(empty: Target): Target {
+  return Object.assign(shownAsCopy(empty), { draft: "use console.log to see this part of the state" });
+}
+
 function copyOf(this: object): object {
   const kind = kindOf(this) as ContainerKind;
   const items = itemsOf(this, kind);
