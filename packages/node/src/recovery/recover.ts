@@ -122,7 +122,6 @@ const examine = Effect.fnUntraced(function* (
     replaced.some((each) => each.marker.cluster === cluster && each.generation > generation);
   const periods = memberships.periodsFrom(losses.confirmed.slot + 1).map((period) => period.membership);
   const slot = replica.appliedSlot;
-  const marks = replica.machine instanceof StoreWithMachines ? replica.machine.marks : undefined;
   return {
     findings: {
       ...{ cluster, ...losses, isOutdated, warnings },
@@ -132,7 +131,7 @@ const examine = Effect.fnUntraced(function* (
         !isOutdated &&
         losses.gaps.length === 0 &&
         periods.every((each) => isPhase1Quorum(each.quorums, membersAmong(each, whole))),
-      last: { slot, revision: revisionOf(replica), atMs: marks?.at(-1)?.atMs },
+      last: { slot, revision: revisionOf(replica), atMs: timeOfLastWrite(replica) },
       unconfirmed: changesAfter(replica, losses.confirmed.revision),
     },
     backup: {
@@ -159,6 +158,12 @@ const planOf = Effect.fnUntraced(function* (
   const isDefault = Object.entries(quorums).every(([name, size]) => plan.quorums[name] === size);
   return isDefault ? plan : (yield* checkOptions({ protocol, nodes, quorums })).plan;
 });
+
+/** Writes of keys have marks, and commands of machines have the time of the log. */
+function timeOfLastWrite({ machine }: Replica): number | undefined {
+  if (!(machine instanceof StoreWithMachines)) return undefined;
+  return Math.max(machine.marks?.at(-1)?.atMs ?? 0, machine.contents.now) || undefined;
+}
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {
   if (revision === undefined) return undefined;
