@@ -42,6 +42,14 @@ test("a folder of format 3 opens with all acknowledged writes and its members", 
   expect(revision).toBeGreaterThanOrEqual(slots);
 });
 
+test("a queue begins beside a store of format 3 that no call has made current", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-3"), data, { recursive: true });
+  await using cluster = await Cluster.start({ data, placement: "cluster" });
+  expect(await cluster.queue("mails").add("first", patient)).toMatchObject({ isDuplicate: false });
+  expect(await cluster.client().get("last", patient)).toBe("acknowledged");
+});
+
 /** One key before the revisions, a lease with a key, the user root, twenty puts of a counter, a deletion, and kill -9. */
 test("format 3 with revisions, leases and accounts opens whole, and becomes the current store", async () => {
   const data = newFolder();

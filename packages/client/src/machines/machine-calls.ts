@@ -7,6 +7,7 @@ import { admit, lasting, type CallOptions, type QueryOptions } from "../base/adm
 import { queryOptions, requireKnown } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { Cancelled, Closed, CommandRefused, Timeout } from "../errors.ts";
+import type { EarlierStore } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Asking } from "../session/queries.ts";
 
@@ -15,14 +16,16 @@ type Write = (call: ByteWriter) => void;
 export class MachineCalls {
   readonly #machine: MachineDefinition;
   readonly #connection: Connection;
+  readonly #earlier: EarlierStore;
   /** Whether the cluster is known to run a version of the machine. It begins to, a moment after all members have it. */
   #isRunning = false;
   /** Resolves when the last call that waits for that has been sent, or has failed. */
   #lastWaiting: Promise<unknown> | undefined;
 
-  constructor(machine: MachineDefinition, connection: Connection) {
+  constructor(machine: MachineDefinition, connection: Connection, earlier: EarlierStore) {
     this.#machine = machine;
     this.#connection = connection;
+    this.#earlier = earlier;
   }
 
   async command(name: string, input: unknown, options?: CallOptions): Promise<unknown> {
@@ -62,6 +65,9 @@ export class MachineCalls {
         );
         if (running.version >= minVersion) return;
         obstacle = running.obstacle;
+        // Machines begin only beside the current store.
+        if (running.version === 0)
+          await this.#earlier.upgrade({ ...options, deadlineMs: Math.max(0, until - time.now()) });
       } catch (failure) {
         if (failure instanceof CommandRefused) obstacle = { reason: noMachines, isFinal: true };
         else if (failure instanceof Timeout && obstacle !== undefined) break;

@@ -85,7 +85,10 @@ export class RemoteCluster implements AsyncDisposable {
   readonly #clients = new Set<RemoteClient>();
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
-  readonly #machines = new MachineClients(() => this.#connection());
+  readonly #machines = new MachineClients(
+    () => this.#connection(),
+    (ability) => this.#requireOfAll(ability),
+  );
   readonly #jobs = new JobClients(
     this.#machines,
     () => this.#connection(),

@@ -30,6 +30,9 @@ const keysPerCommand = 500;
 /** If the time in the log is further ahead of the clock, it goes on in steps. */
 const [maxAheadMs, stepMs] = [60_000, 1000];
 
+const earlierStore =
+  "the store is still that of an earlier release; when all nodes run this release and answer, call again with a client that may write";
+
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
 
@@ -74,7 +77,7 @@ export class StoreWithMachines implements StateMachine {
     return this.#states.size > 0;
   }
 
-  /** For the simulator: the time in the log, and the state of each machine. */
+  /** The time in the log, and the state of each machine. */
   get contents(): { readonly now: number; readonly states: ReadonlyMap<string, MachineState> } {
     return { now: this.#time.now, states: this.#states };
   }
@@ -342,7 +345,8 @@ export class StoreWithMachines implements StateMachine {
     const [name, wanted, mayWait] = [query.text("machine"), query.u32("lowest version"), query.flag("may wait")];
     const version = this.#states.get(name)?.version ?? 0;
     const failure = [...this.#trials].find(([code, why]) => code.name === name && why !== undefined)?.[1];
-    const reason = failure ?? this.#versions.whyNot(name, wanted, this.#members);
+    const isEarlier = this.store.format !== storeFormat;
+    const reason = failure ?? (isEarlier ? earlierStore : this.#versions.whyNot(name, wanted, this.#members));
     const obstacle: RunningVersion["obstacle"] = version < wanted ? { reason, isFinal: !!failure } : undefined;
     reply.u32(version);
     writeValue(reply, obstacle);
