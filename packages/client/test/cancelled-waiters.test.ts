@@ -32,6 +32,21 @@ test.each(waits)(
   },
 );
 
+test("a client that gives up and closes while its key is being made leaves none", async () => {
+  const store = newStore();
+  const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
+  const givingUp = new AbortController();
+  const stop = (): void => (givingUp.abort(), client.close());
+  const apply = store.apply.bind(store);
+  vi.spyOn(store, "apply").mockImplementation((...call) => {
+    apply(...call);
+    if (store.size === 1) stop();
+  });
+  await expect(answerTo(client.barrier("a", { size: 2, signal: givingUp.signal }))).rejects.toThrow();
+  await after(200);
+  expect([givingUp.signal.aborted, store.size]).toEqual([true, 0]);
+});
+
 test("the signal of a call does not release the place that the call has got", async () => {
   using client = new KeyValueClient(connectToOneNode(heldTime).connection);
   const givingUp = new AbortController();

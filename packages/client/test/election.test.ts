@@ -1,8 +1,9 @@
+import { newStore as newStoreMachine } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
 import { expect, test } from "vitest";
 import { Closed, KeyValue, KeyValueClient, type LockHolder } from "../src/index.ts";
-import { answerTo, heldTime, pass } from "./client-time.ts";
+import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const ttlMs = 1000;
@@ -90,4 +91,31 @@ test("a slow reader of the leaders is not given one that has died meanwhile", as
   pass(3 * ttlMs);
   expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
   await answerTo(leaders.return(undefined));
+});
+
+test("a reader that was slow is told of the next leader at once", async () => {
+  using store = newStore();
+  await answerTo(store.put("leader", JSON.stringify({ token: 1 })));
+  const leaders = store.election("leader").leaders();
+  expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
+  pass(2 * ttlMs);
+  const next = leaders.next();
+  await after(ttlMs);
+  const since = heldTime.now();
+  await answerTo(store.lock("leader", { ttlMs: 60 * ttlMs, holder: "one" }));
+  expect((await answerTo(next)).value).toMatchObject({ holder: "one" });
+  expect(heldTime.now() - since).toBeLessThan(ttlMs);
+  await answerTo(leaders.return(undefined));
+});
+
+test("a holder whose record comes back in a recovery is not taken for alive", async () => {
+  let generation = 0;
+  using store = new KeyValueClient(connectToOneNode(heldTime, newStoreMachine(), () => generation).connection);
+  const recordOf = (token: number) => JSON.stringify({ token, id: `${token}`, holder: `${token}`, ttlMs, beat: 3 });
+  await answerTo(store.put("leader", recordOf(8)));
+  const holder = store.holder("leader");
+  await after(ttlMs / 2);
+  generation = 1;
+  await answerTo(store.put("leader", recordOf(7)));
+  expect(await answerTo(holder)).toBeUndefined();
 });

@@ -1,3 +1,4 @@
+import { newStore as newStoreMachine } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
@@ -234,4 +235,29 @@ test("a holder keeps the lock when the answer to one of its writes is lost", asy
   await after(5 * ttlMs);
   expect([lock.isHeld, lossy.next]).toEqual([true, undefined]);
   await answerTo(lock.release());
+});
+
+test("after a recovery, a waiter gives the holder its whole time again", async () => {
+  let generation = 0;
+  using store = new KeyValueClient(connectToOneNode(heldTime, newStoreMachine(), () => generation).connection);
+  await answerTo(store.put("jobs", JSON.stringify({ token: 7, id: "cut off", ttlMs: 3 * ttlMs, beat: 3 })));
+  const waiting = store.lock("jobs", { ttlMs });
+  await after(ttlMs);
+  // The holder has confirmed the lock now, but only at nodes that are lost.
+  const confirmedAt = heldTime.now();
+  generation = 1;
+  await answerTo(waiting);
+  expect(heldTime.now() - confirmedAt).toBeGreaterThan(3 * ttlMs);
+});
+
+test("a holder whose confirmation was lost in a recovery does not write the same text again", async () => {
+  using store = newStore();
+  const lock = await answerTo(store.lock("jobs", { ttlMs }));
+  const changes = store.watch("jobs");
+  const next = async (): Promise<string> => (await answerTo(changes.next())).value?.value ?? "";
+  const [kept, lost] = [await next(), await next()];
+  await answerTo(store.put("jobs", kept));
+  expect(await next()).toBe(kept);
+  expect([kept, lost]).not.toContain(await next());
+  expect(lock.isHeld).toBe(true);
 });

@@ -12,6 +12,7 @@ import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 export function connectToOneNode(
   time: Time = realTime,
   machine: StateMachine = newStore(),
+  generation?: () => number,
 ): {
   readonly connection: Connection;
   readonly closeNode: () => void;
@@ -27,6 +28,9 @@ export function connectToOneNode(
       if (message.kind === "Read") replica.query(addressOf("client", 1), message.query, respond);
     },
   };
-  const { client, close } = scriptedNodes(node, (place) => new Connection({ access: leaderAccess([1]), ...place }));
+  const { client, close } = scriptedNodes(
+    node,
+    (place) => new Connection({ access: leaderAccess([1]), generation, ...place }),
+  );
   return { connection: client, closeNode: close };
 }

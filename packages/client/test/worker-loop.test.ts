@@ -3,22 +3,27 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { run } from "../src/base/routine.ts";
 import { rethrow, type Link } from "../src/jobs/link.ts";
+import { JobLost, SessionExpired } from "../src/errors.ts";
 import { WorkerLoop } from "../src/jobs/worker-loop.ts";
 
 /** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
-function scriptedWorker(generation: () => number) {
-  const sent: { readonly report: unknown; readonly resolve: (outcome: never) => void }[] = [];
+function scriptedWorker(generation: () => number, onError = (error: unknown): void => expect.fail(String(error))) {
+  const sent: {
+    readonly report: unknown;
+    readonly resolve: (outcome: never) => void;
+    readonly reject: (failure: unknown) => void;
+  }[] = [];
   const ends = new Map<string, () => void>();
   const link: Link = {
     session: {
-      submitCommand(encode, _decode, resolve) {
+      submitCommand(encode, _decode, resolve, reject) {
         const command = new ByteWriter();
         encode(command);
         const reader = new ByteReader(command.view());
         // The kind of call, the machine and the name of the command come before the input.
         reader.u8("kind");
         for (const field of ["machine", "name"]) reader.text(field);
-        sent.push({ report: readPlainData(reader), resolve });
+        sent.push({ report: readPlainData(reader), resolve, reject });
       },
       submitQuery: (_encode, _decode, resolve) => resolve({ outcome: { answer: true } } as never),
     },
@@ -29,11 +34,12 @@ function scriptedWorker(generation: () => number) {
     generation,
   };
   const loop = new WorkerLoop(link, {
-    ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError: (error) => expect.fail(String(error)) },
+    ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError },
     start: ({ id }, _lost, ended) => void ends.set(id, ended),
   });
   return {
     loop,
+    fail: (failure: unknown) => sent.shift()?.reject(failure),
     end: (id: string) => ends.get(id)?.(),
     /** Returns the report that it answers. */
     answer(lease: number, ...ids: readonly string[]): unknown {
@@ -78,4 +84,21 @@ test("after a restore, close waits for the jobs of both leases", () => {
   end("c");
   expect(answer(0)).toMatchObject({ lease: 8, completed: ["c"], wanted: 0 });
   expect(closed).toHaveBeenCalled();
+});
+
+test.each([
+  { generationAfter: 1, lostJobs: 0 },
+  { generationAfter: 0, lostJobs: 2 },
+])("a report fails with its session, in generation $generationAfter", ({ generationAfter, lostJobs }) => {
+  let generation = 0;
+  const errors: unknown[] = [];
+  const { answer, end, fail } = scriptedWorker(
+    () => generation,
+    (error) => void errors.push(error),
+  );
+  answer(7, "a", "b");
+  end("a");
+  generation = generationAfter;
+  fail(new SessionExpired());
+  expect(errors.filter((error) => error instanceof JobLost)).toHaveLength(lostJobs);
 });

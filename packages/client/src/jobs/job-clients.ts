@@ -11,13 +11,11 @@ import { startSchedule, type Schedule, type ScheduledRun, type ScheduleOptions }
 export class JobClients {
   readonly #machines: MachineClients;
   readonly #connect: () => Connection;
-  readonly #generation: Link["generation"];
   #link: Link | undefined;
 
-  constructor(machines: MachineClients, connect: () => Connection, generation?: Link["generation"]) {
+  constructor(machines: MachineClients, connect: () => Connection) {
     this.#machines = machines;
     this.#connect = connect;
-    this.#generation = generation;
   }
 
   queue<Data, Input>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
@@ -32,12 +30,12 @@ export class JobClients {
   #linked(): Link {
     if (this.#link !== undefined) return this.#link;
     const connection = this.#connect();
-    const { session, time } = connection;
+    const { session, time, generation } = connection;
     this.#link = {
       session,
       time,
       isClosed: () => connection.isClosed,
-      generation: this.#generation,
+      generation,
       requireRunning: (machine, signal) => resultOf(this.#machines.callsOf(machine).requireVersion(1, { signal })),
       soon: (run) => void setImmediate(run),
     };

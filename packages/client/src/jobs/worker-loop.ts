@@ -122,9 +122,14 @@ export class WorkerLoop {
    * ends its running jobs, and another one takes further jobs under a new lease.
    */
   #handOverIfRestored(): void {
-    if (this.#closing.signal.aborted || this.#lease === 0 || this.#generation === this.#link.generation?.()) return;
+    if (this.#closing.signal.aborted || !this.#isRestored) return;
     this.#closing.abort();
     this.#successor = new WorkerLoop(this.#link, this.#settings, this.#handlers);
+  }
+
+  /** Whether the lease is from before a restore or recovery. */
+  get #isRestored(): boolean {
+    return this.#lease !== 0 && this.#generation !== this.#link.generation?.();
   }
 
   get #room(): number {
@@ -169,7 +174,8 @@ export class WorkerLoop {
       this.#setLease(this.#running.size + this.#ended.length + this.#taken.length > 0 ? lease : 0);
     } catch (failure) {
       // If the command may have run, the lease may cover jobs that the worker does not know. So the worker lets it expire.
-      if (!hasNotRun(failure) && !onlyExtends) this.#loseAll("its worker has lost its session");
+      // After a restore it does so anyway, but only when the running jobs have ended.
+      if (!hasNotRun(failure) && !onlyExtends && !this.#isRestored) this.#loseAll("its worker has lost its session");
       return yield* this.#recover(failure, this.#halted.signal);
     }
     if (!this.#closing.signal.aborted) this.#startTaken(wereHeldBack);

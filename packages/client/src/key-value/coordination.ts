@@ -116,6 +116,6 @@ export class CoordinationClient extends StoreClient {
   get #locks(): LockStore {
     const connection = this.#connection;
     connection.requireRevisions();
-    return (this.#lockStore ??= lockStoreOf(connection.session, () => connection.isClosed));
+    return (this.#lockStore ??= lockStoreOf(connection.session, () => connection.isClosed, connection.generation));
   }
 }

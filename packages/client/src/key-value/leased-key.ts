@@ -69,6 +69,7 @@ export class LeasedKey implements Held {
     let lease: bigint | undefined;
     let since = 0;
     let mayHaveJoined = false;
+    const abandon = (): void => void (lease !== undefined && endLease(store, lease).catch(leaveToExpire));
     for (;;) {
       try {
         if (lease === undefined) {
@@ -82,17 +83,17 @@ export class LeasedKey implements Held {
           since = now;
         }
         const id = lease.toString(16);
-        const entry = await queue
-          .join({ lease, id, value: encodeValue(value) }, untilThere)
-          .catch((failure: unknown) => {
-            mayHaveJoined ||= failure instanceof SessionExpired;
-            throw failure;
-          });
+        const joining = queue.join({ lease, id, value: encodeValue(value) }, untilThere);
+        // The client may be closed before the cancelled call has rejected.
+        const entry = await joining.finally(signal && onAbort(signal, abandon)).catch((failure: unknown) => {
+          mayHaveJoined ||= failure instanceof SessionExpired;
+          throw failure;
+        });
         return new LeasedKey(place, { key: prefix + id, queue, entry, lease }, { ttlMs, since });
       } catch (failure) {
         // With the same lease, the next attempt finds the key if this one has created it.
         if (failure instanceof SessionExpired) continue;
-        if (lease !== undefined) store.revokeLease(lease).catch(leaveToExpire);
+        abandon();
         falseIfExpired(failure);
         if (mayHaveJoined && missed !== undefined) throw missed();
         lease = undefined;
@@ -118,23 +119,15 @@ export class LeasedKey implements Held {
 
   async release(): Promise<void> {
     // The lease does not age while the cluster is down, so the key may still be there when it is back.
-    if (this.#tenure.isLost) return void this.#store.revokeLease(this.#lease, lasting(undefined)).catch(leaveToExpire);
+    if (this.#tenure.isLost) return void endLease(this.#store, this.#lease, lasting(undefined)).catch(leaveToExpire);
     // It does not wait for a renewal that is under way, because the client may be closed in this turn.
     this.#tenure.stop();
-    await this.#revoke();
+    await endLease(this.#store, this.#lease);
   }
 
   /** Deletes a lost key and waits for the answer, which `release` does not. It is static because users get the instances. */
   static revoke(lost: LeasedKey): Promise<void> {
-    return lost.#revoke();
-  }
-
-  async #revoke(): Promise<void> {
-    const revoke = () => this.#store.revokeLease(this.#lease).catch(falseIfExpired);
-    // The next command opens a new session.
-    await revoke().catch((failure: unknown) =>
-      failure instanceof SessionExpired ? revoke() : Promise.reject(failure),
-    );
+    return endLease(lost.#store, lost.#lease);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -160,6 +153,12 @@ export class LeasedKey implements Held {
     const [record] = records;
     return record?.createRevision === this.token && record.lease === this.#lease && record.modRevision >= writtenAt;
   }
+}
+
+/** Revokes a lease unless it has ended. Its client may have written nothing for long; the second command then opens a new session. */
+export async function endLease(store: StoreClient, lease: bigint, options?: CallOptions): Promise<void> {
+  const revoke = () => store.revokeLease(lease, options).catch(falseIfExpired);
+  await revoke().catch((failure: unknown) => (failure instanceof SessionExpired ? revoke() : Promise.reject(failure)));
 }
 
 /** Its client may be closed before a cancelled call has rejected. Returns the function that stops listening. */

@@ -40,6 +40,8 @@ export function* tellHolders(store: LockStore, time: Time, key: string, signal?:
   for (;;) {
     const { slot, text } = yield* textAt(store, key, asking);
     const { id, holder, token } = readRecord(key, text);
+    // An earlier text that has come back is no sign of life.
+    if (sightings.forgetUnlessOf(store.generation?.())) last = undefined;
     const seenAt = time.now();
     const restMs = sightings.restMs(key, text, seenAt);
     if (restMs === 0) {
@@ -53,6 +55,7 @@ export function* tellHolders(store: LockStore, time: Time, key: string, signal?:
     }
     // After a slow reader, a change of the text may be old, and its writer dead.
     last = time.now() - seenAt < leastTtlMs ? { text } : undefined;
+    if (last === undefined) continue;
     yield* writtenOrAfter(restMs === 0 ? longestMs : restMs, store, time, key, { from: slot + 1, signal });
   }
 }

@@ -58,6 +58,18 @@ export function readRecord(key: string, text: string | undefined): LockRecord {
 /** Remembers since when this client has seen each record unchanged. */
 export class Sightings {
   readonly #seen = new Map<string, { readonly text: string; readonly since: number }>();
+  #generation: number | undefined;
+
+  /**
+   * Forgets all records if the cluster was restored or recovered, and returns whether it did. That may have lost a confirmation which
+   * this client never saw, and on which the holder relies.
+   */
+  forgetUnlessOf(generation: number | undefined): boolean {
+    if (generation === this.#generation) return false;
+    this.#generation = generation;
+    this.#seen.clear();
+    return true;
+  }
 
   /**
    * How much longer a record must remain unchanged until its client counts as dead; 0 when it already does, or when the

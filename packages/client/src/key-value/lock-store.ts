@@ -32,6 +32,8 @@ export interface LockStore {
   /** Returns a higher number for each call of this client. */
   nextCall(): number;
   readonly isClosed: boolean;
+  /** Changes when the cluster is restored or recovered. */
+  readonly generation?: (() => number | undefined) | undefined;
 }
 
 export interface Entries {
@@ -76,6 +78,7 @@ export function* againIfExpired<Result>(write: () => Routine<Result>): Routine<R
 export function lockStoreOf(
   session: Pick<Session, "submitCommand" | "submitQuery">,
   isClosed: () => boolean,
+  generation?: LockStore["generation"],
 ): LockStore {
   function query<Answer>(
     encode: (writer: ByteWriter) => void,
@@ -93,6 +96,7 @@ export function lockStoreOf(
   }
   let calls = 0;
   return {
+    generation,
     nextCall: () => (calls += 1),
     get: (key, options) => query((writer) => encodeGet(writer, key), readText, options),
     put: (key, value, options) => command((writer) => encodePut(writer, key, value), readOk, options),

@@ -35,6 +35,8 @@ export class Lock implements Held {
   readonly #store: LockStore;
   readonly #tenure: Tenure;
   #held: LockRecord;
+  /** A recovery may take `#held` back. A confirmation must not repeat a text, which others would take for unchanged. */
+  #lastBeat: number;
   #releasing: Promise<void> | undefined;
 
   /** @param since the time before the lock was requested */
@@ -43,6 +45,7 @@ export class Lock implements Held {
     this.token = held.token;
     this.#store = store;
     this.#held = held;
+    this.#lastBeat = held.beat ?? 0;
     this.#tenure = new Tenure({
       key,
       since,
@@ -95,7 +98,7 @@ export class Lock implements Held {
 
   /** Writes the record again. If this write got no answer, the next one finds out whether it took effect. */
   *#confirm(options: CallOptions): Routine<boolean | undefined> {
-    const next = { ...this.#held, beat: (this.#held.beat ?? 0) + 1 };
+    const next = { ...this.#held, beat: ++this.#lastBeat };
     if (yield* this.#store.cas(this.key, JSON.stringify(this.#held), JSON.stringify(next), options)) {
       this.#held = next;
       return true;

@@ -120,6 +120,7 @@ class Contender {
       store.entries(this.#queue, this.#limit, this.#asking),
     );
     this.#limit = mostSeen;
+    this.#sightings.forgetUnlessOf(store.generation?.());
     const now = this.#time.now();
     const record = readRecord(this.#key, text);
     // An earlier write of this client has taken the lock, but its answer was lost.

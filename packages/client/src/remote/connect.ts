@@ -89,11 +89,7 @@ export class RemoteCluster implements AsyncDisposable {
     () => this.#connection(),
     (ability) => this.#requireOfAll(ability),
   );
-  readonly #jobs = new JobClients(
-    this.#machines,
-    () => this.#connection(),
-    () => this.#network.generation,
-  );
+  readonly #jobs = new JobClients(this.#machines, () => this.#connection());
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
 
@@ -314,10 +310,9 @@ export class RemoteCluster implements AsyncDisposable {
     const commandRefusal = this.#writeRefusal;
     const { may } = this.#network.cluster;
     const administrationRefusal = may === "administer" ? undefined : new NotPermitted({ may });
-    return this.#join(
-      (place) =>
-        new Connection({ access, commandRefusal, administrationRefusal, learner, replica, localReplica, ...place }),
-    );
+    const generation = () => this.#network.generation;
+    const options = { access, commandRefusal, administrationRefusal, learner, replica, localReplica, generation };
+    return this.#join((place) => new Connection({ ...options, ...place }));
   }
 
   #join<Client extends RemoteClient>(newClient: (place: ClientPlace) => Client): Client {

@@ -27,17 +27,21 @@ export interface ConnectionOptions extends ClientPlace {
   /** The node that is asked first for reads that accept older answers; any by default. */
   readonly replica?: number | undefined;
   readonly localReplica?: LocalReplica | undefined;
+  /** Changes when the cluster is restored or recovered. Missing if a client cannot outlive its cluster. */
+  readonly generation?: (() => number | undefined) | undefined;
 }
 
 export class Connection extends ClientBase<ServiceMessage | StaleRead> {
   readonly session: Session;
   readonly localReplica: LocalReplica | undefined;
+  readonly generation: ConnectionOptions["generation"];
   readonly #access: Access;
   readonly #administrationRefusal: NotPermitted | undefined;
 
   constructor({ access, commandRefusal, administrationRefusal, learner, replica, ...options }: ConnectionOptions) {
     super(options);
     this.localReplica = options.localReplica;
+    this.generation = options.generation;
     this.#access = access;
     this.#administrationRefusal = administrationRefusal;
     const askReplica = access.staleReads === true ? this.context.send : undefined;
