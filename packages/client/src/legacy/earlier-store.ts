@@ -41,10 +41,11 @@ export class EarlierStore {
   /** What the store was when it was last asked. A current store stays current. */
   #isCurrent: boolean | undefined;
   #askedAt = 0;
+  #isUpgrading = false;
 
   constructor(connection: Connection, membersKnow: MembersKnow | undefined) {
     this.#connection = connection;
-    this.#membersKnow = membersKnow;
+    this.#membersKnow = membersKnow && shared(membersKnow);
   }
 
   /** Whether the store is known to be an earlier one. It is asked again in the background, so that calls keep their order. */
@@ -88,6 +89,14 @@ export class EarlierStore {
       throw failure;
     }
     return (this.#isCurrent = true);
+  }
+
+  /** For callers that wait for the effect with their own deadlines, and learn from the nodes why it has not come. */
+  upgradeInBackground(): void {
+    if (this.#isUpgrading) return;
+    this.#isUpgrading = true;
+    const end = (): void => void (this.#isUpgrading = false);
+    this.upgrade().then(end, end);
   }
 
   /**
@@ -135,6 +144,16 @@ export class EarlierStore {
       return { ...unknownStatus, imported: undefined };
     }
   }
+}
+
+/** Thousands of first calls must not each ask all members. */
+function shared(membersKnow: MembersKnow): MembersKnow {
+  const underWay = new Map<string, Promise<void>>();
+  return (ability) => {
+    const asking = underWay.get(ability) ?? membersKnow(ability).finally(() => underWay.delete(ability));
+    underWay.set(ability, asking);
+    return asking;
+  };
 }
 
 export function mayBeOfEarlierStore(failure: unknown): boolean {

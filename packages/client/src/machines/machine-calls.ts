@@ -66,8 +66,7 @@ export class MachineCalls {
         if (running.version >= minVersion) return;
         obstacle = running.obstacle;
         // Machines begin only beside the current store.
-        if (running.version === 0)
-          await this.#earlier.upgrade({ ...options, deadlineMs: Math.max(0, until - time.now()) });
+        if (running.version === 0) this.#earlier.upgradeInBackground();
       } catch (failure) {
         if (failure instanceof CommandRefused) obstacle = { reason: noMachines, isFinal: true };
         else if (failure instanceof Timeout && obstacle !== undefined) break;
