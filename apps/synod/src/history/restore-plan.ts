@@ -58,12 +58,17 @@ export async function makePlan(earlier: Records, present: Records, rules: PlanRu
   for await (const record of earlier.records) wanted.set(nameOf(record.key), record);
   const steps: Step[] = [];
   const skipped: Skipped[] = [];
+  const freeing = new Set<Step>();
   let unchanged = 0;
   const add = (key: Uint8Array, then: KeyRecord | undefined, now: KeyRecord | undefined): void => {
     if (isSame(now, then)) unchanged += 1;
     else if (isLock(then) || isLock(now)) skipped.push({ key, reason: "lock" });
     else if (rules.onlyMissing && now !== undefined) skipped.push({ key, reason: "exists" });
-    else steps.push({ key, value: then?.value, lease: then?.lease ?? 0n, modRevision: now?.modRevision ?? 0 });
+    else {
+      const step = { key, value: then?.value, lease: then?.lease ?? 0n, modRevision: now?.modRevision ?? 0 };
+      steps.push(step);
+      if (then === undefined || then.value.length < (now?.value.length ?? 0)) freeing.add(step);
+    }
   };
   for await (const record of present.records) {
     const name = nameOf(record.key);
@@ -73,10 +78,10 @@ export async function makePlan(earlier: Records, present: Records, rules: PlanRu
   for (const record of wanted.values()) add(record.key, record, undefined);
   const ended = await endedLeases(steps, rules);
   for (const { key, lease } of steps) if (ended.has(lease)) skipped.push({ key, reason: "leaseEnded" });
-  // Deletions come first, because the other writes may need their room in the quota.
+  // Deletions and smaller values come first, because the other writes may need their room in the quota.
   const possible = steps
     .filter(({ lease }) => !ended.has(lease))
-    .sort((one, other) => Number(other.value === undefined) - Number(one.value === undefined));
+    .sort((one, other) => Number(freeing.has(other)) - Number(freeing.has(one)));
   return { revision: earlier.revision, plannedAt: present.revision, steps: possible, skipped, unchanged };
 }
 
