@@ -135,6 +135,13 @@ test("a replica that differs and is behind does not make the others write a snap
   expect(seen.proposals).toBe(6);
 });
 
+test("a halted node that could not join does not make the members write a snapshot each second", () => {
+  const { replica, comparisons, seen } = newNode([2, 3, 4]);
+  Object.defineProperty(replica, "halted", { value: { method: "code" } });
+  for (; seen.nowMs < 60_000; seen.nowMs += 1000) comparisons.tick();
+  expect(seen.steps).toEqual(["snapshot", "snapshot", "snapshot"]);
+});
+
 test("a repaired replica asks for one comparison soon, even if its digests are slow", () => {
   const { replica, comparisons, seen, compare, askForSnapshot } = newNode();
   replica.commandSlot = 3;

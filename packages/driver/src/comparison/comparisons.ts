@@ -310,7 +310,9 @@ export class Comparisons {
     if (isRefused || source === undefined) return;
     // A replica that is behind would not see its own entry, and each new snapshot trims the logs that it still needs.
     const isLost = repair.slot === undefined && !this.#snapshots.isBehind();
-    if (now >= repair.askedAt + (isLost ? againMs : askAgainMs)) {
+    // A halted node that is no member gets no more of the log, so it would never see its entry either.
+    const isOutside = repair.slot === undefined && !this.#snapshots.voters().includes(this.#options.node);
+    if (now >= repair.askedAt + (isOutside ? idleIntervalMs : isLost ? againMs : askAgainMs)) {
       repair.askedAt = now;
       // The slot tells the leader's backup of the difference. A late report does not, and after a restart there is no new one.
       this.#propose({ step: "snapshot", slot: repair.round?.slot ?? 0 }, this.#snapshots.voters());

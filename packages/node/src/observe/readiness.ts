@@ -30,22 +30,23 @@ export function whyNotReady(seen: Observation): string | undefined {
     return "it knows no leader, and no other node has sent the entries of its damaged log: run synod doctor";
   }
   if (leader === 0) return "it knows no leader: too few nodes are running, or it cannot reach them";
+  const { delivered, halted, machineFailure, damagedSnapshot, fetchedBytes, state, lostView } = statusOf(
+    seen,
+    "learner",
+  );
+  // For a new node, this is why it does not become a member.
+  if (halted === true) return `its state machine has halted: ${machineFailure}`;
   // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
   const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
   if (missesLeader === true) return `it hears nothing from the leader, node ${leader}: check the network between them`;
   if (standing === "catching up") return "it has just become a member, and is catching up";
-  const { delivered, halted, machineFailure, damagedSnapshot, fetchedBytes, state, lostView } = statusOf(
-    seen,
-    "learner",
-  );
   if (lostView === true) {
     return "half or more of the members have lost their data, so the cluster cannot continue: start a new one from a backup";
   }
   if (state === "frozen" || state === "joining") {
     return "it does not belong to a working group of members: too few nodes are running, or it cannot reach them";
   }
-  if (halted === true) return `its state machine has halted: ${machineFailure}`;
   const lag = lagOf(seen) ?? 0;
   if (lag > limits.learnerSlots) return `it is ${lag} slots behind, and is catching up`;
   // A node may need a snapshot although it is only a few large slots behind.

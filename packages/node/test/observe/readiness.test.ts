@@ -41,6 +41,10 @@ test.each([
     "its state machine has halted: out of stack",
     observed({ learner: { halted: true, machineFailure: "out of stack" } }),
   ],
+  [
+    "it lacks its code",
+    observed({ proposer: { members: "2,3,11" }, learner: { halted: true, machineFailure: "it lacks its code" } }),
+  ],
   ["it is 1025 slots behind", observed({ learner: { delivered: 1, known: 1026 } })],
   ["it fetches the snapshot", observed({ learner: { delivered: 1, known: 900, fetchedBytes: 1 } })],
   ["it is 2000 slots behind", observed({ proposer: { commitPoint: 2010 } })],
