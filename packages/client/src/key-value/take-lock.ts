@@ -104,12 +104,9 @@ class Contender {
   /** Removes the client's key from the queue. If this fails, the other clients notice that the key stays unchanged. */
   leaveQueue(): void {
     const place = this.#place;
-    if (place !== undefined)
-      run(
-        againIfExpired(() => this.#store.delete(place)),
-        ignore,
-        ignore,
-      );
+    if (place === undefined) return;
+    const deleting = againIfExpired(() => this.#store.delete(place));
+    run(deleting, ignore, ignore);
   }
 
   *#try(): Routine<Lock | undefined> {
