@@ -45,7 +45,7 @@ import { rolesOf } from "./role-states.ts";
 import { storeModuleOf } from "./legacy/cluster-name.ts";
 import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
-import { emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
+import { emptyCodec, keepTrustedState, requireReplica, requireVersions } from "./replicas.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
 
@@ -149,6 +149,7 @@ export class Cluster implements AsyncDisposable {
     const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
     yield* requireVersions(cluster.#machines, machines);
+    if (isOld && service === "store") yield* keepTrustedState(supervisor, onNotice);
     // After a start that failed, the log has no command for this version, so the earlier one may start again.
     if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);
     hasStarted = true;

@@ -129,7 +129,8 @@ describe("replicas that differ", () => {
     const second = await start(options);
     const agreed = async (cluster: Cluster) =>
       (await learnersOf(cluster)).map(({ report, running }) => running && Number(report?.status["agreedSlot"]) > 0);
-    await vi.waitFor(async () => expect(await agreed(second)).toEqual([true, true, true]), patiently);
+    expect(await agreed(second)).toEqual([true, true, true]);
+    for (const { report } of await learnersOf(second)) expect(report?.status["snapshotSlot"]).toBeGreaterThan(0);
     const trusted = (await learnersOf(second)).find(({ node }) => node === 2)?.report?.thread;
     expect(await second.clientOf(careless).count()).toBe(trusted);
     await second.close();
