@@ -7,7 +7,7 @@ import * as Stream from "effect/Stream";
 import { newKeyValueMachine } from "@synod/machines";
 import { builtInMachines, queues, StoreWithMachines } from "@synod/machines/internal";
 import { expect, test, vi } from "vitest";
-import { KeyValue, KeyValueClient } from "../src/index.ts";
+import { KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
 import { MachineClients } from "../src/machines/machine-clients.ts";
 import { commandsOf, revisionVerbs, runLine, showText, storeVerbs } from "../src/prompt/index.ts";
@@ -151,6 +151,13 @@ test("an effect fails with the store's refusal, and a lease is revoked when its 
     "put",
     "delete",
   ]);
+});
+
+test("a lease is revoked with its scope, although the session has expired", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  vi.spyOn(client, "revokeLease").mockRejectedValueOnce(new SessionExpired());
+  await Effect.runPromise(Effect.scoped(KeyValue.over(client).lease({ ttlSeconds: 100 })));
+  expect(await client.leases()).toEqual([]);
 });
 
 test("a lease is revoked if its effect is interrupted while it is granted", async () => {

@@ -1,5 +1,6 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
 import { readGeneration } from "@synod/actors";
+import { encodeActivate, encodeTime, queues } from "@synod/machines/internal";
 import { addressOf, leaderAccess, unchanged } from "@synod/protocol";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
@@ -96,6 +97,15 @@ test("a state that differs from the recorded digests is reported, unless a gap e
     expect.stringContaining("after slot 3, the restored state differs from that of node 2"),
   ]);
   expect(await warningsAfter(accept(1, 1, "a"))).toEqual([]);
+});
+
+test("the time of a recovered state counts the commands of machines", async () => {
+  const value = encodeDue(addressOf("learner", 1), [
+    (command) => encodeActivate(command, queues.name, 0, 1),
+    (command) => encodeTime(command, 1_234_567, 0),
+  ]);
+  const { findings } = await plan(await nodeWith(1, [{ kind: "Accept", slot: 1, ballot: 1, commitPoint: 0, value }]));
+  expect(findings.last.atMs).toBe(1_234_567);
 });
 
 test("a damaged segment is named, and the later ones are still taken", async () => {
