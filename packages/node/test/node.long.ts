@@ -42,6 +42,20 @@ test("a store of an earlier release gets revisions without the nodes that were r
   await vi.waitFor(async () => expect(await cluster.client().range(range, patient)).toMatchObject({ count: 0 }), soon);
 });
 
+test("a queue makes an earlier store current, but not while a member runs that release", async () => {
+  await using world = await newThreeNodes();
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  await cluster.client().put("city", "Vienna", patient);
+  const mails = cluster.queue("mails");
+  const earlier = nodes[2] && vi.spyOn(nodes[2], "answer").mockImplementation(answerAsBefore);
+  await expect(mails.add("first", { deadlineMs: 3000 })).rejects.toThrow(
+    "the store is still that of an earlier release",
+  );
+  earlier?.mockRestore();
+  expect(await mails.add("second", patient)).toMatchObject({ isDuplicate: false });
+});
+
 /** A node of a release without revisions, which therefore does not report that it supports them. */
 async function answerAsBefore({ text }: { readonly text: string }): Promise<string> {
   const { id } = Object(JSON.parse(text));
