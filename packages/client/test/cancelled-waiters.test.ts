@@ -1,8 +1,8 @@
 import { newStore } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
-import { expect, test, vi } from "vitest";
-import { Cancelled, KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
+import { describe, expect, test, vi } from "vitest";
+import { Cancelled, Closed, KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -14,23 +14,25 @@ const waits: [string, Wait, boolean][] = [
   ["barrier", (client, signal) => client.barrier("a", { size: 2, ...(signal && { signal }) }), false],
 ];
 
-test.each(waits)(
-  "a client that gives up at a %s and closes in the same turn leaves no key",
-  async (_, wait, isTaken) => {
+describe.each([
+  { when: "in the same turn", closesAtOnce: true, errors: [Cancelled, Closed] },
+  { when: "when the call has failed", closesAtOnce: false, errors: [Cancelled] },
+])("a client that closes $when", ({ closesAtOnce, errors }) => {
+  test.each(waits)("leaves no key at a %s where it has given up", async (_, wait, isTaken) => {
     const store = newStore();
     const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
     if (isTaken) await answerTo(wait(client));
     const [keys, givingUp] = [store.size, new AbortController()];
-    const waiting = wait(client, givingUp.signal);
+    const waiting = wait(client, givingUp.signal).finally(() => client.close());
     await after(200);
     expect(store.size).toBe(keys + 1);
     givingUp.abort();
-    client.close();
-    await expect(waiting).rejects.toThrow();
+    if (closesAtOnce) client.close();
+    await expect(waiting).rejects.toBeOneOf(errors.map((Kind) => expect.any(Kind)));
     await after(200);
     expect(store.size).toBe(keys);
-  },
-);
+  });
+});
 
 test("a client that gives up and closes while its key is being made leaves none", async () => {
   const store = newStore();
@@ -42,7 +44,7 @@ test("a client that gives up and closes while its key is being made leaves none"
     apply(...call);
     if (store.size === 1) stop();
   });
-  await expect(answerTo(client.barrier("a", { size: 2, signal: givingUp.signal }))).rejects.toThrow();
+  await expect(answerTo(client.barrier("a", { size: 2, signal: givingUp.signal }))).rejects.toThrow(Cancelled);
   await after(200);
   expect([givingUp.signal.aborted, store.size]).toEqual([true, 0]);
 });
@@ -84,23 +86,6 @@ test("a waiter leaves the queue of a lock although its session has expired", asy
   await after(200);
   expect(store.size).toBe(1);
 });
-
-test.each(waits)(
-  "a client that gives up at a %s and closes when the call has failed leaves no key",
-  async (_, wait, isTaken) => {
-    const store = newStore();
-    const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
-    if (isTaken) await answerTo(wait(client));
-    const [keys, givingUp] = [store.size, new AbortController()];
-    const waiting = wait(client, givingUp.signal).finally(() => client.close());
-    await after(200);
-    expect(store.size).toBe(keys + 1);
-    givingUp.abort();
-    await expect(waiting).rejects.toThrow(Cancelled);
-    await after(200);
-    expect(store.size).toBe(keys);
-  },
-);
 
 test("an effect that is interrupted at a barrier leaves no key, although its client closes at once", async () => {
   const store = newStore();
