@@ -45,7 +45,8 @@ import { rolesOf } from "./role-states.ts";
 import { storeModuleOf } from "./legacy/cluster-name.ts";
 import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
-import { emptyCodec, keepTrustedState, requireReplica, requireVersions } from "./replicas.ts";
+import { emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
+import { keepTrustedState } from "./trusted-state.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
 

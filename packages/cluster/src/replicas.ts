@@ -2,12 +2,10 @@
  * Checks whether a cluster can continue from its folder. Replicas apply the log again, and may all halt at the same
  * command as before.
  */
-import { pause, type RoleReport, type Supervisor } from "@synod/actors";
 import { CommandRefused, MachineHalted, Timeout, type MachineClient } from "@synod/client";
 import type { MachineClients } from "@synod/client/internal";
 import type { MachineDefinition } from "@synod/machines";
 import * as Effect from "effect/Effect";
-import { performance } from "node:perf_hooks";
 import { ConfigurationError } from "./errors.ts";
 
 /**
@@ -59,20 +57,3 @@ function whyNotRunning(cause: unknown): string {
   const advice = "if a command or migrate never returns, correct it as docs/drills.md describes for halted replicas";
   return `the replicas have not answered within ${migrationMs / 1000} seconds, and may still run their log; ${advice}`;
 }
-
-/**
- * After SYNOD_TRUST_NODE, the first replica that answers is the trusted one. Its state lasts only when the others have taken it, and
- * all have a snapshot. A program has no other sign of that than the end of its start.
- */
-export const keepTrustedState = Effect.fnUntraced(function* (
-  supervisor: Supervisor,
-  onNotice: (notice: string) => void,
-) {
-  if ((process.env["SYNOD_TRUST_NODE"] ?? "").trim() === "") return;
-  const isWaiting = ({ status }: RoleReport): boolean => status["machineFailure"] !== undefined;
-  const until = performance.now() + migrationMs;
-  while (performance.now() < until && (yield* supervisor.report).some(isWaiting)) yield* pause(100);
-  yield* Effect.catch(supervisor.snapshot, ({ message }) =>
-    Effect.sync(() => onNotice(`the trusted state is not saved yet, so keep SYNOD_TRUST_NODE: ${message}`)),
-  );
-});

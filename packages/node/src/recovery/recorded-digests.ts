@@ -5,7 +5,7 @@
 import { headersOf, type Replica } from "@synod/machines/internal";
 import { crc32c } from "@synod/wire";
 
-export interface Slot {
+export interface LoggedValue {
   readonly slot: number;
   readonly value: Uint8Array;
 }
@@ -29,7 +29,7 @@ export interface Comparison {
 
 /** Searches a log from its end, because a digest of a large state takes seconds: only one is computed. */
 export async function lastRecorded(
-  newestFirst: AsyncIterable<Iterable<Slot>> | Iterable<Iterable<Slot>>,
+  newestFirst: AsyncIterable<Iterable<LoggedValue>> | Iterable<Iterable<LoggedValue>>,
 ): Promise<Recorded | undefined> {
   let found: Omit<Recorded, "changedAt"> | undefined;
   let changedAt = Infinity;

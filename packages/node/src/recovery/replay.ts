@@ -10,7 +10,7 @@ import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/stor
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";
-import { compare, lastRecorded, type Comparison, type Slot } from "./recorded-digests.ts";
+import { compare, lastRecorded, type Comparison, type LoggedValue } from "./recorded-digests.ts";
 import { isUnreadable, type Survivor } from "./survivors.ts";
 import { whyHalted } from "./why-halted.ts";
 
@@ -99,7 +99,7 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
   return { replica, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
 }
 
-function* newestFirst(survivors: readonly Survivor[], last: number, after: number): Generator<Slot, undefined> {
+function* newestFirst(survivors: readonly Survivor[], last: number, after: number): Generator<LoggedValue, undefined> {
   const logs = survivors.map(({ log }) => log);
   for (let slot = last; slot > after; slot--) {
     const value = survivingValue(logs, slot)?.value;

@@ -13,7 +13,7 @@ export function bytesDraft(original: Uint8Array): Draft {
   return { view, prepare: () => (areEqual(view, original) ? undefined : write) };
 }
 
-/** `every` takes twenty times as long. */
+/** `every` would call a function for each byte. */
 function areEqual(view: Uint8Array, original: Uint8Array): boolean {
   for (let at = 0; at < view.length; at++) if (view[at] !== original[at]) return false;
   return true;

@@ -9,7 +9,13 @@ import { readSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compare, lastRecorded, type Comparison, type Recorded, type Slot } from "../../recovery/recorded-digests.ts";
+import {
+  compare,
+  lastRecorded,
+  type Comparison,
+  type Recorded,
+  type LoggedValue,
+} from "../../recovery/recorded-digests.ts";
 import { whyHalted } from "../../recovery/why-halted.ts";
 import { encodeBackup, partBytes, type About } from "../backup-file.ts";
 import type { Archive, Catalog } from "./archive.ts";
@@ -88,7 +94,7 @@ export async function* newestFirst(
   archive: Archive,
   logs: readonly LogEntry[],
   { signal }: Pick<ReplayOptions, "signal">,
-): AsyncGenerator<readonly Slot[]> {
+): AsyncGenerator<readonly LoggedValue[]> {
   for await (const [log, file] of archive.readEach(logs.toReversed())) {
     signal?.throwIfAborted();
     if (!(file instanceof BadFile)) yield [...recordsOf(log.first, file.body)].reverse();
