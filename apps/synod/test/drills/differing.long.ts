@@ -71,17 +71,18 @@ test("the backup has the state of the trusted node", async () => {
   expect(await restored.clientOf(till).sum()).toBe(sum);
 });
 
-test("keys expire although a node with a halted replica was made the leader", async () => {
-  vi.stubEnv("TILL_VERSION", "2");
-  const drill = await started();
-  await using cluster = await drill.connect();
-  await cluster.clientOf(till).add(1);
-  await drill.stop([0], "SIGTERM");
-  vi.unstubAllEnvs();
+test("keys expire although the replica of the leader has halted", async () => {
+  const drill = await Drill.of("init");
+  drill.flags = machines;
+  vi.stubEnv("TILL_DEPTH", "Infinity");
   drill.start(0);
-  await drill.logged(0, "this node lacks its code");
-
+  vi.unstubAllEnvs();
+  await drill.startAll();
+  await using cluster = await drill.connect();
   await vi.waitFor(() => cluster.transferLeadership(1), patiently);
+  await cluster.clientOf(till).recurse();
+  await drill.logged(0, "this replica has halted");
+
   const store = cluster.client();
   await store.put("key", "value", { ttlMs: 1000, deadlineMs: patiently.timeout });
   await vi.waitUntil(async () => (await store.get("key")) === undefined, patiently);
