@@ -2,7 +2,10 @@
  * The times of the store's revisions. Within a second after a write, the leader's replica proposes a mark: its clock, and the
  * revision that it has applied. So a put does no work for it, and an idle cluster makes no marks.
  */
+import type { DueCommand } from "@synod/replica/internal";
+import { encodeMachineCommand } from "./defined/calls.ts";
 import { defineMachine } from "./defined/definition.ts";
+import type { TimeSource } from "./defined/log-time.ts";
 import { requireWhole } from "./jobs/limits.ts";
 
 /** All revisions up to this one were written before this time, in milliseconds since 1970 on the leader's clock. */
@@ -12,7 +15,7 @@ export interface TimeMark {
 }
 
 /** The time between the replica's sight of a new revision and its mark. A replica looks four times a second. */
-export const markAfterMs = 500;
+const markAfterMs = 500;
 /** With more marks, old ones are thinned out. */
 export const maxMarks = 10_000;
 /** The last time that a `Date` can have. */
@@ -38,6 +41,23 @@ export const revisionTimes = defineMachine(import.meta, {
   },
   queries: { marks: (state): readonly TimeMark[] => state.marks },
 });
+
+/** The command that marks the current revision, unless it has a mark. */
+export function dueMark(
+  marks: readonly TimeMark[] | undefined,
+  revisions: { readonly current: number; readonly compacted: number } | undefined,
+  source: TimeSource,
+): readonly DueCommand[] {
+  const marked = marks?.at(-1)?.revision ?? 0;
+  if (marks === undefined || revisions === undefined || revisions.current <= marked) return [];
+  const write: DueCommand["write"] = (command) => {
+    // The clock is read after the revision, so all writes up to this revision were made before that time.
+    const { current: revision, compacted } = revisions;
+    const input = { revision, compacted, atMs: Math.floor(source.wallClock()) + 1 };
+    encodeMachineCommand(command, { machine: revisionTimes.name, name: "mark", input });
+  };
+  return [{ name: `mark after revision ${marked}`, afterMs: marked === 0 ? 0 : markAfterMs, write }];
+}
 
 /** Removes a quarter of the marks or more. The gaps that this leaves are in proportion to their age. */
 function thinned(marks: TimeMark[]): TimeMark[] {

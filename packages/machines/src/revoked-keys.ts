@@ -2,6 +2,8 @@
  * The copy of the revoked keys in the replicated state, through which they get into backups. Nodes enforce their own lists, which
  * need no majority, and the leader's replica proposes what this copy lacks.
  */
+import type { DueCommand } from "@synod/replica/internal";
+import { encodeMachineCommand } from "./defined/calls.ts";
 import { defineMachine } from "./defined/definition.ts";
 
 export interface RevokedKey {
@@ -14,6 +16,7 @@ export interface RevokedKey {
 }
 
 export const maxRevokedKeys = 10_000;
+const keysPerCommand = 500;
 
 export const revokedKeys = defineMachine(import.meta, {
   name: "synod/revoked-keys",
@@ -28,6 +31,19 @@ export const revokedKeys = defineMachine(import.meta, {
   },
   queries: { all: ({ byKey }): readonly RevokedKey[] => [...byKey.values()] },
 });
+
+/** The command that adds the keys which a node knows and the state lacks. */
+export function dueKeys(
+  recorded: ReadonlyMap<string, RevokedKey> | undefined,
+  known: readonly RevokedKey[],
+): readonly DueCommand[] {
+  if (recorded === undefined || recorded.size >= maxRevokedKeys) return [];
+  const input = known.filter(({ key }) => !recorded.has(key)).slice(0, keysPerCommand);
+  if (input.length === 0) return [];
+  const write: DueCommand["write"] = (command) =>
+    encodeMachineCommand(command, { machine: revokedKeys.name, name: "add", input });
+  return [{ name: `revoked keys after ${recorded.size}`, afterMs: 0, write }];
+}
 
 /** The valid entries of a list that comes from outside. */
 export function readRevokedKeys(said: unknown): readonly RevokedKey[] {

@@ -6,32 +6,33 @@
  *
  *     0xfffffffd u32 | 1 u32 | time integer | seed 2 u32 | count u32 | (name text | pieces) for each machine | the store
  */
-import { isExhaustion, MachineError, messageOf, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
+import { isExhaustion, MachineError, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
 import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/replica/internal";
 import { unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
-import { markAfterMs, revisionTimes, type TimeMark } from "../revision-times.ts";
-import { maxRevokedKeys, revokedKeys, type RevokedKey } from "../revoked-keys.ts";
+import { dueMark, revisionTimes, type TimeMark } from "../revision-times.ts";
+import { dueKeys, revokedKeys, type RevokedKey } from "../revoked-keys.ts";
 import { keyOfQuery } from "./answer-checksums.ts";
-import { callKind, encodeActivate, encodeMachineCommand, type RunningVersion } from "./calls.ts";
+import { callKind, type RunningVersion } from "./calls.ts";
 import type { MachineDefinition } from "./definition.ts";
-import { LogTime, writeTime, type TimeSource } from "./log-time.ts";
+import { DueTimes } from "./due-times.ts";
+import { LogTime, type TimeSource } from "./log-time.ts";
+import { NextVersions } from "./next-versions.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
-import { TriedChange } from "./change.ts";
-import { factOf, fingerprintOf, has, hasFailed, Versions } from "./versions.ts";
+import { fingerprintOf, has, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
 const formatVersion = 1;
-const keysPerCommand = 500;
-/** If the time in the log is further ahead of the clock, it goes on in steps. */
-const [maxAheadMs, stepMs] = [60_000, 1000];
 
-const earlierStore =
-  "the store is still that of an earlier release; when all nodes run this release and answer, call again with a client that may write";
+const earlierStore: RunningVersion["obstacle"] = {
+  reason:
+    "the store is still that of an earlier release; when all nodes run this release and answer, call again with a client that may write",
+  isFinal: false,
+};
 
 /** The name of a machine as a part of the state. No key has this name, because keys consist of bytes. */
 const partOf = (machine: string): string => `\u0102${machine}`;
@@ -49,15 +50,12 @@ export class StoreWithMachines implements StateMachine {
   readonly store: KeyValueMachine;
   readonly #versions: Versions;
   readonly #host: MachinesHost;
+  readonly #nextVersions: NextVersions;
+  readonly #times: DueTimes;
   #states = new Map<string, MachineState>();
   #time = new LogTime();
   /** The machines whose timers have run in a slot. */
   #timed = { slot: 0, machines: new Set<string>() };
-  #members: DueHost["members"] = [];
-  /** Whether the time in the log was far ahead of this node's clock at the last look. */
-  #isAhead = false;
-  /** For each version that this node has tried to begin after the running one, why that failed. */
-  readonly #trials = new Map<MachineDefinition, string | undefined>();
   migrations = 0;
   /** The revoked keys that the node knows and the state lacks. They are not part of the state, and only decide what is proposed. */
   unrecordedKeys: readonly RevokedKey[] = [];
@@ -66,6 +64,8 @@ export class StoreWithMachines implements StateMachine {
     this.store = store;
     this.#versions = new Versions(definitions);
     this.#host = host;
+    this.#nextVersions = new NextVersions(this.#versions, host.failed);
+    this.#times = new DueTimes(host, host.clocksDiffer ?? host.failed);
   }
 
   get format(): string | undefined {
@@ -105,10 +105,8 @@ export class StoreWithMachines implements StateMachine {
     return lacking && lacksCode(lacking[0], lacking[1].version);
   }
 
-  /** Tells other nodes of the versions whose `initial` or `migrate` has failed on this one. */
   get facts(): NodeFacts {
-    const failed = [...this.#trials].filter(([, why]) => why !== undefined);
-    return failed.length === 0 ? {} : { failed: failed.map(([{ name, version }]) => factOf(name, version)) };
+    return this.#nextVersions.facts;
   }
 
   /** Whether a node with these facts runs a release that lacks a machine that has begun. */
@@ -188,100 +186,16 @@ export class StoreWithMachines implements StateMachine {
     yield* restoreStepsOf(this.store, store);
     this.#time = time;
     this.#states = states;
-    this.#trials.clear();
+    this.#nextVersions.forgetTrials();
   }
 
   *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     yield* this.store.due(host);
-    this.#members = host?.members ?? [];
     if (this.store.format !== storeFormat) return undefined;
-    for (const name of this.#versions.names) {
-      const running = this.#states.get(name)?.version ?? 0;
-      const next = this.#versions.next(name, running, this.#members);
-      if (next === undefined || this.#whyFails(next) !== undefined) continue;
-      // This node may have the corrected code before the others, whose replicas would then differ from its own.
-      if (this.#members.some((facts) => hasFailed(facts, name, next.version))) continue;
-      const write = (command: ByteWriter): void => encodeActivate(command, name, running, next.version);
-      yield { name: `version ${next.version} of ${name}`, afterMs: 0, write };
-    }
-    const now = Math.max(this.#time.now, this.#host.wallClock());
-    for (const [name, { timers }] of this.#states) {
-      const timer = timers.earliest;
-      if (timer === undefined || timer.at > now) continue;
-      yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, this.#host) };
-    }
-    yield* this.#dueStep();
-    yield* this.#dueKeys();
-    return yield* this.#dueMark();
-  }
-
-  /**
-   * After a leader's clock was far ahead, timers would stand still until the true time has caught up. So the time goes on
-   * in steps. These are slower than a clock, so that the two meet again.
-   */
-  *#dueStep(): Generator<DueCommand, undefined> {
-    const { now } = this.#time;
-    const aheadMs = now - this.#host.wallClock();
-    const wasAhead = this.#isAhead;
-    this.#isAhead = aheadMs > (wasAhead ? stepMs : maxAheadMs);
-    if (!this.#isAhead) return undefined;
-    if (!wasAhead) {
-      const { failed, clocksDiffer = failed } = this.#host;
-      clocksDiffer(
-        `the time of the machines is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so timers may be slow: check the clocks of all nodes`,
-      );
-    }
-    if (![...this.#states.values()].some(({ timers }) => timers.size > 0)) return undefined;
-    const step = { wallClock: () => now + stepMs, random: this.#host.random };
-    yield { name: `step after ${now}`, afterMs: stepMs, write: (command) => writeTime(command, step) };
-    return undefined;
-  }
-
-  *#dueKeys(): Generator<DueCommand, undefined> {
-    const { revoked } = this;
-    if (revoked === undefined || revoked.size >= maxRevokedKeys) return undefined;
-    const input = this.unrecordedKeys.filter(({ key }) => !revoked.has(key)).slice(0, keysPerCommand);
-    const write = (command: ByteWriter): void =>
-      encodeMachineCommand(command, { machine: revokedKeys.name, name: "add", input });
-    if (input.length > 0) yield { name: `revoked keys after ${revoked.size}`, afterMs: 0, write };
-    return undefined;
-  }
-
-  /** The clock is read after the revision, so all writes up to this revision were made before that time. */
-  *#dueMark(): Generator<DueCommand, undefined> {
-    const { marks } = this;
-    const { revisions } = this.store;
-    const marked = marks?.at(-1)?.revision ?? 0;
-    if (marks === undefined || revisions === undefined || revisions.current <= marked) return undefined;
-    const write = (command: ByteWriter): void => {
-      const { current: revision, compacted } = revisions;
-      const input = { revision, compacted, atMs: Math.floor(this.#host.wallClock()) + 1 };
-      encodeMachineCommand(command, { machine: revisionTimes.name, name: "mark", input });
-    };
-    yield { name: `mark after revision ${marked}`, afterMs: marked === 0 ? 0 : markAfterMs, write };
-    return undefined;
-  }
-
-  /**
-   * Tries `initial` or `migrate` once without any effect. If it failed in the log, the corrected code would succeed in
-   * the same slot after a restart, and the later commands would run with another version than before.
-   */
-  #whyFails(next: MachineDefinition): string | undefined {
-    if (this.#trials.has(next)) return this.#trials.get(next);
-    try {
-      firstState(next, this.#states.get(next.name), new TriedChange())[1].prepare();
-      this.#trials.set(next, undefined);
-    } catch (failure) {
-      this.#failedToBegin(next, failure);
-    }
-    return this.#trials.get(next);
-  }
-
-  #failedToBegin(next: MachineDefinition, failure: unknown): void {
-    const step = this.#states.has(next.name) ? "migrate" : "initial";
-    const reason = `${step} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
-    this.#trials.set(next, reason);
-    this.#host.failed(`version ${next.version} of the machine ${next.name} cannot begin: ${reason}`);
+    yield* this.#nextVersions.due(this.#states, host?.members ?? []);
+    yield* this.#times.due(this.#states, this.#time.now);
+    yield* dueKeys(this.revoked, this.unrecordedKeys);
+    return yield* dueMark(this.marks, this.store.revisions, this.#host);
   }
 
   #activate(command: ByteReader): void {
@@ -292,7 +206,7 @@ export class StoreWithMachines implements StateMachine {
     if (this.store.format !== storeFormat || running !== (old?.version ?? 0)) throw new RefusalError("it is not due");
     const code = this.#versions.find(name, version);
     if (code === undefined) throw lacksCode(name, version);
-    this.#trials.clear();
+    this.#nextVersions.forgetTrials();
     if (old !== undefined) this.migrations += 1;
     try {
       const [state, change] = firstState(code, old);
@@ -301,7 +215,7 @@ export class StoreWithMachines implements StateMachine {
       this.#states.set(name, Object.assign(kept, { version, state }));
     } catch (failure) {
       if (isExhaustion(failure)) throw new MachineError(name, "apply", failure, old ? "migrate" : "initial");
-      this.#failedToBegin(code, failure);
+      this.#nextVersions.failedToBegin(code, old, failure);
     }
   }
 
@@ -344,13 +258,14 @@ export class StoreWithMachines implements StateMachine {
     query.u8("kind");
     const [name, wanted, mayWait] = [query.text("machine"), query.u32("lowest version"), query.flag("may wait")];
     const version = this.#states.get(name)?.version ?? 0;
-    const failure = [...this.#trials].find(([code, why]) => code.name === name && why !== undefined)?.[1];
-    const isEarlier = this.store.format !== storeFormat;
-    const reason = failure ?? (isEarlier ? earlierStore : this.#versions.whyNot(name, wanted, this.#members));
-    const obstacle: RunningVersion["obstacle"] = version < wanted ? { reason, isFinal: !!failure } : undefined;
+    const obstacle = version < wanted ? this.#obstacleTo(name, wanted) : undefined;
     reply.u32(version);
     writeValue(reply, obstacle);
     if (mayWait && obstacle?.isFinal === false) recent?.wait(partOf(name), true);
+  }
+
+  #obstacleTo(name: string, version: number): RunningVersion["obstacle"] {
+    return this.store.format === storeFormat ? this.#nextVersions.obstacleTo(name, version) : earlierStore;
   }
 
   #running(name: string): RunningMachine {

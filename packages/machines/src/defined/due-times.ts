@@ -1,0 +1,46 @@
+/** Decides when the leader writes its time to the log although no command needs it: for timers. */
+import type { DueCommand } from "@synod/replica/internal";
+import { writeTime, type TimeSource } from "./log-time.ts";
+import type { MachineState } from "./running-machine.ts";
+
+/** If the time in the log is further ahead of the clock, it goes on in steps. */
+const [maxAheadMs, stepMs] = [60_000, 1000];
+
+export class DueTimes {
+  readonly #source: TimeSource;
+  readonly #clocksDiffer: (message: string) => void;
+  /** Whether the time in the log was far ahead of this node's clock at the last look. */
+  #isAhead = false;
+
+  constructor(source: TimeSource, clocksDiffer: (message: string) => void) {
+    this.#source = source;
+    this.#clocksDiffer = clocksDiffer;
+  }
+
+  /** @param logMs the time in the log */
+  *due(states: ReadonlyMap<string, MachineState>, logMs: number): Generator<DueCommand, undefined> {
+    const source = this.#source;
+    const clockMs = source.wallClock();
+    for (const [name, { timers }] of states) {
+      const timer = timers.earliest;
+      if (timer === undefined || timer.at > Math.max(logMs, clockMs)) continue;
+      yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, source) };
+    }
+    // After a leader's clock was far ahead, timers would stand still until the true time has caught up. So the time goes on
+    // in steps. These are slower than a clock, so that the two meet again.
+    this.#compare(logMs - clockMs);
+    if (!this.#isAhead || ![...states.values()].some(({ timers }) => timers.size > 0)) return undefined;
+    const step = { wallClock: () => logMs + stepMs, random: source.random };
+    yield { name: `step after ${logMs}`, afterMs: stepMs, write: (command) => writeTime(command, step) };
+    return undefined;
+  }
+
+  #compare(aheadMs: number): void {
+    const wasAhead = this.#isAhead;
+    this.#isAhead = aheadMs > (wasAhead ? stepMs : maxAheadMs);
+    if (wasAhead || !this.#isAhead) return;
+    this.#clocksDiffer(
+      `the time of the machines is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so timers may be slow: check the clocks of all nodes`,
+    );
+  }
+}
