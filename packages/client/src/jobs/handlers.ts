@@ -28,15 +28,28 @@ export function requireDone(result: unknown): void {
     throw new TypeError("the handler returned an Effect; use queueOf or scheduleOf of synod/client/effect");
 }
 
-/** Handlers may throw anything. */
+/** Causes may form a circle. */
+const maxCauses = 4;
+
+/** Handlers may throw anything. The reason is often in a cause, as with `fetch` and `Effect.tryPromise`. */
 export function textOf(error: unknown): string {
   try {
-    if (error instanceof Error) return `${error.name}: ${error.message}`;
-    return typeof error === "string" ? error : inspect(error);
+    const chain = [error];
+    for (let last = error; last instanceof Error && last.cause !== undefined && chain.length <= maxCauses;)
+      chain.push((last = last.cause));
+    return chain.map(ownTextOf).join("; caused by ");
   } catch {
     // Even reading it throws.
     return "an error without a message";
   }
+}
+
+function ownTextOf(error: unknown): string {
+  if (!(error instanceof Error)) return typeof error === "string" ? error : inspect(error);
+  // Effect's tagged errors often have fields in place of a message.
+  const fields = Object.entries(error).filter(([name]) => !["_tag", "name", "cause"].includes(name));
+  const hasOnlyFields = error.message === "" && fields.length > 0;
+  return `${error.name}: ${hasOnlyFields ? inspect(Object.fromEntries(fields)) : error.message}`;
 }
 
 /**
