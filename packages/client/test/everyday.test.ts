@@ -115,6 +115,19 @@ test("each list of a transaction is optional, also in a nested one", async () =>
   await expect(client.transact({ success: [{ kind: "get" } as never] })).rejects.toThrow("kind: expected one of put");
 });
 
+test.each<[unknown, string]>([
+  [null, "success: expected an object, got null"],
+  [{ kind: "transaction" }, "transaction: expected an object, got undefined"],
+  [{ kind: "put", key: "a", value: "2", keepValue: "true" }, "keepValue: expected true or false, got the string true"],
+  [{ kind: "delete", key: "a", previous: 1 }, "previous: expected true or false, got the number 1"],
+  [{ kind: "range", key: "a", limit: "1" }, "limit: expected an integer from 0, got the string 1"],
+])("a transaction with the operation %j is refused, and changes nothing", async (operation, message) => {
+  using client = newClient();
+  await client.put("a", "1");
+  await expect(client.transact({ success: [operation as never] })).rejects.toThrow(message);
+  expect(await client.get("a")).toBe("1");
+});
+
 describe("an unknown option", () => {
   const odd = { odd: 1 } as never;
   const never = (): never => assert.fail("the call has run");

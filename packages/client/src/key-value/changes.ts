@@ -17,6 +17,7 @@ import {
 } from "@synod/machines";
 import { readHistoryTogether } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
+import { showValue } from "../base/numbers.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
@@ -100,7 +101,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   constructor(options: ChangesOptions, parts: ChangesParts) {
     const { from = 0, only } = options;
     if (only && !["put", "delete"].includes(only)) throw new RangeError(`only: expected put or delete, got ${only}`);
-    if (!(Number.isSafeInteger(from) && from >= 0)) throw new RangeError(`from: expected a revision, got ${from}`);
+    if (!(Number.isSafeInteger(from) && from >= 0))
+      throw new RangeError(`from: expected a revision, got ${showValue(from)}`);
     this.#options = options;
     this.#parts = parts;
   }

@@ -4,6 +4,7 @@ import { limits } from "@synod/protocol";
 import { readEntriesAs, readKeysAs } from "@synod/store/internal";
 import type { QueryOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
+import { showValue } from "../base/numbers.ts";
 import type { Session } from "../session/session.ts";
 import { storeOptions } from "./write-options.ts";
 
@@ -66,5 +67,5 @@ export async function entryPage<Data extends string | Uint8Array>(
 /** @throws RangeError */
 function mostOf(limit: number = limits.listedKeys): number {
   if (Number.isInteger(limit) && limit > 0) return Math.min(limit, limits.listedKeys);
-  throw new RangeError(`limit: expected an integer from 1, got ${limit}`);
+  throw new RangeError(`limit: expected an integer from 1, got ${showValue(limit)}`);
 }

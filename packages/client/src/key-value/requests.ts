@@ -82,6 +82,7 @@ export function rangeOf(request: WithKeys<RangeRequest>): RangeRequest {
 
 /** @throws the errors of `keyRangeOf` */
 export function transactionOf(request: TransactionRequest): Transaction {
+  requireObject("transaction", request);
   requireKnown("transact", request, transactionOptions);
   return {
     compare: listOf("compare", request.compare).map(comparisonOf),
@@ -91,8 +92,14 @@ export function transactionOf(request: TransactionRequest): Transaction {
 }
 
 function listOf<Item>(name: string, list: readonly Item[] = []): readonly Item[] {
-  if (Array.isArray(list)) return list;
-  throw new TypeError(`${name}: expected an array`);
+  if (!Array.isArray(list)) throw new TypeError(`${name}: expected an array`);
+  for (const item of list) requireObject(name, item);
+  return list;
+}
+
+function requireObject(name: string, given: unknown): void {
+  if (typeof given !== "object" || given === null)
+    throw new TypeError(`${name}: expected an object, got ${showValue(given)}`);
 }
 
 function comparisonOf(request: ComparisonRequest): Comparison {

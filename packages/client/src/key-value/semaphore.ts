@@ -6,6 +6,7 @@
  * waits for the one before it, so that most writes wake only one client.
  */
 import { lasting, type CallOptions } from "../base/admission.ts";
+import { showValue } from "../base/numbers.ts";
 import { passed } from "../base/pause.ts";
 import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
@@ -78,6 +79,6 @@ async function writeWhenThereIsRoom(
 export function requireSize(options: { readonly size: number } | undefined): void {
   const size = options?.size;
   if (!(Number.isSafeInteger(size) && Number(size) > 0)) {
-    throw new RangeError(`size: expected an integer from 1, got ${size}`);
+    throw new RangeError(`size: expected an integer from 1, got ${showValue(size)}`);
   }
 }

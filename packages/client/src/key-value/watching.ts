@@ -14,6 +14,7 @@ import { limits } from "@synod/protocol";
 import { behindAll } from "@synod/store/internal";
 import { byteString } from "@synod/wire";
 import { lasting } from "../base/admission.ts";
+import { showValue } from "../base/numbers.ts";
 import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
 import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
@@ -32,7 +33,7 @@ type Written = Omit<Told, "revision"> & { readonly modRevision: number };
 export function* watch(session: Asked, prefix: string | Uint8Array, options: WatchOptions = {}): Telling<Told> {
   const { from, signal } = options;
   if (from !== undefined && !(Number.isSafeInteger(from) && from >= 0)) {
-    throw new RangeError(`from: expected the revision of a change, got ${from}`);
+    throw new RangeError(`from: expected the revision of a change, got ${showValue(from)}`);
   }
   const watching = new Watching(session, encodeKey(prefix), signal ?? new AbortController().signal);
   try {

@@ -6,6 +6,7 @@
 import type { Comparison, Transaction } from "@synod/machines";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, type Known } from "../base/known-options.ts";
+import { showValue } from "../base/numbers.ts";
 import { encodeKey, encodeValue } from "../base/texts.ts";
 
 /** The name of a lock, and the token of its holder. */
@@ -40,7 +41,7 @@ export function underLock(lock: LockToken, transaction: Transaction): Transactio
 
 /** Comparisons that are true as long as the lock has this holder. @throws RangeError */
 function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {
-  if (!Number.isSafeInteger(token)) throw new RangeError(`lock.token: expected an integer, got ${token}`);
+  if (!Number.isSafeInteger(token)) throw new RangeError(`lock.token: expected an integer, got ${showValue(token)}`);
   // Only the records of this holder are between these two values.
   const range = { key: encodeKey(key), target: "value" } as const;
   return [

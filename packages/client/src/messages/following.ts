@@ -3,6 +3,7 @@
  */
 import { addressOf, nodeOf, type Address, type Value } from "@synod/protocol";
 import type { Delivered, PlainMessage } from "@synod/protocol/derecho";
+import { showValue } from "../base/numbers.ts";
 import { MessagesMissed } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageBatch } from "./message-batch.ts";
@@ -75,8 +76,8 @@ export class Following {
     void
   > {
     if (!Number.isSafeInteger(from) || from < 1)
-      throw new RangeError(`from: expected the next of a batch, got ${from}`);
-    if (!Number.isSafeInteger(through)) throw new RangeError(`through: expected a slot, got ${through}`);
+      throw new RangeError(`from: expected the next of a batch, got ${showValue(from)}`);
+    if (!Number.isSafeInteger(through)) throw new RangeError(`through: expected a slot, got ${showValue(through)}`);
     if (this.#current !== undefined)
       throw new Error(
         "another reader of this client receives the messages already: create another client for a second reader",

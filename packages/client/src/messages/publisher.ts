@@ -8,6 +8,7 @@ import { isBytes } from "@synod/machines";
 import { setImmediate } from "node:timers";
 import { afterEarlierSteps, defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";
+import { showValue } from "../base/numbers.ts";
 import { Cancelled, Closed, Overloaded, Timeout, type NotPermitted } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageMemory, placeOf, type Chunk } from "./message-memory.ts";
@@ -360,7 +361,7 @@ export class Publisher {
 /** @throws RangeError */
 function requireWhole(name: string, number: number): void {
   if (Number.isSafeInteger(number) && number >= 0) return;
-  throw new RangeError(`${name}: expected a whole number from 0, got ${number}`);
+  throw new RangeError(`${name}: expected a whole number from 0, got ${showValue(number)}`);
 }
 
 /** One of the batches of a call. Its other batches may be delivered although this one is refused. */

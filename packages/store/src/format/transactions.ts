@@ -110,13 +110,15 @@ function writeOperation(writer: ByteWriter, operation: Operation, depth: number)
       writer.bytes(keyData(key));
       writer.bytes(keepValue === true ? new Uint8Array(0) : largeValueData(value));
       writer.u8(
-        bit(putFlag.previous, previous) | bit(putFlag.keepValue, keepValue) | bit(putFlag.keepLease, keepLease),
+        bit(putFlag.previous, previous, "previous") |
+          bit(putFlag.keepValue, keepValue, "keepValue") |
+          bit(putFlag.keepLease, keepLease, "keepLease"),
       );
       return writeNumber(writer, lease, "lease");
     }
     case "delete":
       writeKeyRange(writer, operation);
-      return writer.u8(operation.previous === true ? 1 : 0);
+      return writer.u8(bit(1, operation.previous, "previous"));
     case "range":
       return writeRange(writer, operation);
     case "transaction":
@@ -158,11 +160,11 @@ export function writeRange(writer: ByteWriter, request: PageQuery): void {
   const { keysOnly, countOnly, order, isContinued, isUncounted } = request;
   writeKeyRange(writer, request);
   writer.u8(
-    bit(rangeFlag.keysOnly, keysOnly) |
-      bit(rangeFlag.countOnly, countOnly) |
-      bit(rangeFlag.descending, order?.descending) |
-      bit(rangeFlag.isContinued, isContinued) |
-      bit(rangeFlag.isUncounted, isUncounted),
+    bit(rangeFlag.keysOnly, keysOnly, "keysOnly") |
+      bit(rangeFlag.countOnly, countOnly, "countOnly") |
+      bit(rangeFlag.descending, order?.descending, "descending") |
+      bit(rangeFlag.isContinued, isContinued, "isContinued") |
+      bit(rangeFlag.isUncounted, isUncounted, "isUncounted"),
   );
   writer.u8(order === undefined ? 0 : indexOf(orders, order.by ?? "key", "order"));
   const at = writer.reserve(7 * 8);
@@ -180,9 +182,8 @@ export function writeRange(writer: ByteWriter, request: PageQuery): void {
 }
 
 function setInteger(writer: ByteWriter, at: number, value: number, field: string): void {
-  if (!Number.isSafeInteger(value) || value < 0)
-    throw new RangeError(`${field}: expected an integer from 0, got ${value}`);
-  writer.setInteger(at, value);
+  if (Number.isSafeInteger(value) && value >= 0) return writer.setInteger(at, value);
+  throw new RangeError(`${field}: expected an integer from 0, got the ${typeof value} ${value}`);
 }
 
 export function readRange(reader: ByteReader): PageQuery {
@@ -247,8 +248,11 @@ function readList<Item>(reader: ByteReader, field: string, read: (reader: ByteRe
   return items;
 }
 
-function bit(flag: number, isSet: boolean | undefined): number {
-  return isSet === true ? flag : 0;
+/** A caller who passes `"true"` or 1 must not get the opposite. */
+function bit(flag: number, isSet: unknown, field: string): number {
+  if (isSet === true) return flag;
+  if (!isSet) return 0;
+  throw new TypeError(`${field}: expected true or false, got the ${typeof isSet} ${String(isSet)}`);
 }
 
 function indexOf<Name extends string>(names: readonly Name[], name: Name, field: string): number {
