@@ -19,6 +19,7 @@ test.each<[string, Rule, string, string]>([
   ["also if its run started an hour late", berlin, "2030-10-27T01:15:00Z", "2030-10-28T01:30:00Z"],
   ["a listed time that does not exist moves", twice, "2030-03-30T13:00:00Z", "2030-03-31T01:00:00Z"],
   ["a listed time that repeats counts once", twice, "2030-10-27T00:00:00Z", "2030-10-27T13:00:00Z"],
+  ["a step follows the clock", { ...berlin, cron: "0 2-22/4 * * *" }, "2030-03-30T21:00:00Z", "2030-03-31T04:00:00Z"],
   ["an hourly rule runs in both repeated hours", hourly, "2030-10-27T00:00:00Z", "2030-10-27T01:00:00Z"],
 ])("%s", (_name, rule, after, next) => {
   expect(new Date(nextTime(encodeRule(rule), Date.parse(after)))).toEqual(new Date(next));

@@ -89,7 +89,9 @@ const stale = wholeNumber("stale", 0, Number.MAX_SAFE_INTEGER).pipe(
 );
 
 const raw = plainFlag("raw").pipe(
-  Flag.withDescription("Print exactly the bytes of the value, without a newline at the end"),
+  Flag.withDescription(
+    "Print exactly the bytes of the value, without a newline at the end. With --json, only a failure is JSON",
+  ),
 );
 
 const fromInput = `To read the last word from standard input, leave it out or type - instead`;
