@@ -34,11 +34,19 @@ test.each([
   expect(await outcome).toBe(expected);
 });
 
-test("a change of members fails with the reason if the new node stays halted, although it installs snapshots", async () => {
+test.each([
+  ["installs snapshot after snapshot", 1],
+  ["gets nothing more", 0],
+])("a change of members fails with the reason if the new node has halted, and %s", async (_name, step) => {
   vi.useFakeTimers();
   let count = 0;
   const roles = async (): Promise<readonly RoleState[]> => {
-    const status = { delivered: ++count, snapshotsInstalled: count, halted: true, machineFailure: "it lacks its code" };
+    const status = {
+      delivered: step * ++count,
+      snapshotsInstalled: step * count,
+      halted: true,
+      machineFailure: "it lacks its code",
+    };
     const report = { node: 4, role: "learner", thread: 1, status } as const;
     return [{ node: 4, role: "learner", running: true, failure: undefined, report }];
   };

@@ -36,8 +36,8 @@ export async function whileCopying<Done>(
   let last = "";
   /** The copy counts as advancing until this time. */
   let advancesUntil = 0;
-  /** Why the replica of the new node cannot run, although snapshots have arrived. */
-  let halt: string | undefined;
+  /** Set while the replica of the new node cannot run. */
+  let halt: { readonly why: string; readonly isFinal: boolean } | undefined;
   const look = async (): Promise<void> => {
     const status = (await rolesOfNew()).find(({ role }) => role === "learner")?.report?.status;
     if (status === undefined) return;
@@ -47,8 +47,8 @@ export async function whileCopying<Done>(
       "fetchedBytes",
       "incomingBytes",
     ].map((name) => Number(status[name] ?? 0));
-    const isHalted = status["halted"] === true && Number(status["snapshotsInstalled"]) >= maxUselessSnapshots;
-    halt = isHalted ? String(status["machineFailure"]) : undefined;
+    const isFinal = Number(status["snapshotsInstalled"]) >= maxUselessSnapshots;
+    halt = status["halted"] === true ? { why: String(status["machineFailure"]), isFinal } : undefined;
     if (last !== "" && last !== `${slot} ${fetchedBytes}`)
       advancesUntil = time.performance.now() + sizeBytes / installedBytesPerMs;
     last = `${slot} ${fetchedBytes}`;
@@ -64,8 +64,9 @@ export async function whileCopying<Done>(
         const isAboutCopy =
           failure instanceof Timeout ||
           (failure instanceof ChangeRefused && /new node|does not answer/.test(failure.reason));
-        if (isAboutCopy && halt !== undefined) throw new ChangeRefused({ reason: `the new node has halted: ${halt}` });
-        if (!isAboutCopy || options.deadlineMs !== undefined || advancesUntil < since) throw failure;
+        if (!isAboutCopy) throw failure;
+        if (options.deadlineMs === undefined && advancesUntil >= since && halt?.isFinal !== true) continue;
+        throw halt === undefined ? failure : new ChangeRefused({ reason: `the new node has halted: ${halt.why}` });
       }
     }
   } finally {
