@@ -11,7 +11,7 @@ import { ConfigurationError } from "./errors.ts";
 /**
  * How long a start waits for the answer, in milliseconds. Without a quorum, or with a long log, the answer comes later.
  */
-const deadlineMs = 2000;
+const maxWaitMs = 2000;
 
 /** Any answer is enough, even an error because the query is empty. */
 export const emptyCodec = {
@@ -25,9 +25,9 @@ export const emptyCodec = {
 export const requireReplica = Effect.fnUntraced(function* (
   client: MachineClient<undefined, undefined, undefined, undefined>,
 ): Effect.fn.Return<void, ConfigurationError> {
-  const failure = yield* Effect.promise(() =>
-    client.query(undefined, { deadlineMs }).catch((thrown: unknown) => thrown),
-  );
+  // At a deadline, one halted replica would be enough for the error, although another one may only be slow.
+  const options = { signal: AbortSignal.timeout(maxWaitMs), deadlineMs: Infinity };
+  const failure = yield* Effect.promise(() => client.query(undefined, options).catch((thrown: unknown) => thrown));
   client.close();
   if (!(failure instanceof MachineHalted)) return;
   yield* new ConfigurationError({ message: `machine: no replica can run: ${failure.reason}`, cause: failure });

@@ -1,9 +1,11 @@
 import { jsonCodec, MachineHalted } from "@synod/client";
+import * as Effect from "effect/Effect";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type ClusterOptions } from "../src/index.ts";
+import { emptyCodec, requireReplica } from "../src/replicas.ts";
 import { account, accountWithFees, auctions, failingMigration, onlyVersion3 } from "./auctions.ts";
 import { careless } from "./differing-machines.ts";
 import { newFolder } from "./folders.ts";
@@ -109,6 +111,16 @@ describe("replicas that differ", () => {
     );
     await expect(cluster.clientOf(careless).count()).rejects.toThrow("no majority is equal");
     await expect(cluster.client().get("key")).rejects.toBeInstanceOf(MachineHalted);
+  });
+
+  test("a start gives up only if every replica says that it has halted, because a silent one may be slow", async () => {
+    await using cluster = await start({ machines: [careless], placement: "node" });
+    await cluster.clientOf(careless).addThreadId();
+    await vi.waitUntil(async () => (await learnersOf(cluster)).every(({ running }) => !running), patiently);
+    const check = () => Effect.runPromise(requireReplica(cluster.machineClient(emptyCodec)));
+    await expect(check()).rejects.toThrow("no replica can run");
+    await cluster.kill((((await cluster.status()).leader ?? 0) % 3) + 1);
+    await expect(check()).resolves.toBeUndefined();
   });
 
   test("all take the state of the node in SYNOD_TRUST_NODE, and keep it without the variable", async () => {
