@@ -1,4 +1,5 @@
 import * as Effect from "effect/Effect";
+import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
 import { Cancelled, KeyValue, KeyValueClient, LockLost, UnreadableReply, type Held } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
@@ -113,4 +114,16 @@ test("Effect programs have a place until their scope closes", async () => {
     Effect.runPromise(Effect.scoped(Effect.map(take, (place) => [place, place.isHeld] as const))),
   );
   expect([held[1], held[0].isHeld, await answerTo(store.count("\0semaphore/"))]).toEqual([true, false, 0]);
+});
+
+test("a wait for a place and a renewal that has failed leave no listener on a signal that lives on", async () => {
+  using store = newStore();
+  const { signal } = new AbortController();
+  const first = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
+  const waiting = store.semaphore("uploads", { size: 1, ttlMs, signal });
+  await after(ttlMs);
+  await answerTo(first.release());
+  await answerTo((await answerTo(waiting)).release());
+  expect(await failureOf(store.keepLease(12_345n, { signal }))).toMatchObject({ name: "StoreError" });
+  expect(getEventListeners(signal, "abort")).toEqual([]);
 });

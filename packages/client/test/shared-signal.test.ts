@@ -1,5 +1,6 @@
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
+import { abortedBy } from "../src/base/abort-listeners.ts";
 import { leavable } from "../src/base/leavable.ts";
 import { passed } from "../src/base/pause.ts";
 
@@ -19,4 +20,22 @@ test("iterations and pauses that share a signal add one listener to it, because 
   stop.abort();
   await Promise.all(waits);
   expect(getEventListeners(stop.signal, "abort")).toEqual([]);
+});
+
+test.each(["first", "second", "own"] as const)(
+  "a joined signal aborts with the %s one, and leaves no listener",
+  (which) => {
+    const [first, second] = [new AbortController(), new AbortController()];
+    const own = abortedBy(first.signal, undefined, second.signal);
+    expect(own.signal.aborted).toBe(false);
+    ({ first, second, own })[which].abort("the reason");
+    expect(own.signal.reason).toBe("the reason");
+    expect([first, second].flatMap(({ signal }) => getEventListeners(signal, "abort"))).toEqual([]);
+  },
+);
+
+test("a joined signal begins aborted if one of its signals is", () => {
+  const { signal } = new AbortController();
+  expect(abortedBy(signal, AbortSignal.abort("the reason")).signal.reason).toBe("the reason");
+  expect(getEventListeners(signal, "abort")).toEqual([]);
 });

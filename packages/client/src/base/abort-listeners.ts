@@ -29,6 +29,20 @@ export function onAbort(signal: Signal, listener: () => void): () => void {
   };
 }
 
+/**
+ * A controller that also aborts when any of the signals does. Abort it at the end, which removes its listeners. `AbortSignal.any` of
+ * Node 22 keeps memory for each use of a signal, for as long as that signal lives.
+ */
+export function abortedBy(...signals: readonly (Signal | undefined)[]): AbortController {
+  const controller = new AbortController();
+  const given = signals.flatMap((signal) => signal ?? []);
+  const removals = given.map((signal) => onAbort(signal, () => controller.abort(signal.reason)));
+  controller.signal.addEventListener("abort", () => removals.forEach((remove) => remove()));
+  const early = given.find(({ aborted }) => aborted);
+  if (early !== undefined) controller.abort(early.reason);
+  return controller;
+}
+
 function listenTo(signal: Signal): Listeners {
   const all = new Set<() => void>();
   const listeners = { all, callAll: (): void => all.forEach((listener) => listener()) };

@@ -4,6 +4,7 @@ import * as Effect from "effect/Effect";
 import * as FiberSet from "effect/FiberSet";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
+import { abortedBy } from "../base/abort-listeners.ts";
 import type { JobClients } from "../jobs/job-clients.ts";
 import type { AddedJob, AddOptions, DeadLetter, Job, JobCounts, QueueOptions, WorkOptions } from "../jobs/queue.ts";
 import type { ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
@@ -64,8 +65,10 @@ export function scheduleOf<Needs>(
 ): Effect.Effect<{ readonly remove: Effect.Effect<void, Failure> }, Failure, Needs | Scope.Scope> {
   return Effect.flatMap(promising(handler), (run) =>
     heldInScope(async (interrupted) => {
-      const signal = options.signal ? AbortSignal.any([interrupted, options.signal]) : interrupted;
-      const schedule = await cluster.schedule(name, { ...options, signal }, run);
+      const storing = abortedBy(interrupted, options.signal);
+      const schedule = await cluster
+        .schedule(name, { ...options, signal: storing.signal }, run)
+        .finally(() => storing.abort());
       return { schedule, release: () => schedule.close() };
     }, call),
   ).pipe(Effect.map(({ schedule }) => ({ remove: call((signal) => schedule.remove({ signal })) })));

@@ -1,4 +1,5 @@
 /** Renews a lease until its caller or its client ends that. */
+import { abortedBy } from "../base/abort-listeners.ts";
 import { lasting, type CallOptions } from "../base/admission.ts";
 import { closeSignalOf } from "../base/close-signal.ts";
 import { passed } from "../base/pause.ts";
@@ -14,16 +15,20 @@ export async function keepLease(
   connection: Pick<Connection, "time" | "isClosed">,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const over = AbortSignal.any([closeSignalOf(connection), ...(signal ? [signal] : [])]);
-  while (!over.aborted) {
-    let pauseMs = retryMs;
-    try {
-      const { ttlSeconds } = await renew(lasting(signal));
-      pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
-    } catch (failure) {
-      if (failure instanceof Cancelled || failure instanceof Closed) return;
-      if (!(failure instanceof Overloaded || failure instanceof SessionExpired)) throw failure;
+  const over = abortedBy(closeSignalOf(connection), signal);
+  try {
+    while (!over.signal.aborted) {
+      let pauseMs = retryMs;
+      try {
+        const { ttlSeconds } = await renew(lasting(signal));
+        pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
+      } catch (failure) {
+        if (failure instanceof Cancelled || failure instanceof Closed) return;
+        if (!(failure instanceof Overloaded || failure instanceof SessionExpired)) throw failure;
+      }
+      await passed(pauseMs, connection.time, over.signal);
     }
-    await passed(pauseMs, connection.time, over);
+  } finally {
+    over.abort();
   }
 }

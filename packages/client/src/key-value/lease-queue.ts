@@ -6,6 +6,7 @@
  */
 import { StoreError, type KeyRange, type KeyRecord, type Operation, type RevisionChanges } from "@synod/machines";
 import type { Transaction } from "@synod/machines";
+import { abortedBy } from "../base/abort-listeners.ts";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { ChangesOptions } from "./changes.ts";
@@ -112,7 +113,7 @@ export class LeaseQueue {
    * turn only if `confirm` or `write` then finds it.
    */
   async waitForTurn({ token }: QueueEntry, { size, isWaiting, lost }: Turns, options: CallOptions): Promise<void> {
-    const signal = AbortSignal.any([lost, options.signal].filter((each) => each !== undefined));
+    const ends = [lost, options.signal];
     const older = {
       ...this.#range,
       maxCreateRevision: token - 1,
@@ -124,11 +125,11 @@ export class LeaseQueue {
       const { records, revision } = await this.#store.range(older, options);
       const [last] = records;
       if (last === undefined) return;
-      const after = { from: revision + 1, signal };
+      const from = revision + 1;
       // Most clients watch only the entry before their own, so that a change wakes few of them.
-      if (isWaiting?.(last) === true) await this.#nextChange({ key: last.key, ...after });
+      if (isWaiting?.(last) === true) await this.#nextChange({ key: last.key, from }, ends);
       else if (records.length < size) return;
-      else await this.#nextChange({ ...(size === 1 && { key: last.key }), only: "delete", ...after });
+      else await this.#nextChange({ ...(size === 1 && { key: last.key }), only: "delete", from }, ends);
     }
   }
 
@@ -167,8 +168,14 @@ export class LeaseQueue {
   }
 
   /** Resolves when there may have been a change. */
-  async #nextChange(watched: Watched): Promise<void> {
-    for await (const { changes } of this.changes(watched)) if (changes.length > 0) return;
+  /** Also resolves when one of `ends` aborts. */
+  async #nextChange(watched: Watched, ends: readonly (AbortSignal | undefined)[]): Promise<void> {
+    const over = abortedBy(...ends);
+    try {
+      for await (const { changes } of this.changes({ ...watched, signal: over.signal })) if (changes.length > 0) return;
+    } finally {
+      over.abort();
+    }
   }
 
   async #ifExists(entry: QueueEntry, success: Operation[], options?: CallOptions): Promise<EntryReply> {

@@ -2,6 +2,7 @@
  * An entry in a registry, such as the address of a service. It exists as long as its client. If the client could not
  * reach the cluster for so long that its entry was deleted, it makes a new one as soon as it can.
  */
+import { abortedBy } from "../base/abort-listeners.ts";
 import { admit, afterEarlierSteps, type CallOptions } from "../base/admission.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
@@ -107,8 +108,8 @@ export class Registration implements AsyncDisposable {
   async #nextEntry(options: CallOptions | undefined): Promise<LeasedKey> {
     const { store, time } = this.#store;
     const [afterMs, signal] = [admit(options), options?.signal];
-    const waiting = new AbortController();
-    const late = passed(afterMs, time, AbortSignal.any(signal ? [waiting.signal, signal] : [waiting.signal]));
+    const waiting = abortedBy(signal);
+    const late = passed(afterMs, time, waiting.signal);
     try {
       // If the cluster does not answer, this read fails with the reason.
       const read = store.transact(nothingToDo, options);

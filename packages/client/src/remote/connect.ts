@@ -225,7 +225,7 @@ export class RemoteCluster implements AsyncDisposable {
     );
   }
 
-  /** The reports of its nodes. A node that does not answer counts as down. */
+  /** The reports of its nodes. A node that does not answer counts as down, also if it has left the cluster. */
   async status(): Promise<ClusterStatus> {
     const role = this.#network.cluster.access.requests === "member" ? "learner" : "proposer";
     const answers = this.#network.nodes.all.map((node) =>

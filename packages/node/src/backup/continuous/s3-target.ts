@@ -1,4 +1,5 @@
 /** A backup in a bucket of an S3-compatible server. Only the given endpoint is ever contacted. */
+import { abortedBy } from "@synod/client/internal";
 import { errorCode, errorMessage } from "@synod/storage";
 import { setTimeout } from "node:timers/promises";
 import type { S3mini } from "s3mini";
@@ -35,10 +36,8 @@ export async function openBucket(bucket: Bucket, config: BackupConfig, signal?: 
     throw new BackupError("a backup in a bucket needs the optional package s3mini: npm install s3mini", { cause });
   });
   const [accessKeyId = "", secretAccessKey = ""] = credentialVariables.map((name) => process.env[name]?.trim());
-  const send: typeof fetch = (url, request) => {
-    const limits = [AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])];
-    return fetch(url, { ...request, redirect: "manual", signal: AbortSignal.any(limits) });
-  };
+  const send: typeof fetch = (url, request) =>
+    fetch(url, { ...request, redirect: "manual", signal: abortedBy(AbortSignal.timeout(timeoutMs), signal).signal });
   const url = `${endpoint}/${bucket.name}`;
   return new S3Target(new S3mini({ accessKeyId, secretAccessKey, region, endpoint: url, fetch: send }), bucket);
 }
