@@ -1,4 +1,5 @@
-import { keyValueModel } from "@synod/linearizability";
+import { keyValueModel, refused } from "@synod/linearizability";
+import { newStore } from "@synod/machines";
 import { describe, expect, test } from "vitest";
 import {
   jsonMachine,
@@ -177,7 +178,7 @@ test.each(["snapshot", "restore"] as const)(
 test("the default machine is the key-value store, which may have its own workload", () => {
   const { violation, history } = simulate({ seed: 3, workload: keyValueWorkload });
   expect(violation).toBeUndefined();
-  expect(history).toEqual(simulate({ seed: 3 }).history);
+  expect(history).toEqual(simulate({ seed: 3, workload: keyValueWorkload, machine: newStore }).history);
 });
 
 describe("bad options are refused by name:", () => {
@@ -263,4 +264,14 @@ test("a misspelled model is refused, because no answer would be checked", () => 
 test("a model distinguishes states whose properties have different orders, because a machine can see the order", () => {
   const model = jsonModel({ initial: () => ({}), apply: (state: object) => Object.keys(state)[0] });
   expect(model.keyOf({ a: 1, b: 1 })).not.toBe(model.keyOf({ b: 1, a: 1 }));
+});
+
+test("a model refuses a command that throws something other than an Error, as a machine does", () => {
+  const model = jsonModel({
+    initial: () => ({}),
+    apply() {
+      throw "no";
+    },
+  });
+  expect(model.apply(model.initial, "command", 1).answer).toBe(refused);
 });

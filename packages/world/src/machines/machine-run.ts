@@ -18,6 +18,8 @@ export interface MachineRun<Machine extends MachineDefinition> {
   readonly machine: Machine;
   /** The version with which the nodes start: `machine` or an earlier one. */
   readonly first: MachineDefinition;
+  /** Whether the clocks do not leap to the only waiting timer of an earlier version, so that `machine` has to run it. */
+  readonly keepsTimer: boolean;
   readonly calls: NextCall<Machine>;
   readonly executed: ExecutionsOptions["first"];
 }
@@ -53,6 +55,7 @@ function replaceGlobals(arbitrary: Randomness): () => void {
   RealDate.now = () => arbitrary.integer(40 * yearMs, 80 * yearMs);
   setDate(
     new Proxy(RealDate, {
+      apply: () => String(new RealDate(RealDate.now())),
       construct: (_, given, Class) => Reflect.construct(RealDate, given.length === 0 ? [RealDate.now()] : given, Class),
     }),
   );
@@ -72,7 +75,9 @@ function castOf<Machine extends MachineDefinition>(run: MachineRun<Machine>, set
     report,
     reached,
     first(state, execution) {
-      if (leaps.chance(leapChance)) clocks.leapTo(Math.min(...executions.timers.map(({ at }) => at)));
+      const { timers } = executions;
+      const isKept = run.keepsTimer && execution.version !== machine.version && timers.length === 1;
+      if (leaps.chance(leapChance) && !isKept) clocks.leapTo(Math.min(...timers.map(({ at }) => at)));
       run.executed(state, execution);
     },
   });

@@ -1,6 +1,7 @@
 /** `testMachine`: tests a defined machine under the simulator's faults, with one call in any test runner. */
 import type { MachineDefinition } from "@synod/machines";
 import type { Run } from "../run/run.ts";
+import { WorkloadError } from "../workloads/workload.ts";
 import type { NextCall } from "./calls.ts";
 import { runMachine } from "./machine-run.ts";
 import type { Execution } from "./observed-machine.ts";
@@ -30,7 +31,7 @@ export class MachineTestError extends Error {
   readonly seed: number;
 
   constructor(machine: string, seed: number, why: string) {
-    super(`the machine ${machine}: ${why}. Repeat this run with { seeds: [${seed}] }`);
+    super(`the machine ${machine}: ${why}. ${repeating(seed)}`);
     this.seed = seed;
   }
 }
@@ -66,8 +67,11 @@ export async function testMachine<Machine extends MachineDefinition>(
     beforeRun?.(seed);
     const first = versions[seed % versions.length] ?? machine;
     // Faults may prevent an upgrade or most commands, so the first run of each version has none.
-    const kinds = faults ?? (seed <= versions.length ? ["none"] : undefined);
-    const run = runMachine({ machine, first, calls, executed }, { seed, ...(kinds && { faults: kinds }) });
+    const isFirst = seed <= versions.length;
+    const kinds = faults ?? (isFirst ? ["none"] : undefined);
+    const run = namingSeed(seed, () =>
+      runMachine({ machine, first, keepsTimer: isFirst, calls, executed }, { seed, ...(kinds && { faults: kinds }) }),
+    );
     if (run.violation !== undefined) throw new MachineTestError(machine.name, seed, run.violation.message);
     runs.push(run);
     // A test runner needs its event loop between long runs.
@@ -76,6 +80,20 @@ export async function testMachine<Machine extends MachineDefinition>(
   // A list of seeds repeats single runs.
   if (typeof seeds === "number" && faults !== undefined) requireReached(machine, runs);
   return runs;
+}
+
+/** An assertion in `calls` or `answered` may fail in only one run. */
+function namingSeed(seed: number, run: () => Run): Run {
+  try {
+    return run();
+  } catch (failure) {
+    if (!(failure instanceof WorkloadError)) throw failure;
+    throw new WorkloadError(`${failure.message}. ${repeating(seed)}`, { cause: failure.cause });
+  }
+}
+
+function repeating(seed: number): string {
+  return `Repeat this run with { seeds: [${seed}] }`;
 }
 
 /** With faults in every run, the machine may never have begun, or never have been upgraded. */

@@ -104,13 +104,12 @@ function isModel(option: unknown): boolean {
   return typeof Object(option).initial === "function";
 }
 
-/** An operation that throws is refused, as in a machine. */
+/** An operation that throws anything is refused, as in a machine. */
 function orNothing<Result>(act: () => Result): { readonly result: Result } | undefined {
   try {
     return { result: act() };
-  } catch (failure) {
-    if (failure instanceof Error) return undefined;
-    throw failure;
+  } catch {
+    return undefined;
   }
 }
 

@@ -48,6 +48,7 @@ const inWrite = /the command write\(\{ id: \d+ \}\) is not deterministic: /.sour
 test.for<[string, Parts, string]>([
   ["Date.now()", { write: (state) => void (state.last = Date.now()) }, `${inWrite}state.last is \\d+ in one run`],
   ["the day of new Date()", { write: () => new Date().toDateString() }, `${inWrite}answer is`],
+  ["the day of Date()", { write: () => Date().slice(0, 15) }, `${inWrite}answer is`],
   ["Math.random()", { write: () => Math.random() }, `${inWrite}answer is 0.\\d+ in one run`],
   ["a variable of the module", { write: (state) => void (state.last = ++counter) }, `${inWrite}state.last`],
   ["a timer's delay", { write: (_state, _input, { after }) => after(Math.random())["ring"]?.() }, `${inWrite}timers`],
@@ -98,6 +99,40 @@ test("names the command after which the invariant fails", async () => {
   await expect(testMachine(auctions, { calls, seeds: [2], invariant: (state) => state.size < 2 })).rejects.toThrow(
     /the invariant fails after the command open\("lot \d+"\)/,
   );
+});
+
+test("each call that the test returns is made", async () => {
+  const options = { name: "once", version: 1, initial: () => ({}), queries: { read: () => 0 } };
+  const machine = defineMachine(import.meta, { ...options, commands: { setUp: () => 0 } });
+  let count = 0;
+  const runs = await testMachine(machine, {
+    faults: ["none"],
+    beforeRun: () => (count = 0),
+    calls: (once) => (count++ === 0 ? once.setUp() : once.read()),
+  });
+  expect(runs.map(({ reached }) => reached["machine-command"])).toEqual(runs.map(() => 1));
+});
+
+test("finds an upgrade that drops the command of the only waiting timer", async () => {
+  const options = { name: "trial", initial: () => ({ uses: 0 }) };
+  const previous = defineMachine(import.meta, {
+    ...options,
+    version: 1,
+    commands: {
+      use: (state, _input, { after }) => state.uses++ === 0 && after(30 * 86_400_000).expire(),
+      expire: () => 0,
+    },
+  });
+  const machine = defineMachine(import.meta, { ...options, version: 2, previous, commands: { use: () => 0 } });
+  await expect(testMachine(machine, { calls: (trial) => trial.use() })).rejects.toThrow("the timer expire() throws");
+});
+
+test("an assertion about an answer names the seed", async () => {
+  const testing = testMachine(auctions, {
+    seeds: [2],
+    calls: (machine, _random, step) => machine.open(`${step}`).answered(() => expect.fail("wrong id")),
+  });
+  await expect(testing).rejects.toThrow("wrong id. Repeat this run with { seeds: [2] }");
 });
 
 test("refuses wrong options by name", async () => {

@@ -133,7 +133,11 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     membersChange || setting.isMild ? own : withPatience(own, randomness.stream("patience", node));
   const clients = {
     access: () => accessOf(() => checkers.consensus.members.members),
-    mostlyReads: configuration.lease !== undefined && drawMostlyReads(randomness.stream("reads")),
+    // A user's workload may need each operation that it returns.
+    mostlyReads:
+      setting.workload === undefined &&
+      configuration.lease !== undefined &&
+      drawMostlyReads(randomness.stream("reads")),
     newSession: parts.session,
     comesBack: parts.comesBack,
     exacting: setting.cornerCases && !takesOneRequestAtATime(configuration.limits) ? setting : undefined,
