@@ -46,7 +46,7 @@ import { storeModuleOf } from "./legacy/cluster-name.ts";
 import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
 import { emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
-import { keepTrustedState } from "./trusted-state.ts";
+import { keepTrustedState, trustsOneNode } from "./trusted-state.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
 
@@ -147,10 +147,11 @@ export class Cluster implements AsyncDisposable {
     );
     if (checked.machine !== undefined || machines.length > 0) yield* Effect.addFinalizer(stopsAtSnapshot);
     yield* Effect.addFinalizer(() => Effect.sync(() => cluster.#beginClosing()));
-    const isOld = supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
-    if (isOld && service === "store") yield* requireReplica(cluster.machineClient(emptyCodec));
+    const isOld = service === "store" && supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
+    const isRepair = isOld && trustsOneNode();
+    if (isOld) yield* requireReplica(cluster.machineClient(emptyCodec), isRepair);
     yield* requireVersions(cluster.#machines, machines);
-    if (isOld && service === "store") yield* keepTrustedState(supervisor, onNotice);
+    if (isRepair) yield* keepTrustedState(supervisor, onNotice);
     // After a start that failed, the log has no command for this version, so the earlier one may start again.
     if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);
     hasStarted = true;

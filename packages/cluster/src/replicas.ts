@@ -21,12 +21,19 @@ export const emptyCodec = {
   readAnswer: () => undefined,
 };
 
-/** Fails when every replica has halted. */
+/**
+ * Fails when a replica has halted, and none answers.
+ *
+ * @param mayWaitForOne the others say that they have halted until the trusted replica has run its log, so all must have said it
+ */
 export const requireReplica = Effect.fnUntraced(function* (
   client: MachineClient<undefined, undefined, undefined, undefined>,
+  mayWaitForOne: boolean,
 ): Effect.fn.Return<void, ConfigurationError> {
-  // At a deadline, one halted replica would be enough for the error, although another one may only be slow.
-  const options = { signal: AbortSignal.timeout(maxWaitMs), deadlineMs: Infinity };
+  // At its deadline, a call reports the last halt of which it has heard.
+  const options = mayWaitForOne
+    ? { signal: AbortSignal.timeout(maxWaitMs), deadlineMs: Infinity }
+    : { deadlineMs: maxWaitMs };
   const failure = yield* Effect.promise(() => client.query(undefined, options).catch((thrown: unknown) => thrown));
   client.close();
   if (!(failure instanceof MachineHalted)) return;

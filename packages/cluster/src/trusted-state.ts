@@ -9,11 +9,14 @@ import { performance } from "node:perf_hooks";
 /** How long a start waits for the other replicas, in milliseconds. */
 const maxWaitMs = 120_000;
 
+export function trustsOneNode(): boolean {
+  return (process.env["SYNOD_TRUST_NODE"] ?? "").trim() !== "";
+}
+
 export const keepTrustedState = Effect.fnUntraced(function* (
   supervisor: Supervisor,
   onNotice: (notice: string) => void,
 ) {
-  if ((process.env["SYNOD_TRUST_NODE"] ?? "").trim() === "") return;
   const isWaiting = ({ status }: RoleReport): boolean => status["machineFailure"] !== undefined;
   const until = performance.now() + maxWaitMs;
   while (performance.now() < until && (yield* supervisor.report).some(isWaiting)) yield* pause(100);

@@ -113,14 +113,15 @@ describe("replicas that differ", () => {
     await expect(cluster.client().get("key")).rejects.toBeInstanceOf(MachineHalted);
   });
 
-  test("a start gives up only if every replica says that it has halted, because a silent one may be slow", async () => {
+  test("a start gives up beside halted replicas and a silent one, unless that may be the trusted one", async () => {
     await using cluster = await start({ machines: [careless], placement: "node" });
     await cluster.clientOf(careless).addThreadId();
     await vi.waitUntil(async () => (await learnersOf(cluster)).every(({ running }) => !running), patiently);
-    const check = () => Effect.runPromise(requireReplica(cluster.machineClient(emptyCodec)));
-    await expect(check()).rejects.toThrow("no replica can run");
+    const check = (isRepair: boolean) => Effect.runPromise(requireReplica(cluster.machineClient(emptyCodec), isRepair));
+    await expect(check(true)).rejects.toThrow("no replica can run");
     await cluster.kill((((await cluster.status()).leader ?? 0) % 3) + 1);
-    await expect(check()).resolves.toBeUndefined();
+    await expect(check(true)).resolves.toBeUndefined();
+    await expect(check(false)).rejects.toThrow("no replica can run");
   });
 
   test("all take the state of the node in SYNOD_TRUST_NODE, and keep it without the variable", async () => {
