@@ -7,8 +7,9 @@ class Bounce extends Data.TaggedError("Bounce")<{ readonly code: number }> {}
 test.each<[unknown, string]>([
   [new RangeError("no luck"), "RangeError: no luck"],
   [new TypeError("fetch failed", { cause: new Error("timeout") }), "TypeError: fetch failed; caused by Error: timeout"],
-  [new Error("refused", { cause: { status: 429 } }), "Error: refused; caused by { status: 429 }"],
-  [new Bounce({ code: 550 }), "Bounce: { code: 550 }"],
+  [new Error("refused", { cause: "too many" }), "Error: refused; caused by too many"],
+  [new Error("refused", { cause: { authorization: "secret" } }), "Error: refused"],
+  [new Bounce({ code: 550 }), "Bounce: code 550"],
 ])("the text of a handler's error has its reason: %s", (error, text) => {
   expect(textOf(error)).toBe(text);
 });

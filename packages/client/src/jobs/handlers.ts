@@ -31,25 +31,32 @@ export function requireDone(result: unknown): void {
 /** Causes may form a circle. */
 const maxCauses = 4;
 
-/** Handlers may throw anything. The reason is often in a cause, as with `fetch` and `Effect.tryPromise`. */
+/** Handlers may throw anything. */
 export function textOf(error: unknown): string {
   try {
-    const chain = [error];
-    for (let last = error; last instanceof Error && last.cause !== undefined && chain.length <= maxCauses;)
-      chain.push((last = last.cause));
-    return chain.map(ownTextOf).join("; caused by ");
+    if (error instanceof Error) return withCauses(error, maxCauses);
+    return typeof error === "string" ? error : inspect(error);
   } catch {
     // Even reading it throws.
     return "an error without a message";
   }
 }
 
-function ownTextOf(error: unknown): string {
-  if (!(error instanceof Error)) return typeof error === "string" ? error : inspect(error);
-  // Effect's tagged errors often have fields in place of a message.
-  const fields = Object.entries(error).filter(([name]) => !["_tag", "name", "cause"].includes(name));
-  const hasOnlyFields = error.message === "" && fields.length > 0;
-  return `${error.name}: ${hasOnlyFields ? inspect(Object.fromEntries(fields)) : error.message}`;
+/** `fetch` and `Effect.tryPromise` have the reason in a cause. Other objects are left out, because a request may contain a password. */
+function withCauses(error: Error, causesLeft: number): string {
+  const { name, message, cause } = error;
+  const own = `${name}: ${message === "" ? fieldsOf(error) : message}`;
+  if (cause instanceof Error && causesLeft > 0) return `${own}; caused by ${withCauses(cause, causesLeft - 1)}`;
+  return typeof cause === "string" ? `${own}; caused by ${cause}` : own;
+}
+
+/** Effect's tagged errors often have fields in place of a message. */
+function fieldsOf(error: Error): string {
+  const isPlain = (value: unknown): boolean => typeof value === "string" || typeof value === "number";
+  const fields = Object.entries(error).filter(
+    ([name, value]) => !["_tag", "name", "cause"].includes(name) && isPlain(value),
+  );
+  return fields.map(([name, value]) => `${name} ${JSON.stringify(value)}`).join(", ");
 }
 
 /**

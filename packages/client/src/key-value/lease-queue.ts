@@ -168,7 +168,6 @@ export class LeaseQueue {
   }
 
   /** Resolves when there may have been a change. */
-  /** Also resolves when one of `ends` aborts. */
   async #nextChange(watched: Watched, ends: readonly (AbortSignal | undefined)[]): Promise<void> {
     const over = abortedBy(...ends);
     try {
