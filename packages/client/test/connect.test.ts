@@ -128,6 +128,13 @@ test("the name of a file in place of the authority is refused, and no node is bl
   await expect(connecting).rejects.toThrow("the authority contains no certificate");
 });
 
+test.each([undefined, null, false, ""])(
+  "tls: %j is refused, because any public server would get the token",
+  async (tls) => {
+    await expect(connect({ endpoints: [], tls: tls as never })).rejects.toThrow('tls: expected keys, or "plain"');
+  },
+);
+
 test("invalid keys are refused, and the message says what was expected", async () => {
   const tls = { authority: "", certificate: "none", key: "none" };
   const failure = await connect({ endpoints: ["127.0.0.1:1"], tls }).catch((error: unknown) => error);

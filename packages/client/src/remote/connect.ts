@@ -63,7 +63,7 @@ export async function connectWith(
   requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;
   requireNode();
-  if (tls === undefined) throw new Unreachable({ message: 'tls: expected keys, or "plain" for a cluster without TLS' });
+  if (!tls) throw new Unreachable({ message: 'tls: expected keys, or "plain" for a cluster without TLS' });
   if (!Array.isArray(endpoints) || endpoints.length === 0)
     throw new Unreachable({ message: "endpoints: expected at least one HOST:PORT, in an array" });
   const settings = {

@@ -66,7 +66,7 @@ export class Dialler {
     if (this.#closed) return;
     this.#pause = undefined;
     const tls = this.#options.tls();
-    void this.#dial(tls && secureContextOf(tls));
+    void this.#dial(tls === undefined ? undefined : secureContextOf(tls));
   }
 
   close(): void {
