@@ -213,6 +213,12 @@ describe("an unknown option", () => {
     ];
     await Promise.all(mistakes.map(([call, meant]) => expect(call).rejects.toThrow(`did you mean ${meant}?`)));
     await expect(client.put("a", "1", 5000 as never)).rejects.toThrow("put: expected an object with options");
+    await expect(client.put("a", "1", Promise.resolve({ ttlMs: 1 }) as never)).rejects.toThrow(
+      "got a promise; await it",
+    );
+    await expect(client.put("a", "1", new Date() as never)).rejects.toThrow("got a Date");
+    expect(() => client.changes({ prefix: "", previous: "true" as never })).toThrow("previous: expected true or false");
+    expect(() => client.changes({ prefix: "", progressMs: NaN })).toThrow("progressMs: expected a number");
   });
 
   test("is not one that reads and writes may share, or one without a value", async () => {

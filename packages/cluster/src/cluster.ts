@@ -305,7 +305,7 @@ export class Cluster implements AsyncDisposable {
     return this.#change({ add: 0, remove: node }, options);
   }
 
-  /** Replaces a node, for example one whose disk is lost, by a new one. Rejects like `add`. */
+  /** Replaces a node, for example one whose disk is lost, by a new one. 0 stands for no node. Rejects like `add`. */
   replace(old: number, node: number, options?: CallOptions): Promise<ChangeMade> {
     return this.#change({ add: node, remove: old }, options);
   }

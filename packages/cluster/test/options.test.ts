@@ -152,3 +152,7 @@ test("machines with the same name and different versions are distinguished", asy
     behaviour: "counter/1 version 2",
   });
 });
+
+test("options that were not awaited are refused, because the cluster would run in memory", async () => {
+  await expect(Cluster.start(Promise.resolve({ data: "data" }) as never)).rejects.toThrow("got a promise; await it");
+});

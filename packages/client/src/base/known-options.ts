@@ -31,6 +31,10 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
   if (typeof options !== "object") {
     return new TypeError(`${call}: expected an object with options, got the ${typeof options} ${String(options)}`);
   }
+  // Both have no properties, and would count as no options.
+  if (options instanceof Promise)
+    return new TypeError(`${call}: expected an object with options, got a promise; await it`);
+  if (options instanceof Date) return new TypeError(`${call}: expected an object with options, got a Date`);
   for (const name in options) {
     if (known[name] === true || Reflect.get(options, name) === undefined || isOfRecord(call, options, name)) continue;
     if (isShared(call, name)) {

@@ -99,7 +99,10 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   #nudge: (() => void) | undefined;
 
   constructor(options: ChangesOptions, parts: ChangesParts) {
-    const { from = 0, only } = options;
+    const { from = 0, only, previous, progressMs } = options;
+    if (previous && previous !== true)
+      throw new TypeError(`previous: expected true or false, got ${showValue(previous)}`);
+    if (Number.isNaN(progressMs)) throw new RangeError("progressMs: expected a number, got NaN");
     if (only && !["put", "delete"].includes(only)) throw new RangeError(`only: expected put or delete, got ${only}`);
     if (!(Number.isSafeInteger(from) && from >= 0))
       throw new RangeError(`from: expected a revision, got ${showValue(from)}`);

@@ -193,7 +193,7 @@ export class RemoteCluster implements AsyncDisposable {
     return this.#administer((administrator) => administrator.change({ add: 0, remove: node }, options));
   }
 
-  /** Has a node, which runs already, take the place of another. */
+  /** Has a node, which runs already, take the place of another. 0 stands for no node. */
   replace(old: number, node: number, options?: JoiningOptions): Promise<ChangeMade> {
     const change = (each: CallOptions): Promise<ChangeMade> =>
       this.#administer((administrator) => administrator.change({ add: node, remove: old }, each));

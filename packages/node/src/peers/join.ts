@@ -4,7 +4,7 @@ import { connect, type RemoteCluster } from "@synod/client";
 import { requireKnown, type Known } from "@synod/client/internal";
 import { loadPeerConfig } from "../config/load-peer-config.ts";
 import { decodeText } from "../config/text-file.ts";
-import type { NodeFlag } from "../config/variables.ts";
+import { nodeVariables, type NodeFlag } from "../config/variables.ts";
 import type { NodeOptions } from "../node.ts";
 import { Peer } from "./peer.ts";
 
@@ -12,7 +12,7 @@ import { Peer } from "./peer.ts";
 export interface JoinOptions extends Pick<NodeOptions, "machines" | "onNotice" | "meter"> {
   /** `HOST` or `HOST:PORT` of all instances, including this one; as a list, or separated by commas. */
   readonly peers?: string | readonly string[] | undefined;
-  /** The same on all instances, with at least 16 characters, as text or as the bytes of a file. It secures all connections. */
+  /** The same on all instances, with at least 16 characters, as text or as the bytes of a file. It secures all connections, unless the setting `tls` is given. */
   readonly secret?: string | Uint8Array | undefined;
   /** The data folder of this instance. */
   readonly data?: string | undefined;
@@ -31,6 +31,8 @@ const known: Known<JoinOptions> = {
   ...{ machines: true, onNotice: true, meter: true },
 };
 
+const knownSettings = Object.fromEntries(nodeVariables.map(({ name }) => [name, true] as const));
+
 /**
  * Runs a node in this process, and connects to its cluster. Instances with empty folders form one cluster, and one that has
  * lost its folder gets the data from the others. Until that is possible, this waits, and logs why. `close` also stops the
@@ -42,6 +44,7 @@ const known: Known<JoinOptions> = {
 export async function joinCluster(options: JoinOptions = {}): Promise<RemoteCluster> {
   requireKnown("joinCluster", options, known);
   const { peers, secret, data, listen, size, settings, signal, ...ofNode } = options;
+  requireKnown("settings", settings, knownSettings);
   const given = { peers: peers?.toString(), data, listen, size: size?.toString() };
   const flags = {
     ...settings,
@@ -49,7 +52,10 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   };
   signal?.throwIfAborted();
   const text = secret instanceof Uint8Array ? decodeText(secret) : secret;
-  const peer = await Peer.start(await runPromise(loadPeerConfig({ flags }, text)), ofNode);
+  const config = await runPromise(loadPeerConfig({ flags }, text));
+  if (secret !== undefined && config.tls === "plain")
+    process.emitWarning("the secret secures nothing, because the setting tls is plain; see SYNOD_TLS", "SynodWarning");
+  const peer = await Peer.start(config, ofNode);
   const stop = (): void => void peer.close();
   signal?.addEventListener("abort", stop);
   try {

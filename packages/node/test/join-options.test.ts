@@ -1,0 +1,22 @@
+import { freePorts } from "@synod/transports/network";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { joinCluster } from "../src/peers/join.ts";
+import { newFolder } from "./folders.ts";
+
+async function optionsOfOnePeer() {
+  const peers = `127.0.0.1:${(await freePorts(1))[0]}`;
+  return { peers, listen: peers, secret: "the secret of this service", data: newFolder(), onNotice: () => undefined };
+}
+
+test("a misspelled setting is refused, because it may be the key of the backup", async () => {
+  const joining = joinCluster({ ...(await optionsOfOnePeer()), settings: { backupKeyFile: "key" } as never });
+  await expect(joining).rejects.toThrow("settings: there is no option backupKeyFile; did you mean backup-key-file?");
+});
+
+test("a secret beside plain connections causes a warning", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const settings = { tls: "plain", observe: "127.0.0.1:0" };
+  await using _ = await joinCluster({ ...(await optionsOfOnePeer()), settings });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("the secret secures nothing"), "SynodWarning");
+}, 60_000);
