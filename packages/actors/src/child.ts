@@ -45,8 +45,8 @@ export interface Child {
   starts: number;
   /** The value of `starts` when the thread was last scheduled for another start because its storage had failed. */
   retriedStart: number;
-  /** When the storage was or will be tried again after a failure, and the length of that pause. */
-  retry: { readonly delayMs: number; readonly at: number };
+  /** When the storage was or will be tried again after a failure, the length of that pause, and the roles that have failed since it worked. */
+  retry: { readonly delayMs: number; readonly at: number; readonly roles: Set<NodeRole> };
 }
 
 export function newChild(plan: ThreadPlan, storage: NodeStorage): Child {
@@ -61,7 +61,7 @@ export function newChild(plan: ThreadPlan, storage: NodeStorage): Child {
     ends: [],
     starts: 0,
     retriedStart: 0,
-    retry: { delayMs: 0, at: -Infinity },
+    retry: { delayMs: 0, at: -Infinity, roles: new Set() },
   };
 }
 
@@ -121,15 +121,18 @@ export function restartDelayMs(child: Child, now = performance.now()): number | 
 const firstRetryMs = 250;
 const longestRetryMs = 8000;
 
-/** Whether this is the first failure of the storage since it last worked. */
-export function hasJustFailed({ retry }: Child): boolean {
-  return retry.delayMs === firstRetryMs;
+/** Records that the storage of a role has failed. Returns whether this is its first failure since it last worked. */
+export function hasJustFailed({ retry }: Child, role: NodeRole): boolean {
+  const isFirst = !retry.roles.has(role);
+  retry.roles.add(role);
+  return isFirst;
 }
 
 /** Records a failure of the storage. Returns how many milliseconds to wait before the next attempt. */
 export function retryDelayMs(child: Child, now = performance.now()): number {
-  const { delayMs: before, at } = child.retry;
-  const delayMs = now - at < wellMs ? Math.min(before * 2, longestRetryMs) : firstRetryMs;
-  child.retry = { delayMs, at: now + delayMs };
+  const { delayMs: before, at, roles } = child.retry;
+  const isRepeated = now - at < wellMs;
+  const delayMs = isRepeated ? Math.min(before * 2, longestRetryMs) : firstRetryMs;
+  child.retry = { delayMs, at: now + delayMs, roles: isRepeated ? roles : new Set() };
   return delayMs;
 }

@@ -251,7 +251,9 @@ export class Supervisor {
       // In a cluster within one process, the caller that starts a thread gets the reason for a failure. A separate node
       // reports it here, once, even if the start is repeated.
       const isSeparate = this.#settings.network !== undefined;
-      const isNews = isSeparate ? notice.mayPass !== true || hasJustFailed(child) : child.running !== undefined;
+      const isNews = isSeparate
+        ? notice.mayPass !== true || hasJustFailed(child, notice.role)
+        : child.running !== undefined;
       if (!isNews) return;
     }
     if (notice.kind === "removed") {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { newChild, newStorage, restartDelayMs, retryDelayMs } from "../src/child.ts";
+import { hasJustFailed, newChild, newStorage, restartDelayMs, retryDelayMs } from "../src/child.ts";
 
 const folder = { path: "folder", cluster: "c" };
 const child = () => newChild({ endpoint: 9, node: 1, roles: ["proposer"] }, newStorage(folder, 1, ["proposer"]));
@@ -39,4 +39,15 @@ test("each role of a node keeps its own folder, with a log of its own", () => {
     acceptor: { kind: "file", folder: "folder/node-2/acceptor", cluster: "folder", owner: "c node 2 acceptor" },
     learner: { kind: "file", folder: "folder/node-2/learner", cluster: "folder", owner: "c node 2 learner" },
   });
+});
+
+test("the failure of each role's storage is news once, until the storage has worked for a while", () => {
+  const one = child();
+  const isNews = (role: "acceptor" | "learner", nowMs: number): boolean => {
+    retryDelayMs(one, nowMs);
+    return hasJustFailed(one, role);
+  };
+  expect([isNews("acceptor", 0), isNews("acceptor", 300)]).toEqual([true, false]);
+  expect([isNews("learner", 900), isNews("learner", 2000), isNews("acceptor", 4000)]).toEqual([true, false, false]);
+  expect(isNews("acceptor", 60_000)).toBe(true);
 });
