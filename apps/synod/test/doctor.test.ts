@@ -221,3 +221,11 @@ test("a witness is recognized when no main answers", () => {
     { kind: "down", nodes: [2] },
   ]);
 });
+
+test("a node that runs without its acceptor needs a repair and no start, and leaves no majority for a replacement", () => {
+  const all = { leader: 0, connectedNodes: "1,3" };
+  const nodes = [up(1, { all, failed: { acceptor: "EIO" } }), down(2), up(3, { all })];
+  const remedies = new Map(diagnose(findings(nodes)).problems.map(({ kind, remedy }) => [kind, remedy]));
+  expect(remedies.get("no-quorum")).toMatch(/^Start node 2, or repair the disk of node 1\./);
+  expect(remedies.get("down")).toContain("wait for a majority");
+});

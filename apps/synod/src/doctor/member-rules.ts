@@ -73,7 +73,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       problem: `${count}, and the cluster needs ${needed}${besides}, so it cannot write`,
       remedy: isRefused
         ? "Correct the certificates first. Nodes whose certificates are refused still run, and may form a majority of their own."
-        : `Start ${named(missing)}. Only if they are lost for good, ${needsBackup ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
+        : `${howToGetBack(missing, members)}. Only if they are lost for good, ${needsBackup ? "restore a backup" : "use synod recover"}; docs/drills.md has the steps.`,
     };
   } else if (!isServing && voting.length - damaged.length < needed) {
     yield {
@@ -104,6 +104,14 @@ export function* quorumProblems(members: Members): Generator<Problem> {
           : "Add nodes with synod members add, or with a longer list of peers: three tolerate one failure, and five two.",
     };
   }
+}
+
+/** A node that answers without a vote runs already. */
+function howToGetBack(missing: readonly number[], { silent }: Members): string {
+  const down = missing.filter((node) => silent.some((each) => each.node === node));
+  const failed = missing.filter((node) => !down.includes(node));
+  if (failed.length === 0) return `Start ${named(down)}`;
+  return `${down.length === 0 ? "Repair" : `Start ${named(down)}, or repair`} the disk of ${named(failed)}`;
 }
 
 /** A node whose replica has stopped still votes. A node of `derecho` has no other role. */
@@ -153,7 +161,7 @@ export function* downProblems(members: Members): Generator<Problem> {
       ...(connected.length === 0
         ? {
             problem: `node ${node} at ${address} does not answer`,
-            remedy: `Read its log, and start it again. If its disk is lost${answering.length > silent.length ? "," : ", wait for a majority, and then"} ${replace}.`,
+            remedy: `Read its log, and start it again. If its disk is lost${2 * answering.filter(votes).length > members.all.length ? "," : ", wait for a majority, and then"} ${replace}.`,
           }
         : {
             problem: `node ${node} at ${address} does not answer here, but is connected to ${named(connected.map((each) => each.node))}`,

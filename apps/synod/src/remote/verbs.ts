@@ -114,18 +114,24 @@ async function showMembers(cluster: RemoteCluster): Promise<Report> {
     const isInformed = String(membersOf(own) ?? latest) === String(latest);
     return !isInformed || standingOf(node, statusOf) !== "member";
   };
+  const hasFailedRole = (node: number): boolean => {
+    const own = roles.filter((role) => role.node === node);
+    return own.some(({ running }) => running) && own.some(({ running }) => !running);
+  };
   const members = (latest ?? [...cluster.nodes.keys()]).map((node) => ({
     node,
     address: cluster.nodes.get(node) ?? "unknown",
     leads: node === leader,
     running: roles.some((role) => role.node === node && role.running),
     ...(witnessesOf(roles).includes(node) && { isWitness: true }),
+    ...(hasFailedRole(node) && { hasFailedRole: true }),
     ...(isCatchingUp(node) && { isCatchingUp: true }),
   }));
   const stateOf = (member: (typeof members)[number]): string => {
     if (member.isWitness) return `is the witness${member.running ? "" : ", and is down"}`;
     if (member.leads) return "leads";
     if (!member.running) return "is down";
+    if (member.hasFailedRole) return "has a failed role";
     return member.isCatchingUp ? "is catching up" : "follows";
   };
   const lines = members.map((member) => `${member.node}  ${member.address}  ${stateOf(member)}`);
