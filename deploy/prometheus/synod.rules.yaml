@@ -71,6 +71,20 @@ groups:
           summary: A disk has no room for a snapshot, so the log of the node grows.
           action: Make room or enlarge the volume. The next snapshot shortens the log.
 
+      - alert: SynodStoreFull
+        expr: max by (job) (synod_store_full) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The store has reached its quota, and refuses writes that add data.
+          action: Delete keys, or raise quotaBytes on each node and restart them one by one.
+
+      - alert: SynodStoreNearlyFull
+        expr: max by (job) (synod_store_bytes / synod_store_quota_bytes) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: The store has 80 % of its quota.
+          action: Delete keys, or raise quotaBytes on each node and restart them one by one.
+
       - alert: SynodStorageDamaged
         expr: sum by (job, instance) (synod_storage_damages_total) > 0
         labels: { severity: warning }
@@ -88,6 +102,13 @@ groups:
           action: >-
             Renew it with synod certificate renew and copy it to the node, which uses it without a restart. A peer makes a new
             one by itself, unless you have given it one.
+
+      - alert: SynodAuthorityEnds
+        expr: min by (job) (synod_authority_end_timestamp_seconds) - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The authority of the cluster is valid for less than 30 days. After that no certificate is accepted.
+          action: Change to a new authority, as docs/certificates.md describes.
 
       - alert: SynodNodeNotReady
         expr: synod_ready == 0
@@ -119,7 +140,8 @@ groups:
             those of the other nodes.
 
       - alert: SynodElections
-        expr: increase(synod_leaderships_total[15m]) > 3
+        # A restart of three nodes in turn changes the leader up to three times, and `increase` extrapolates.
+        expr: increase(synod_leaderships_total[15m]) > 5
         labels: { severity: warning }
         annotations:
           summary: The leader changes repeatedly, and writes wait each time.
@@ -169,11 +191,13 @@ groups:
             disks have room for a snapshot.
 
       - alert: SynodBackupBehind
-        expr: max by (job) (synod_backup_behind_seconds) > 5 or max by (job) (synod_backup_writing) == 0
+        expr: >-
+          max by (job) (synod_backup_behind_seconds) > 5 or max by (job) (synod_backup_failing) > 0 or
+          max by (job) (synod_backup_writing) == 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: The continuous backup is more than 5 seconds behind, or no node writes it.
+          summary: The continuous backup fails, is more than 5 seconds behind, or no node writes it.
           action: >-
             The leader's log and synod doctor give the reason, usually a full or unreachable target. Check that all nodes have the setting.
 

@@ -28,6 +28,7 @@ import { lacksFiles } from "./passing-failures.ts";
 import { NodeStarts } from "./node-starts.ts";
 import type { ActorContext as RoleContext, RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
+import { usageOf } from "./store-usage.ts";
 
 export interface Actor {
   readonly role: NodeRole;
@@ -156,7 +157,9 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
       return lacks === undefined ? recovery : { ...recovery, lacks: lacks.message };
     },
     status() {
-      const status = { ...actor.status(), storageDamages };
+      // Nodes that share a thread also share the facts.
+      const store = role === "learner" && ground.hasNetwork ? context.facts?.store : undefined;
+      const status = { ...actor.status(), storageDamages, ...(store && usageOf(store)) };
       const taken = storage.kind === "file" ? timeOfSnapshot(storage, status) : undefined;
       return taken === undefined ? status : { ...status, snapshotTime: taken };
     },

@@ -18,6 +18,7 @@ export interface Observation {
   readonly about: About;
   /** When the node's certificate expires, in milliseconds since 1970; undefined for a network without TLS. */
   readonly certificateEnds: number | undefined;
+  readonly authorityEnds?: number | undefined;
   /** The threads and the failed roles of the node; undefined while it starts. */
   readonly actors: readonly ActorState[] | undefined;
   /** The last report of each role. */
@@ -84,6 +85,7 @@ export class Observer {
     return {
       about: this.#about,
       certificateEnds: this.validity.certificateEndsMs,
+      authorityEnds: this.validity.authorityEndsMs,
       actors: this.#observed?.actors,
       threads: this.#threads,
       backup: this.backup?.status,

@@ -1,5 +1,6 @@
 import type { Meter } from "@opentelemetry/api";
 import { DataPointType, MeterProvider, MetricReader, type MetricData } from "@opentelemetry/sdk-metrics";
+import { newClusterName } from "@synod/cluster/internal";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
@@ -66,9 +67,15 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
     expect(sample('synod_sync_duration_seconds_count{role="acceptor"}')).toBeGreaterThan(0);
   }, soon);
   const untold = metrics.filter(({ name }) => !text.includes(`\n${name}`)).map(({ name }) => name);
-  // There is no view, no certificate, no snapshot yet, and no backup.
-  const absent = ["synod_view", "synod_certificate_end_timestamp_seconds", "synod_snapshot_timestamp_seconds"];
-  expect(untold).toEqual([...absent, "synod_backup_writing", "synod_backup_behind_seconds"]);
+  // There is no view, no certificate, no quota in this store of an earlier release, no snapshot yet, and no backup.
+  const absent = [
+    "synod_view",
+    "synod_certificate_end_timestamp_seconds",
+    "synod_authority_end_timestamp_seconds",
+    ...["synod_store_bytes", "synod_store_quota_bytes", "synod_store_full"],
+    "synod_snapshot_timestamp_seconds",
+  ];
+  expect(untold).toEqual([...absent, "synod_backup_writing", "synod_backup_behind_seconds", "synod_backup_failing"]);
 
   const { resourceMetrics, errors } = await reader.collect();
   expect(errors).toEqual([]);
@@ -77,4 +84,27 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
   expect(applied?.dataPoints[0]?.value).toBeGreaterThanOrEqual(sample("synod_applied_slot"));
   const series = new Set(collected.map(nameInPrometheus));
   expect([...series].sort()).toEqual([...new Set(text.match(/^(?:synod|process)_\w+/gm))].sort());
+});
+
+test("the metrics show the quota, and that the store refuses writes until keys are deleted", async () => {
+  const quotaBytes = 2 ** 20;
+  await using world = await newThreeNodes({ quotaBytes, cluster: newClusterName() });
+  await makeFolders(world);
+  const [node] = await Promise.all([1, 2, 3].map((number) => world.start(number)));
+  await using cluster = await world.connect();
+  const client = cluster.client();
+  const port = (await vi.waitUntil(() => node?.observedAt, soon))?.port;
+  const sample = async (name: string): Promise<number> => {
+    const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    return Number(new RegExp(`^${name} (.*)$`, "m").exec(text)?.[1]);
+  };
+  const value = new Uint8Array(900_000);
+  await expect.poll(() => sample("synod_store_quota_bytes"), soon).toBe(quotaBytes);
+  await client.put("first", value, patient);
+  await expect.poll(() => sample("synod_store_bytes"), soon).toBeGreaterThan(value.length);
+  expect(await sample("synod_store_full")).toBe(0);
+  await expect(client.put("second", value, patient)).rejects.toThrow("quota");
+  await expect.poll(() => sample("synod_store_full"), soon).toBe(1);
+  await client.delete("first", patient);
+  await expect.poll(() => sample("synod_store_full"), soon).toBe(0);
 });

@@ -14,4 +14,10 @@ export const backupMetrics: readonly Metric[] = [
     help: "Writes of this many last seconds may not be in the backup yet; only on the node that writes it.",
     read: ({ backup }) => only(backup?.behindSeconds),
   },
+  {
+    name: "synod_backup_failing",
+    type: "gauge",
+    help: "1 if the node's last attempt to write the backup has failed; only with a backup.",
+    read: ({ backup }) => only(backup && Number(backup.isWriting && backup.failure !== undefined)),
+  },
 ];

@@ -92,6 +92,12 @@ export const networkMetrics: readonly Metric[] = [
     read: ({ certificateEnds }) => only(certificateEnds === undefined ? undefined : certificateEnds / 1000),
   },
   {
+    name: "synod_authority_end_timestamp_seconds",
+    type: "gauge",
+    help: "The end of the authority that signed that certificate, in seconds since 1970; only with TLS.",
+    read: ({ authorityEnds }) => only(authorityEnds && authorityEnds / 1000),
+  },
+  {
     name: "synod_network_sent_bytes_total",
     type: "counter",
     help: "Bytes of frames sent to nodes and clients.",
@@ -106,7 +112,7 @@ export const networkMetrics: readonly Metric[] = [
   {
     name: "synod_network_queue_bytes",
     type: "gauge",
-    help: "Sent bytes that their receivers have not read yet.",
+    help: "Sent bytes that their receivers have not confirmed yet. An idle node has some kilobytes.",
     read: ofNetwork(({ queuedBytes }) => queuedBytes),
   },
   {

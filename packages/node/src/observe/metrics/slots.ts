@@ -67,7 +67,7 @@ export const slotMetrics: readonly Metric[] = [
   {
     name: "synod_stale_reads_total",
     type: "counter",
-    help: "Batches of reads that the node's own replica answered: reads with staleMs, and reads of its etcd server.",
+    help: "Batches of reads that the node's own replica answered: reads with staleMs that needed no wait.",
     read: fieldOf("learner", "staleReads"),
   },
   {

@@ -59,6 +59,24 @@ export const storageMetrics: readonly Metric[] = [
     read: ofLogs("droppedMessages"),
   },
   {
+    name: "synod_store_bytes",
+    type: "gauge",
+    help: "The size of the store that counts towards its quota; only with multi and cheap.",
+    read: fieldOf("learner", "storeBytes"),
+  },
+  {
+    name: "synod_store_quota_bytes",
+    type: "gauge",
+    help: "The quota of the store; only with multi and cheap.",
+    read: fieldOf("learner", "quotaBytes"),
+  },
+  {
+    name: "synod_store_full",
+    type: "gauge",
+    help: "1 while the store has no room for the last write that it refused; only with multi and cheap.",
+    read: fieldOf("learner", "isStoreFull"),
+  },
+  {
     name: "synod_log_bytes",
     type: "gauge",
     help: "Bytes of a role's log on the disk.",
