@@ -129,7 +129,7 @@ async function showMembers(cluster: RemoteCluster): Promise<Report> {
   }));
   const stateOf = (member: (typeof members)[number]): string => {
     if (member.isWitness) return `is the witness${member.running ? "" : ", and is down"}`;
-    if (member.leads) return "leads";
+    if (member.leads) return member.hasFailedRole ? "leads, but has a failed role" : "leads";
     if (!member.running) return "is down";
     if (member.hasFailedRole) return "has a failed role";
     return member.isCatchingUp ? "is catching up" : "follows";
