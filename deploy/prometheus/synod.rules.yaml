@@ -75,7 +75,7 @@ groups:
         expr: max by (job) (synod_store_full) > 0
         labels: { severity: critical }
         annotations:
-          summary: The store has reached its quota, and refuses writes that add data.
+          summary: The store has refused a write because of its quota, and still has no room for it.
           action: Delete keys, or raise quotaBytes on each node and restart them one by one.
 
       - alert: SynodStoreNearlyFull

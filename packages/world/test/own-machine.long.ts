@@ -270,7 +270,7 @@ test("a model refuses a command that throws something other than an Error, as a 
   const model = jsonModel({
     initial: () => ({}),
     apply() {
-      throw "no";
+      throw "no" as unknown;
     },
   });
   expect(model.apply(model.initial, "command", 1).answer).toBe(refused);

@@ -10,7 +10,7 @@ export interface CommandContext<CommandName extends string = string> {
   readonly random: () => number;
   /** `after(1000).close(input)` runs the command `close` once, at least a second later. It returns the timer's id. */
   readonly after: (delayMs: number) => { readonly [Name in CommandName]: (input?: unknown) => number };
-  /** Cancels a timer, unless it has run. The id must be a number: as the key of an object, it has become a string. */
+  /** Cancels a timer, unless it has run. An id as a string, such as the key of an object, cancels nothing. */
   readonly cancel: (timer: number) => void;
 }
 
