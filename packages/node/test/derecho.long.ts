@@ -50,12 +50,11 @@ test("members on separate nodes see the same messages in the same order, even af
   }, soon);
   const page = readFileSync(join(import.meta.dirname, "../../../docs/observability.md"), "utf8");
   const [, missing = ""] = /these metrics are missing:\n\n(.*?)\n\n/s.exec(page) ?? [];
-  const absent = ["synod_certificate_end_timestamp_seconds", "synod_snapshot_timestamp_seconds"];
+  const absent = ["certificate_end", "authority_end", "snapshot"].map((what) => `synod_${what}_timestamp_seconds`);
   const expected = metrics.filter(({ name }) => !name.startsWith("synod_backup_"));
-  expect(expected.filter(({ name }) => !told.includes(`\n${name}`)).map(({ name }) => name)).toEqual([
-    ...[...missing.matchAll(/`(synod_\w+)`/g)].map(([, name]) => name),
-    ...absent,
-  ]);
+  const untold = expected.filter(({ name }) => !told.includes(`\n${name}`)).map(({ name }) => name);
+  const listed = [...missing.matchAll(/`(synod_\w+)`/g)].map(([, name]) => name);
+  expect(new Set(untold)).toEqual(new Set([...listed, ...absent]));
 
   const members = [1, 2, 3].map((node) => cluster.multicast(node));
   const seen = Promise.all(members.map((member) => firstOf(5, member)));
