@@ -122,7 +122,7 @@ const firstRetryMs = 250;
 const longestRetryMs = 8000;
 
 /** Records that the storage of a role has failed. Returns whether this is its first failure since it last worked. */
-export function hasJustFailed({ retry }: Child, role: NodeRole): boolean {
+export function recordFailure({ retry }: Child, role: NodeRole): boolean {
   const isFirst = !retry.roles.has(role);
   retry.roles.add(role);
   return isFirst;

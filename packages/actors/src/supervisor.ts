@@ -13,7 +13,7 @@ import { planThreads } from "./placement.ts";
 import type { NodePlan } from "./protocols/hosted.ts";
 import { pause, runFork } from "./real-time.ts";
 import { reportInTime, rolesOfThread } from "./role-reports.ts";
-import { hasJustFailed, keepBuffers, newChild, newStorage } from "./child.ts";
+import { recordFailure, keepBuffers, newChild, newStorage } from "./child.ts";
 import type { ActorState, Child } from "./child.ts";
 import { Signers } from "./signing.ts";
 import { actorError, showActor } from "./thread.ts";
@@ -252,7 +252,7 @@ export class Supervisor {
       // reports it here, once, even if the start is repeated.
       const isSeparate = this.#settings.network !== undefined;
       const isNews = isSeparate
-        ? notice.mayPass !== true || hasJustFailed(child, notice.role)
+        ? notice.mayPass !== true || recordFailure(child, notice.role)
         : child.running !== undefined;
       if (!isNews) return;
     }

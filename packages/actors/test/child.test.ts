@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hasJustFailed, newChild, newStorage, restartDelayMs, retryDelayMs } from "../src/child.ts";
+import { recordFailure, newChild, newStorage, restartDelayMs, retryDelayMs } from "../src/child.ts";
 
 const folder = { path: "folder", cluster: "c" };
 const child = () => newChild({ endpoint: 9, node: 1, roles: ["proposer"] }, newStorage(folder, 1, ["proposer"]));
@@ -45,7 +45,7 @@ test("the failure of each role's storage is news once, until the storage has wor
   const one = child();
   const isNews = (role: "acceptor" | "learner", nowMs: number): boolean => {
     retryDelayMs(one, nowMs);
-    return hasJustFailed(one, role);
+    return recordFailure(one, role);
   };
   expect([isNews("acceptor", 0), isNews("acceptor", 300)]).toEqual([true, false]);
   expect([isNews("learner", 900), isNews("learner", 2000), isNews("acceptor", 4000)]).toEqual([true, false, false]);

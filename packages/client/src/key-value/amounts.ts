@@ -1,7 +1,7 @@
 /** Checks the numbers of commands. Without a check, `Infinity` and `NaN` would be written as 0, and -1 as a large number. */
 import type { Retention } from "@synod/machines";
 import { requireKnown, type Known } from "../base/known-options.ts";
-import { amountOf, showValue } from "../base/numbers.ts";
+import { amountOf } from "../base/numbers.ts";
 
 const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, seconds: true };
 
@@ -12,14 +12,14 @@ const maxSeconds = 9_000_000_000_000;
 export function revisionOf(given: number): number {
   const revision = amountOf("revision", given);
   if (revision <= Number.MAX_SAFE_INTEGER) return Math.floor(revision);
-  throw new RangeError(`revision: expected a revision of the store, got ${showValue(revision)}`);
+  throw new RangeError(`revision: expected a revision of the store, got ${revision}`);
 }
 
 /** @throws RangeError */
 export function leaseSecondsOf(given: number): number {
   const seconds = amountOf("ttlSeconds", given);
   if (seconds > 0 && seconds <= maxSeconds) return Math.ceil(seconds);
-  throw new RangeError(`ttlSeconds: expected a number above 0 and up to ${maxSeconds}, got ${showValue(seconds)}`);
+  throw new RangeError(`ttlSeconds: expected a number above 0 and up to ${maxSeconds}, got ${seconds}`);
 }
 
 /** @throws TypeError, RangeError */

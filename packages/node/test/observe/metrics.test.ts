@@ -7,6 +7,7 @@ import { expect, test, vi } from "vitest";
 import { metrics } from "../../src/observe/metrics.ts";
 import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
+import { observed } from "./observations.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/observability.md"), "utf8");
 
@@ -14,6 +15,16 @@ test("the docs describe every metric with its own help text", () => {
   const rows = [...page.matchAll(/^\| `((?:synod|process)_\w+)` +\| (\w+) +\| (.*?) +\|$/gm)];
   const documented = rows.map(([, name, type, help]) => ({ name, type, help }));
   expect(documented).toEqual(metrics.map(({ name, type, help }) => ({ name, type, help })));
+});
+
+test.each([
+  ["synod_authority_end_timestamp_seconds", { certificateEnds: 1000, authorityEnds: 7000 }, 7],
+  ["synod_backup_failing", { backup: { target: "b", isWriting: true, failure: "EIO" } }, 1],
+  ["synod_backup_failing", { backup: { target: "b", isWriting: true } }, 0],
+  ["synod_backup_failing", { backup: { target: "b", isWriting: false, failure: "EIO" } }, 0],
+])("%s of %j is %i", (name, seen, value) => {
+  const metric = metrics.find((each) => each.name === name);
+  expect(metric?.read({ ...observed(), ...seen })).toEqual([{ value }]);
 });
 
 /** Reads when it is asked to. */

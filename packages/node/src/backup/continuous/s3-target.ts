@@ -36,6 +36,7 @@ export async function openBucket(bucket: Bucket, config: BackupConfig, signal?: 
     throw new BackupError("a backup in a bucket needs the optional package s3mini: npm install s3mini", { cause });
   });
   const [accessKeyId = "", secretAccessKey = ""] = credentialVariables.map((name) => process.env[name]?.trim());
+  // The timeout also fires after a request has ended, and that removes the listener from `signal`.
   const send: typeof fetch = (url, request) =>
     fetch(url, { ...request, redirect: "manual", signal: abortedBy(AbortSignal.timeout(timeoutMs), signal).signal });
   const url = `${endpoint}/${bucket.name}`;
