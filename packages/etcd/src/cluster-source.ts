@@ -71,6 +71,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
         isLearner: members.some((each) => each.node === node && each.isLearner === true),
         members: members.map(withId),
         alarms: alarmsOf(roles, idAt),
+        failedRole: roles.find((role) => role.node === node && !role.running && role.failure !== undefined)?.role,
       };
     },
   };

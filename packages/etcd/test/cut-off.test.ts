@@ -168,3 +168,19 @@ test("an import from a member without a majority says that writes may be missing
   await awaitNewestWrites(source, (text) => notices.push(text));
   expect(notices).toEqual([expect.stringContaining("may lack the newest writes")]);
 });
+
+test("a member with a failed role is neither healthy nor ready, but alive", async () => {
+  hasMajority = true;
+  const pages = async (failedNode: number) => {
+    const failed = { node: failedNode, role: "acceptor", running: false, failure: "EIO", report: undefined } as const;
+    const status = async () => ({ leader: 3, roles: [failed], sentMessages: 0 });
+    const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
+    await using member = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+    const paths = ["/health", "/readyz", "/livez", "/health?serializable=true"];
+    const answers = await Promise.all(paths.map((path) => fetch(`http://127.0.0.1:${member.port}${path}`)));
+    const { errors = [] } = await post(member, "maintenance/status");
+    return [...answers.map((answer) => answer.status), errors];
+  };
+  expect(await pages(1)).toEqual([503, 503, 200, 200, [expect.stringContaining("acceptor")]]);
+  expect(await pages(2)).toEqual([200, 200, 200, 200, []]);
+});

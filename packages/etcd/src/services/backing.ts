@@ -40,6 +40,8 @@ export interface ClusterView {
   /** Whether the member that answers is a learner. */
   readonly isLearner?: boolean;
   readonly alarms?: readonly AlarmView[];
+  /** A role of the member that answers, if it has stopped after a failure, such as that of a disk. */
+  readonly failedRole?: string | undefined;
   /** @deprecated Use `members` of the source. */
   readonly members?: readonly MemberView[];
 }

@@ -2,7 +2,7 @@
 import { etcdVersion, storageVersion } from "./maintenance.ts";
 import { asked, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
 import type { Backing } from "./backing.ts";
-import { stateOf } from "./member-state.ts";
+import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
 
 export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
@@ -27,7 +27,11 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       if ((await alarms()).some(({ alarm }) => alarm === "CORRUPT")) throw new Error("alarm activated: CORRUPT");
     },
     serializable_read: readOwn,
-    linearizable_read: read,
+    linearizable_read: async () => {
+      const failure = failureOf(await backing.view());
+      if (failure !== undefined) throw new Error(failure);
+      await read();
+    },
     non_learner: async () => {
       if (backing.cluster.membership && (await backing.view()).isLearner === true)
         throw new Error("not supported for learner");
@@ -56,10 +60,11 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
   const illness = async (query: URLSearchParams): Promise<string | undefined> => {
     const excluded = query.getAll("exclude");
     const isAlone = query.get("serializable") === "true";
-    const { leader, alarms: raised } = await stateOf(backing);
-    const alarm = raised.find((each) => !excluded.includes(each.alarm));
+    const state = await stateOf(backing);
+    const alarm = state.alarms.find((each) => !excluded.includes(each.alarm));
     if (alarm !== undefined) return `ALARM ${alarm.alarm}`;
-    if (!isAlone && leader === 0n) return "RAFT NO LEADER";
+    if (!isAlone && state.leader === 0n) return "RAFT NO LEADER";
+    if (!isAlone && state.failedRole !== undefined) return failureOf(state);
     return (isAlone ? readOwn() : read()).then(
       () => undefined,
       (failure: unknown) => `RANGE ERROR:${messageOf(failure)}`,

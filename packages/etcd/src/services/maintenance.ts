@@ -28,7 +28,7 @@ import { compactedAt } from "../watch/watcher.ts";
 import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
 import type { Backing } from "./backing.ts";
 import { administrationOf } from "./cluster.ts";
-import { stateFor, stateOf } from "./member-state.ts";
+import { failureOf, stateFor, stateOf } from "./member-state.ts";
 
 /** The version of etcd whose protocol is supported. Clients check it before they use newer features. */
 export const etcdVersion = "3.6.14";
@@ -45,6 +45,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     unary(`${path}/Status`, ["/v3/maintenance/status"], Nothing, StatusResponse, async (_, call) => {
       const state = await stateFor(backing, call);
       const { leader, term, index, appliedIndex, storedBytes, usedBytes, quotaBytes, alarms, revision } = state;
+      const failure = failureOf(state);
       return {
         header: backing.header(revision),
         version: etcdVersion,
@@ -59,6 +60,7 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
         errors: [
           ...(leader === 0n ? [etcdError("noLeader").message] : []),
           ...alarms.map(({ memberId, alarm }) => `memberID:${memberId} alarm:${alarm} `),
+          ...(failure === undefined ? [] : [failure]),
         ],
         isLearner: state.isLearner === true,
         storageVersion,

@@ -60,6 +60,14 @@ export async function stateFor(backing: Backing, call: Call): Promise<MemberStat
   return { ...state, index: 0, appliedIndex: 0, storedBytes: 0, usedBytes: 0, quotaBytes: 0, revision: 0 };
 }
 
+/**
+ * etcd exits when its disk fails, but this member goes on serving through the others. It must not look healthy, or a
+ * rollout would stop the next member and lose the majority.
+ */
+export function failureOf({ failedRole }: ClusterView): string | undefined {
+  return failedRole && `the ${failedRole} of this member has stopped; its log gives the reason`;
+}
+
 function unlessUnavailable(failure: unknown): undefined {
   if (grpcErrorOf(failure).code !== codes.unavailable) throw failure;
 }
