@@ -70,6 +70,7 @@ export interface DriverOptions<Message, Entry extends Message, Delivery> {
   readonly role: RoleMachine<Message, Entry, Delivery>;
   readonly log: Log;
   readonly codec: EntryCodec<Entry>;
+  /** May call `post`, but must leave `turn` for later. */
   readonly send: (to: Address, message: Message, mayWait?: boolean) => void;
   /** Receives the results of the role. To answer, it calls methods of the role that fill the output. */
   readonly deliver: (delivery: Delivery, out: Output<Message, Entry, Delivery>) => void;
@@ -133,6 +134,7 @@ export class Driver<Message, Entry extends Message, Delivery> {
   #waiting: Envelope<Message>[] = [];
   #waitingNext: Envelope<Message>[] = [];
   #syncing = false;
+  #sending = false;
   /** The ticks since the last sync began. */
   #syncTicks = 0;
   /** The number of appended bytes, and how many of them are known to be durable. */
@@ -240,6 +242,8 @@ export class Driver<Message, Entry extends Message, Delivery> {
    */
   turn(first?: (out: Output<Message, Entry, Delivery>) => void): void {
     if (this.#stopped) return;
+    // New votes would join the messages that are leaving, before their sync.
+    if (this.#sending) throw new Error("turn was called from send: call it later, such as with queueMicrotask");
     const { role } = this.#options;
     const out = this.#out;
     this.counters.turns += 1;
@@ -408,7 +412,12 @@ export class Driver<Message, Entry extends Message, Delivery> {
   }
 
   #leave(envelopes: Envelope<Message>[]): void {
-    for (const { to, message, mayWait } of envelopes) this.#options.send(to, message, mayWait);
+    this.#sending = true;
+    try {
+      for (const { to, message, mayWait } of envelopes) this.#options.send(to, message, mayWait);
+    } finally {
+      this.#sending = false;
+    }
     empty(envelopes);
   }
 

@@ -43,6 +43,14 @@ test("a message to be sent after persisting waits for a running sync even if its
   expect(stage.events.slice(-2)).toEqual(["send after a", "send depends on a"]);
 });
 
+test("a turn from within send is refused, because its votes would leave before their sync", () => {
+  const stage = new Stage({ later: true });
+  stage.turn(vote("a"));
+  stage.sent = () => stage.turn(vote("b"));
+  expect(() => stage.finishSync()).toThrow("turn was called from send");
+  expect(stage.events).not.toContain("send after b");
+});
+
 test("a role whose sync has taken five seconds is silent until it ends", () => {
   const stage = new Stage({ later: true });
   stage.driver.pass(1000);

@@ -91,6 +91,8 @@ export class Stage {
   #syncs: ((failure?: StorageError) => void)[] = [];
   #segmentBytes = 0;
   isStalled = false;
+  /** Called from within each `send`. */
+  sent: (() => void) | undefined;
 
   constructor({ later = false, records = [], segmentBytes = 1_000_000, inParts = false }: StageOptions = {}) {
     const attempt = (action: "append" | "rotate" | "trim", what: string): void => {
@@ -145,6 +147,7 @@ export class Stage {
       codec,
       send: (_to, message) => {
         if (message.kind === "note" && message.name !== "flushed") this.events.push(`send ${message.name}`);
+        this.sent?.();
       },
       deliver: (delivery, out) => delivery(out),
       ticked: () => (this.calls += 1),
