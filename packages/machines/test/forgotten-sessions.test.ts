@@ -51,3 +51,12 @@ test("replicas forget the sessions that were unused for the longest time, also a
   }
   expect(restored.replica.digest()).toBe(host.replica.digest());
 });
+
+test("restored sessions keep their replies when the Buffer of the snapshot is used again", () => {
+  const [host, restored] = [new Host(), new Host()];
+  host.apply([...opens(1), use(1)]);
+  const file = Buffer.concat([...host.replica.snapshot()]);
+  restored.replica.restore([file]);
+  file.fill(0);
+  expect(restored.replica.digest()).toBe(host.replica.digest());
+});

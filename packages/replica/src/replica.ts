@@ -201,6 +201,7 @@ export class Replica {
   /**
    * Replaces the state by a snapshot. If this throws, nothing has changed.
    *
+   * @param parts must not change until this returns, so they cannot share one buffer that is filled again
    * @param expectedSlot the slot that the snapshot must have; by default any slot
    * @throws SnapshotMismatch when it belongs to another machine, format or slot; DecodeError when its bytes are damaged
    */

@@ -161,7 +161,7 @@ export class Sessions {
       session.acknowledged = reader.integer("acknowledged");
       const replies = reader.u32("remembered replies");
       for (let j = 0; j < replies; j++) {
-        const reply = reader.bytes("remembered reply").slice();
+        const reply = new Uint8Array(reader.bytes("remembered reply"));
         session.replies.push(reply);
         restored.#bytes += reply.length;
       }
