@@ -66,6 +66,30 @@ const broken: Readonly<Record<string, new (inner: Log) => Log>> = {
       return recoverChanged(this.inner, visit, (records) => records.map((record) => record.subarray(0, 4096)));
     }
   },
+  "repeats the first 64 KiB of a record": class extends Wrapped {
+    override append(record: Uint8Array, position: number) {
+      this.inner.append(
+        record.map((_, at) => record[at % 65_536] ?? 0),
+        position,
+      );
+    }
+  },
+  "trims by the last position of a segment": class extends Wrapped {
+    #last = 0;
+    #highest = 0;
+    override append(record: Uint8Array, position: number) {
+      [this.#last, this.#highest] = [position, Math.max(this.#highest, position)];
+      this.inner.append(record, position);
+    }
+    override trim(position: number) {
+      this.inner.trim(this.#last <= position ? Math.max(position, this.#highest) : position);
+    }
+  },
+  "finds no older records": class extends Wrapped {
+    readOlder() {
+      return [];
+    }
+  },
   "gives a record back twice": class extends Wrapped {
     override recover(visit: (record: Uint8Array) => void) {
       return recoverChanged(this.inner, visit, (records) => [...records, ...records.slice(-1)]);

@@ -120,7 +120,7 @@ export function transportCase(
 /** A frame in a new buffer, with bytes that depend on `seed`. */
 export function pattern(sizeBytes: number, seed: number): Uint8Array<ArrayBuffer> {
   const frame = new Uint8Array(sizeBytes);
-  for (let i = 0; i < sizeBytes; i++) frame[i] = seed + i + (i >>> 8) * 7;
+  for (let i = 0; i < sizeBytes; i++) frame[i] = seed + i + (i >>> 8) * 7 + (i >>> 16) * 13;
   return frame;
 }
 

@@ -38,6 +38,19 @@ export const transportCompliance: readonly TransportCase[] = [
     },
   ),
 
+  transportCase("the parts of a frame arrive as one frame, if there is sendParts", [1, 2], async (world) => {
+    const sender = world.at(1);
+    if (sender.sendParts === undefined) return;
+    world.listen(2);
+    for (const [i, sizeBytes] of [30, 300_000].entries()) {
+      const frame = pattern(sizeBytes, i);
+      sender.sendParts(2, [frame.subarray(0, 10), frame.subarray(10, -10), frame.subarray(-10)]);
+      frame.fill(0);
+      await world.until("the frame has arrived", () => world.arrivedAt(2).length > i);
+      check(same(world.arrivedAt(2)[i], pattern(sizeBytes, i)), "what arrived is not the parts as they were sent");
+    }
+  }),
+
   transportCase("each frame arrives only at its destination", [1, 2, 3], async (world) => {
     world.listen(1, 2, 3);
     const pairs = [1, 2, 3].flatMap((from) =>

@@ -42,10 +42,13 @@ export async function writeRows(
   turn: RowHarness["turn"],
 ): Promise<void> {
   for (let row = 1; row <= count; row++) {
-    const words = (): Uint32Array<ArrayBuffer> =>
-      new Uint32Array(row % largeEach === 0 ? largeWords : smallWords).fill(row);
+    const words = (): Uint32Array<ArrayBuffer> => new Uint32Array(wordsOf(row, largeEach)).fill(row);
     while (!transport.send(reader, new Uint8Array(words().buffer))) await turn();
   }
+}
+
+function wordsOf(row: number, largeEach: number): number {
+  return row % largeEach === 0 ? largeWords : smallWords;
 }
 
 function rowCase(name: string, rows: Rows): RowCase {
@@ -56,10 +59,11 @@ function rowCase(name: string, rows: Rows): RowCase {
       let read = 0;
       let fault: string | undefined;
       transport.receive((frame) => {
-        const words = new Uint32Array(frame.slice().buffer);
+        const words = new Uint32Array(new Uint8Array(frame).buffer);
         const row = words[0] ?? 0;
         if (words.some((word) => word !== row)) fault ??= `row ${read + 1} arrived half written`;
         else if (row !== read + 1) fault ??= `row ${row} arrived after row ${read}`;
+        else if (words.length !== wordsOf(row, rows.largeEach)) fault ??= `row ${row} arrived with another length`;
         read += 1;
       });
       while (read < rows.count && fault === undefined) await harness.turn();

@@ -47,6 +47,22 @@ export const brokenTransports: readonly BrokenTransport[] = [
     })),
   },
   {
+    flaw: "repeats the first 64 KiB of a frame",
+    caught: "a frame arrives as it was sent, whatever its size",
+    connect: flawed((sound) => ({
+      send: (to, frame) =>
+        sound.send(
+          to,
+          frame.map((_, at) => frame[at % 65_536] ?? 0),
+        ),
+    })),
+  },
+  {
+    flaw: "sends only the first part of a frame",
+    caught: "the parts of a frame arrive as one frame, if there is sendParts",
+    connect: flawed((sound) => ({ sendParts: (to, [first = []]) => sound.send(to, new Uint8Array(first)) })),
+  },
+  {
     flaw: "cuts long frames short",
     caught: "a frame arrives as it was sent, whatever its size",
     connect: flawed((sound) => ({ send: (to, frame) => sound.send(to, frame.slice(0, 65_535)) })),

@@ -30,6 +30,7 @@ describe.each(["memory", "port"] as const)("by %s between threads", (by) => {
 test.each([
   ["late", "row 1001 arrived after row 999"],
   ["half", "row 1000 arrived half written"],
+  ["short", "row 1000 arrived with another length"],
 ] as const)("the suite finds a row that is %s", async (flaw, found) => {
   const [first] = rowCompliance;
   await expect(first?.run(threads("memory", flaw))).rejects.toThrow(found);

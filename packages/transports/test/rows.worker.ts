@@ -7,8 +7,8 @@ import type { Transport } from "@synod/transports";
 import { setImmediate } from "node:timers/promises";
 import { workerData } from "node:worker_threads";
 
-/** Writes one row behind the next one, or one in two halves of which the other is from the row before. */
-export type RowFlaw = "late" | "half";
+/** Writes one row behind the next one, one whose halves differ, or only half of one. */
+export type RowFlaw = "late" | "half" | "short";
 
 export interface OwnerSettings {
   readonly path: PathEnd;
@@ -30,6 +30,7 @@ const flawed: Pick<Transport, "send"> = {
   send(to, frame) {
     sent += 1;
     if (sent === flawedFrame && flaw === "half") frame.fill(1, frame.length / 2);
+    if (sent === flawedFrame && flaw === "short") return transport.send(to, frame.slice(0, frame.length / 2));
     if (sent === flawedFrame && flaw === "late") {
       held = frame;
       return true;

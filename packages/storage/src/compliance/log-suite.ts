@@ -244,6 +244,41 @@ export const logCompliance: readonly ComplianceCase<Log>[] = [
     found.log.close();
   }),
 
+  onPlace("a trim keeps a segment whose highest position is not its last", async (place) => {
+    const written = numbered(1, 3);
+    const first = open(place);
+    for (const [index, record] of written.entries()) first.log.append(record, [9, 3, 0][index] ?? 0);
+    first.log.rotate([]);
+    first.log.trim(8);
+    first.log.close();
+    const second = open(place);
+    second.log.trim(8);
+    second.log.close();
+    const third = open(place);
+    same(third.records, written, "all");
+    third.log.close();
+  }),
+
+  onPlace("readOlder, if there is one, finds each record of the older segments by its position", async (place) => {
+    const requireAll = (log: Log, when: string): void => {
+      for (const [index, record] of numbered(1, 9).entries()) {
+        const found = log.readOlder === undefined ? [record] : [...log.readOlder(index + 1)].flat();
+        assert.ok(
+          found.some((each) => assert.sameBytes(each, record)),
+          `${when}, it finds the record at position ${index + 1}`,
+        );
+      }
+      log.close();
+    };
+    const { log } = open(place);
+    for (const first of [4, 1, 7]) {
+      appendAll(log, numbered(first, 3), first);
+      log.rotate([]);
+    }
+    requireAll(log, "at once");
+    requireAll(open(place).log, "after opening again");
+  }),
+
   onPlace("a trim never removes the current segment", async (place) => {
     const { log } = open(place);
     appendAll(log, numbered(1, 5), 1);

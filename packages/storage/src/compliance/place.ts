@@ -39,5 +39,5 @@ export async function completed(start: (done: (failure?: StorageError) => void) 
 
 /** `size` bytes. Each `seed` gives different ones. */
 export function sampleBytes(size: number, seed: number): Uint8Array {
-  return Uint8Array.from({ length: size }, (_, i) => (i * 31 + (i >>> 8) * 7 + seed * 101) & 0xff);
+  return Uint8Array.from({ length: size }, (_, i) => (i * 31 + (i >>> 8) * 7 + (i >>> 16) * 13 + seed * 101) & 0xff);
 }
