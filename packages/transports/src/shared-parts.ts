@@ -132,7 +132,7 @@ export class SharedPartsReceiver {
     }
     const sizes = { referredBytes, sizeBytes: frame.length + referredBytes };
     const [whole] = references;
-    if (frame.length === 0 && whole !== undefined) return { frame: whole.bytes, references: [], ...sizes };
+    if (whole?.bytes.length === sizes.sizeBytes) return { frame: whole.bytes, references: [], ...sizes };
     return { frame, references, ...sizes };
   }
 

@@ -67,6 +67,25 @@ test.each(["memory", "port"] as const)("a frame in parts is copied before the ca
   other.transport.close();
 });
 
+test("a frame whose parts are all in shared memory arrives with all of them", () => {
+  const [{ transport }, other] = [newEnd(), new MessagePortTransport()];
+  const [here, there] = newPath();
+  transport.connect(peer, here);
+  other.connect(1, there);
+  const arrived: number[] = [];
+  other.receive((frame, _from, references = []) =>
+    arrived.push(frame.length, ...references.map(({ bytes }) => bytes.length)),
+  );
+  transport.sendParts(
+    peer,
+    [2000, 3000].map((size) => new Uint8Array(new SharedArrayBuffer(size))),
+  );
+  while (other.rest(0));
+  expect(arrived).toEqual([0, 2000, 3000]);
+  transport.close();
+  other.close();
+});
+
 test("long parts in memory that threads share are not copied, however many buffers they lie in", async () => {
   const { transport } = newEnd();
   const other = new MessagePortTransport();
