@@ -18,7 +18,8 @@ const nothing = new Uint8Array(0);
 
 /** A string would be copied as zeros, so its signature would be valid for all strings of its length. @throws TypeError */
 export function requireBytes(text: Uint8Array): void {
-  if (!ArrayBuffer.isView(text)) throw new TypeError(`text: expected a Uint8Array, got ${typeof text}`);
+  if (ArrayBuffer.isView(text) && text.BYTES_PER_ELEMENT === 1) return;
+  throw new TypeError(`text: expected a Uint8Array, got ${typeof text}`);
 }
 
 export function packAsked(asked: Asked): Uint8Array<ArrayBuffer> {

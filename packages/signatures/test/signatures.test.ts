@@ -199,6 +199,7 @@ test("the digest is SHA-256", () => {
 
 test.each(both)("%s signatures refuse strings, and signers that are no whole numbers of nodes", async (_name, each) => {
   await expect(sign(each, ["pay" as never])).rejects.toThrow("expected a Uint8Array, got string");
+  await expect(sign(each, [Uint32Array.of(257) as never])).rejects.toThrow("expected a Uint8Array");
   const text = bytes("pay");
   const [signature = text] = await sign(each, [text]);
   const statements = [1, 1.5, 2 ** 32 + 1].map((signer) => ({ signer, text, signature }));

@@ -97,7 +97,7 @@ export class FileLog implements Log {
   appendParts(parts: readonly Uint8Array[], position: number): void {
     let sizeBytes = 0;
     for (const part of parts) {
-      if (!ArrayBuffer.isView(part)) throw notBytes(part);
+      if (part.BYTES_PER_ELEMENT !== 1) throw notBytes("record", part);
       sizeBytes += part.length;
     }
     if (!Number.isSafeInteger(position) || position < 0 || position === sealPosition) {
@@ -123,7 +123,7 @@ export class FileLog implements Log {
     // although data was lost.
     if (this.#syncing) throw new RangeError("rotate: a sync is running; wait until it is done");
     for (const record of checkpoint) {
-      if (!ArrayBuffer.isView(record)) throw notBytes(record);
+      if (record.BYTES_PER_ELEMENT !== 1) throw notBytes("record", record);
       requireFit(record.length);
     }
     try {

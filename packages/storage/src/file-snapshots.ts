@@ -8,7 +8,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./error.ts";
 import { heldSuffix, writeWhole, type FileLayer, type OpenFile } from "./files.ts";
-import { requireSnapshotBytes } from "./arguments.ts";
+import { notBytes } from "./arguments.ts";
 import { nodeFiles } from "./node-files.ts";
 import { setU32 } from "@synod/wire";
 import {
@@ -77,34 +77,33 @@ export class FileSnapshots implements SnapshotStore {
     this.#removeSnapshots((other) => other < (this.#newest ?? 0));
     const path = join(this.#folder, unfinishedName(slot));
     const file = new BlockFile(this.#files.open(path, "create"), slot);
+    let committing = false;
     const requireOpen = (): void => {
       if (this.#writer !== writer) throw new Error("the snapshot was committed or abandoned");
+      if (committing) throw new Error("the snapshot is being committed");
     };
-    let committing = false;
     const writer: SnapshotWriter = {
       append: (bytes) => {
         requireOpen();
-        requireSnapshotBytes(bytes);
+        if (bytes.BYTES_PER_ELEMENT !== 1) throw notBytes("bytes", bytes);
         file.append(bytes);
       },
       whenReady: (ready) => file.whenReady(ready),
       commit: (done) => {
         requireOpen();
-        if (committing) throw new Error("the snapshot is being committed");
         committing = true;
         file.finish((failure) => {
-          const givenUp = this.#writer !== writer;
-          if (!givenUp) this.#writer = undefined;
-          const unkept = givenUp ? new StorageError("io", path, "the snapshot was abandoned") : failure;
-          if (unkept !== undefined) this.#discard(path);
-          done(unkept ?? this.#keep(slot, path));
+          // The path may already belong to another snapshot of the same slot.
+          if (this.#writer !== writer) return done(new StorageError("io", path, "the snapshot was abandoned"));
+          this.#writer = undefined;
+          if (failure !== undefined) this.#discard(path);
+          done(failure ?? this.#keep(slot, path));
         });
       },
       abandon: () => {
         if (this.#writer !== writer) return;
         this.#writer = undefined;
-        if (committing) return;
-        file.close();
+        if (!committing) file.close();
         this.#discard(path);
       },
     };
@@ -194,8 +193,8 @@ class BlockFile {
   #sizeBytes = 0;
   /** The size when the last sync began. */
   #syncedBytes = 0;
-  /** Runs after the present sync; undefined without one. Syncs must not overlap, or only one may hear of a lost write. */
-  #afterSync: (() => void) | undefined;
+  /** These run after the present sync; undefined without one. Syncs must not overlap, or only one may hear of a lost write. */
+  #afterSync: (() => void)[] | undefined;
   #failure: StorageError | undefined;
 
   constructor(file: OpenFile, slot: number) {
@@ -217,14 +216,14 @@ class BlockFile {
   }
 
   whenReady(ready: () => void): void {
-    if (this.#afterSync !== undefined && this.#needsSync) this.#afterSync = ready;
+    if (this.#afterSync !== undefined && this.#needsSync) this.#afterSync.push(ready);
     else ready();
   }
 
   /** Writes the last block and the header, syncs the file and closes it. */
   finish(done: (failure?: StorageError) => void): void {
     if (this.#afterSync !== undefined) {
-      this.#afterSync = () => this.finish(done);
+      this.#afterSync.push(() => this.finish(done));
       return;
     }
     try {
@@ -252,12 +251,12 @@ class BlockFile {
 
   #syncPart(): void {
     this.#syncedBytes = this.#sizeBytes;
-    this.#afterSync = () => undefined;
+    this.#afterSync = [];
     this.#file.sync((failure) => {
-      const next = this.#afterSync;
+      const waiting = this.#afterSync ?? [];
       this.#afterSync = undefined;
       this.#failure ??= failure;
-      next?.();
+      for (const next of waiting) next();
     });
   }
 

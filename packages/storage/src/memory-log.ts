@@ -121,7 +121,7 @@ export class MemoryLog implements Log {
     if (!Number.isSafeInteger(position) || position < 0) {
       throw new RangeError(`position: expected an integer from 0, got ${position}`);
     }
-    for (const part of parts) if (!ArrayBuffer.isView(part)) throw notBytes(part);
+    for (const part of parts) if (part.BYTES_PER_ELEMENT !== 1) throw notBytes("record", part);
     // A record in one part has no long fields.
     const referring = this.#mayRefer && parts.length > 1 ? this.#buffers.refer(parts) : undefined;
     if (referring === undefined) this.#put(parts, isRecord, position);
@@ -137,7 +137,7 @@ export class MemoryLog implements Log {
   }
 
   rotate(checkpoint: readonly Uint8Array[]): void {
-    for (const record of checkpoint) if (!ArrayBuffer.isView(record)) throw notBytes(record);
+    for (const record of checkpoint) if (record.BYTES_PER_ELEMENT !== 1) throw notBytes("record", record);
     const start = this.#end;
     this.#put([], beginsSegment, 0);
     if (start > 0) this.#segments.push(newSegment(start));

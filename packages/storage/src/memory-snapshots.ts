@@ -1,7 +1,7 @@
 /** Volatile snapshots in shared memory. The newest one survives the end of its thread, but not of its process. */
 import { copyBytes } from "@synod/wire";
 import { StorageError } from "./error.ts";
-import { requireSnapshotBytes } from "./arguments.ts";
+import { notBytes } from "./arguments.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";
 import type { SnapshotInfo, SnapshotStore, SnapshotWriter } from "./snapshots.ts";
 
@@ -61,7 +61,7 @@ export class MemorySnapshots implements SnapshotStore {
     const writer: SnapshotWriter = {
       append: (bytes) => {
         requireOpen();
-        requireSnapshotBytes(bytes);
+        if (bytes.BYTES_PER_ELEMENT !== 1) throw notBytes("bytes", bytes);
         try {
           target.reserve(size + bytes.length);
         } catch (cause) {

@@ -383,6 +383,7 @@ describe("wrong arguments change nothing", () => {
     expect(() => log.rotate([new Uint8Array(64 * 1024 * 1024 + 1)])).toThrow("expected at most 67108864 bytes");
     expect(() => log.rotate(["text" as never])).toThrow("expected a Uint8Array, got string");
     expect(() => log.append("text" as never, 2)).toThrow("expected a Uint8Array, got string");
+    expect(() => log.append(Uint32Array.of(1000) as never, 2)).toThrow("got [object Uint32Array]");
     for (const position of [undefined as never, NaN]) expect(() => log.trim(position)).toThrow("expected a number");
     log.append(record("two"), 2);
     expect(syncNow(log)).toBeUndefined();

@@ -178,6 +178,37 @@ test("a snapshot that is abandoned during its commit does not come back", () => 
   expect(files.list("data")).toEqual([]);
 });
 
+test("the late end of an abandoned commit does not damage the next snapshot of its slot", () => {
+  const pending: (() => void)[] = [];
+  const files = new FaultyFiles({ later: (finish) => pending.push(finish) });
+  const store = new FileSnapshots("data", files);
+  const reports: unknown[] = [];
+  const first = store.begin(1);
+  first.append(new Uint8Array(3 * 1024 * 1024));
+  first.commit((failure) => reports.push(failure?.reason));
+  first.abandon();
+  const second = store.begin(1);
+  second.append(content);
+  second.commit((failure) => reports.push(failure?.reason));
+  while (pending.length > 0) pending.shift()?.();
+  expect(reports.toSorted()).toEqual(["io", undefined]);
+  expect(new FileSnapshots("data", files).read(1, 0, 200_000)).toEqual(content);
+});
+
+test("a commit that waits for the disk refuses more bytes, and no callback is lost", () => {
+  const pending: (() => void)[] = [];
+  const store = new FileSnapshots("data", new FaultyFiles({ later: (finish) => pending.push(finish) }));
+  const writer = store.begin(1);
+  const reports: unknown[] = [];
+  for (let part = 0; part < 2; part++) writer.append(new Uint8Array(3 * 1024 * 1024));
+  writer.whenReady?.(() => reports.push("first"));
+  writer.commit((failure) => reports.push(failure ?? "committed"));
+  writer.whenReady?.(() => reports.push("second"));
+  expect(() => writer.append(content)).toThrow("being committed");
+  while (pending.length > 0) pending.shift()?.();
+  expect(reports).toEqual(["first", "second", "committed"]);
+});
+
 test("a large snapshot is synced in parts, one at a time, and a failed part fails it", () => {
   const files = new FaultyFiles();
   const syncs: ((failure?: StorageError) => void)[] = [];
