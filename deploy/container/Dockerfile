@@ -3,7 +3,7 @@
 # It runs a peer, a node from synod init (D/node1 must belong to the user 1000), or the same program under the name etcd:
 #   docker run -v synod:/var/lib/synod -p 4400:4400 -e SYNOD_SECRET synod node --peers a,b,c --data /var/lib/synod/data
 #   docker run -v ./D/node1:/var/lib/synod -p 4400:4400 synod
-#   docker run -v synod:/var/lib/synod --entrypoint etcd synod --data-dir /var/lib/synod/data
+#   docker run -v synod:/var/lib/synod --entrypoint etcd --no-healthcheck synod --data-dir /var/lib/synod/data
 FROM node:24-bookworm-slim AS build
 WORKDIR /synod
 COPY . .

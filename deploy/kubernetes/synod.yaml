@@ -228,4 +228,4 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
-# c3ec1fb4fdd42f0cf53aaa7a8b037de361d2b87688cd82b1e6a65bc8f29f5fec
+# 5a1f12881382fa090be2492d56b41c1910131ac21a9ea94e07991d20d5db6f88

@@ -1,4 +1,4 @@
-{{- if not (int .Values.quotaMiB) }}{{ fail "quotaMiB: expected a number of MiB, such as 1024" }}{{ end }}
+{{- if or (lt (int .Values.quotaMiB) 1) (gt (int .Values.quotaMiB) 8192) }}{{ fail "quotaMiB: expected a number of MiB from 1 to 8192" }}{{ end }}
 {{- $name := include "synod.name" . }}
 {{- $labels := include "synod.labels" . -}}
 apiVersion: apps/v1
