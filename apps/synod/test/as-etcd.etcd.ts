@@ -3,6 +3,7 @@ import { freePorts } from "@synod/transports/network";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
+import { request, type RequestOptions } from "node:https";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EtcdMembers, eventually, run } from "./etcd-members.ts";
 import { program } from "./program.ts";
@@ -199,10 +200,30 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   await eventually(() => expect(members.logs.get("cp1")).toContain("recovered without this peer"));
   await plane.ctl(2, `member add cp1 --peer-urls=${first.peer}`);
   await plane.votes(1, 2);
+  // A start that is refused does not count as a start without the flag.
+  expect(await members.start("second", [`--data-dir=${members.path("cp2")}`])).toBe(1);
+  expect(members.logs.get("second")).toContain("in use");
   await force();
   await plane.votes(2, 2);
   expect(members.logs.get("cp2")).toContain("--force-new-cluster is ignored");
   expect((await plane.list(2)).map(([, , name]) => name)).toEqual(["cp1", "cp2"]);
+
+  await members.stop("cp2");
+  plane.start(2, second.moved, { "enable-grpc-gateway": false });
+  await plane.votes(2, 2);
+  const [ca, cert, key] = ["ca.crt", "apiserver.crt", "apiserver.key"].map((name) => readFileSync(members.path(name)));
+  const statusOf = async (path: string, options: RequestOptions = {}): Promise<unknown> => {
+    const asking = request(second.client + path, { ca, cert, key, agent: false, ...options }).end();
+    return (await once(asking, "response"))[0].resume().statusCode;
+  };
+  // etcd 3.7 answers the same.
+  expect([await statusOf("/v3/maintenance/status", { method: "POST" }), await statusOf("/health")]).toEqual([404, 200]);
+  const withCipher = (ciphers: string) => statusOf("/health", { maxVersion: "TLSv1.2", ciphers });
+  expect(await withCipher("ECDHE-RSA-AES128-GCM-SHA256")).toBe(200);
+  await expect(withCipher("AES128-GCM-SHA256")).rejects.toThrow("handshake failure");
+  await members.stop("cp1");
+  await force();
+  await plane.votes(2, 1);
 });
 
 test.for([

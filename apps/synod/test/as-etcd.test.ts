@@ -155,3 +155,22 @@ test("a member with data starts although its list is outdated", () => {
   writeFileSync(join(data, "peer.json"), "{}");
   expect(configOf(`--data-dir ${data} --initial-cluster old=http://10.0.0.1:2380`).faults).toEqual([]);
 });
+
+test.each(["data-dir: {{ data_dir }}", "data-dir:\n  path: /data", "name: [{ a: b }]"])(
+  "the file %j is refused, as by etcd",
+  (text) => {
+    const file = join(newFolder(), "etcd.yaml");
+    writeFileSync(file, text);
+    expect(configOf(`--config-file ${file}`).faults).toEqual([expect.stringContaining("got a mapping")]);
+  },
+);
+
+test("certificates that plain URLs leave unused are named in the log", () => {
+  expect(configOf("--cert-file a --key-file b --peer-key-file c")).toMatchObject({
+    notices: [
+      expect.stringMatching(/no TLS.*: --peer-key-file$/),
+      expect.stringMatching(/no TLS.*: --cert-file, --key-file$/),
+    ],
+    faults: [],
+  });
+});

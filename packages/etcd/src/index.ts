@@ -57,6 +57,8 @@ export interface ServedAddress {
   readonly judge?: ListenerOptions["judge"];
   /** Whether it has only the pages for probes and metrics. */
   readonly hasOnlyPages?: boolean | undefined;
+  /** Whether it takes calls as JSON beside gRPC; true by default. */
+  readonly hasGateway?: boolean | undefined;
 }
 
 export interface EtcdServerOptions extends ServedAddress, RequestLimits {
@@ -148,10 +150,10 @@ export class EtcdServer implements AsyncDisposable {
   }
 
   /** Serves at a further address. Resolves with its port, and rejects as `start` does. */
-  async listen({ host, port, tls, judge, hasOnlyPages = false }: ServedAddress): Promise<number> {
+  async listen({ host, port, tls, judge, hasOnlyPages = false, hasGateway = true }: ServedAddress): Promise<number> {
     const methods = hasOnlyPages ? [] : this.#methods;
     const byPath = new Map(methods.map((method) => [method.path, method]));
-    const gateway = new Gateway(methods, this.#pages);
+    const gateway = new Gateway(hasGateway ? methods : [], this.#pages);
     const listener = await Listener.open({
       host,
       port,

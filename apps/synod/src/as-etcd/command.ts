@@ -8,12 +8,12 @@ import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import { failNode, ProgramError, Refused } from "@synod/cli/failure";
-import { runPeer } from "../node/run-peer.ts";
+import { startPeer } from "../node/run-peer.ts";
 import { print } from "@synod/cli/output";
 import { version } from "../version.ts";
 import { importAdvice } from "./etcd-folder.ts";
 import { supported } from "./flags.ts";
-import { followForceFlag } from "./force-new-cluster.ts";
+import { allowForcingAgain, forceOnce } from "./force-new-cluster.ts";
 import { forward } from "./forward.ts";
 import { readGiven } from "./given.ts";
 import { memberConfigOf } from "./member-config.ts";
@@ -48,11 +48,13 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   const tell = (message: string): void =>
     void process.stderr.write(`${formatNotice({ node: 0, event: "started", message }, format)}\n`);
   for (const notice of given.notices) tell(notice);
-  yield* followForceFlag(peer, forcesNewCluster, tell);
   for (const place of furtherListen) yield* forward(place, peer.listen);
   // etcd has no flag for this.
   const { backup } = process.env["SYNOD_BACKUP"]?.trim() ? yield* loadBackupConfig({}) : { backup: undefined };
-  yield* runPeer({ ...peer, backup }, format, options, etcd);
+  if (forcesNewCluster) yield* forceOnce(peer, tell);
+  const { ended } = yield* startPeer({ ...peer, backup }, format, options, etcd);
+  if (!forcesNewCluster) yield* allowForcingAgain(peer);
+  yield* ended;
 });
 
 export const etcdCommand = Command.make(

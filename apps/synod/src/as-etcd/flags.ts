@@ -12,7 +12,7 @@ export const supported = [
   ...["cipher-suites", "tls-min-version", "tls-max-version"],
   ...["quota-backend-bytes", "auto-compaction-mode", "auto-compaction-retention", "max-request-bytes", "max-txn-ops"],
   ...["watch-progress-notify-interval", "max-learners", "force-new-cluster", "initial-cluster-token"],
-  "election-timeout",
+  ...["election-timeout", "enable-grpc-gateway"],
 ] as const;
 export type SupportedFlag = (typeof supported)[number];
 
@@ -23,7 +23,7 @@ export const ignored = words(`
   backend-bbolt-freelist-type backend-batch-interval backend-batch-limit bootstrap-defrag-threshold-megabytes
   compaction-batch-limit compaction-sleep-interval corrupt-check-time compact-hash-check-time downgrade-check-time
   max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout socket-reuse-port
-  socket-reuse-address enable-grpc-gateway feature-gates enable-v2 v2-deprecation cors unsafe-no-fsync
+  socket-reuse-address feature-gates enable-v2 v2-deprecation cors unsafe-no-fsync
   client-cert-file client-key-file self-signed-cert-validity peer-skip-client-san-verification
   discovery-token discovery-dial-timeout discovery-request-timeout discovery-keepalive-time discovery-keepalive-timeout
   discovery-insecure-transport discovery-insecure-skip-tls-verify discovery-cert discovery-key discovery-cacert

@@ -2,7 +2,7 @@
 import { nearest } from "@synod/client/internal";
 import { readYaml } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
-import { allFlags, switches } from "./flags.ts";
+import { allFlags, supported, switches } from "./flags.ts";
 
 export interface GivenValue {
   /** Without spaces and line ends around it. */
@@ -84,7 +84,10 @@ function readFile(file: string, { values, notices, faults }: Given): void {
   const take = (name: string, value: unknown, key: string, isOfTls = false): void => {
     const [text, where] = [textOf(name, value), `${key} in ${file}`];
     if (text === "") return;
-    if (allFlags.includes(name)) values.set(name, { text, where });
+    // A template that was not filled in, such as {{ name }}, is a mapping in YAML.
+    if (supported.some((flag) => flag === name) && [value].flat().some(isRecord))
+      faults.push(`${where}: expected a value, got a mapping; if it is a template, fill it in`);
+    else if (allFlags.includes(name)) values.set(name, { text, where });
     else if (isOfTls) faults.push(`${where}: etcd has no such setting`);
     else notices.push(`${where} is no setting of etcd, and is ignored`);
   };

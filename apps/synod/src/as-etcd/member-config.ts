@@ -7,6 +7,7 @@ import { electionTimeouts } from "@synod/protocol/internal";
 import { isThere } from "@synod/storage";
 import { showPlace, type Place } from "@synod/transports/network";
 import { join, resolve } from "node:path";
+import { DEFAULT_CIPHERS } from "node:tls";
 import { keysOf } from "../etcd/certificates.ts";
 import type { EtcdAddress, EtcdSettings } from "../etcd/serve-node.ts";
 import { ignored, refusals, type SupportedFlag } from "./flags.ts";
@@ -78,6 +79,15 @@ class Reader {
       return this.bounded(flag, form, electionTimeouts.minMs, electionTimeouts.maxMs);
     this.#given.notices.push(`${this.#where(flag)}: expected milliseconds, got ${text}; Synod uses its default`);
     return undefined;
+  }
+
+  /** As in etcd, the URLs decide about TLS, and files for it are no fault without `https`. */
+  warnOfPlain(flags: readonly SupportedFlag[], urlsFlag: SupportedFlag): void {
+    const unused = flags.filter((flag) => this.file(flag) !== undefined).map((flag) => this.#where(flag));
+    if (unused.length > 0)
+      this.#given.notices.push(
+        `${this.#where(urlsFlag)} has no https, so it has no TLS, and these are ignored: ${unused.join(", ")}`,
+      );
   }
 
   fault(flag: SupportedFlag, message: string): void {
@@ -213,6 +223,7 @@ function addressesOf(read: Reader): EtcdSettings["addresses"] {
     flag: `--${flag}`,
     isPlain: url.isPlain,
     hasOnlyPages: flag === "listen-metrics-urls",
+    hasGateway: read.get("enable-grpc-gateway", yesOrNo),
   });
   const [first, ...others] = read.get("listen-client-urls", urls) ?? localUrls(2379);
   return [
@@ -242,6 +253,7 @@ function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
       read.fault("peer-client-cert-auth", "certificates need https in the peer URLs");
     if (read.file("peer-crl-file") !== undefined)
       read.fault("peer-crl-file", "certificates need https in the peer URLs");
+    read.warnOfPlain(Object.values(flags), "listen-peer-urls");
     return "plain";
   }
   if (all.some(({ isPlain }) => isPlain))
@@ -264,6 +276,7 @@ function plainClients(read: Reader): "plain" {
     read.fault("client-cert-auth", "certificates need https in --listen-client-urls");
   if (read.file("client-crl-file") !== undefined)
     read.fault("client-crl-file", "certificates need https in --listen-client-urls");
+  read.warnOfPlain(["cert-file", "key-file", "trusted-ca-file"], "listen-client-urls");
   return "plain";
 }
 
@@ -299,6 +312,7 @@ function tlsRulesOf(read: Reader): NonNullable<EtcdSettings["tls"]> {
     read.get("tls-max-version", version) ?? "TLS1.3",
   ];
   if (min > max) read.fault("tls-min-version", `expected at most ${max}, as in --tls-max-version`);
-  const ciphers = read.get("cipher-suites", cipherSuites)?.join(":");
-  return { minVersion: versions[min], maxVersion: versions[max], ...(ciphers && { ciphers }) };
+  // As in etcd, the default has no key exchange by RSA, which lacks forward secrecy.
+  const ciphers = read.get("cipher-suites", cipherSuites)?.join(":") ?? `${DEFAULT_CIPHERS}:!kRSA`;
+  return { minVersion: versions[min], maxVersion: versions[max], ciphers };
 }

@@ -23,6 +23,7 @@ export interface EtcdAddress extends Place {
   /** Whether it has no TLS, even if there is a certificate. */
   readonly isPlain?: boolean;
   readonly hasOnlyPages?: boolean;
+  readonly hasGateway?: boolean | undefined;
 }
 
 export interface EtcdSettings extends Pick<

@@ -9,7 +9,8 @@ import type { EtcdSettings } from "../etcd/serve-node.ts";
 import { ProgramError } from "@synod/cli/failure";
 import { freeMemoryAfterStart } from "./start-memory.ts";
 
-export const runPeer = Effect.fnUntraced(function* (
+/** The peer stops with the scope. `ended` fails if it cannot go on. */
+export const startPeer = Effect.fnUntraced(function* (
   config: PeerConfig,
   format: LogFormat,
   options: PeerOptions = {},
@@ -38,5 +39,5 @@ export const runPeer = Effect.fnUntraced(function* (
     }),
     (peer) => Effect.promise(() => peer.close().then(() => tell("the peer has stopped", "ended"))),
   );
-  yield* Deferred.await(over);
+  return { ended: Deferred.await(over) };
 });

@@ -10,7 +10,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { failNode, ProgramError } from "@synod/cli/failure";
 import { configFile, flagsOf, typedFlags } from "./flags.ts";
-import { runPeer } from "./run-peer.ts";
+import { startPeer } from "./run-peer.ts";
 import { freeMemoryAfterStart } from "./start-memory.ts";
 
 const log = Flag.Literals("log", logFormats).pipe(
@@ -23,7 +23,10 @@ const run = Effect.fnUntraced(function* (
   flags: Partial<Record<NodeFlag, string>>,
   format: LogFormat,
 ) {
-  if (hasPeers({ file, flags })) return yield* runPeer(yield* loadPeerConfig({ file, flags }), format);
+  if (hasPeers({ file, flags })) {
+    const { ended } = yield* startPeer(yield* loadPeerConfig({ file, flags }), format);
+    return yield* ended;
+  }
   const config = yield* loadNodeConfig({ file, flags });
   const { node, listen, data } = config;
   const over = yield* Deferred.make<void, ProgramError>();
