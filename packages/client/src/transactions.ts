@@ -133,8 +133,10 @@ export class TransactionClient extends ClientBase<Message> {
         await this.abort(transaction);
         throw new TransactionExpired({ transaction });
       }
+      const isCommitted = decision.kind === "Decision" && decision.committed;
+      if (!isCommitted) this.#refusePuts(transaction);
       this.#end(transaction);
-      return decision.kind === "Decision" && decision.committed;
+      return isCommitted;
     }
     this.#end(transaction);
     return true;
@@ -143,6 +145,7 @@ export class TransactionClient extends ClientBase<Message> {
   /** Aborts a transaction. If its commit was already requested, it may still be committed. */
   async abort(transaction: number): Promise<void> {
     this.#letGo(transaction, this.#writesOf(transaction));
+    if (!this.#committing.has(transaction)) this.#refusePuts(transaction);
     this.#end(transaction);
   }
 
@@ -184,6 +187,14 @@ export class TransactionClient extends ClientBase<Message> {
   #letGo(transaction: number, writes: ReadonlyMap<number, number>): void {
     for (const node of writes.keys()) {
       this.context.send(addressOf("participant", node), { kind: "Abort", transaction });
+    }
+  }
+
+  /** A write that is still repeated would lock its key again, and nobody would release it. */
+  #refusePuts(transaction: number): void {
+    for (const call of this.#calls.underWay) {
+      if (call.name.startsWith(`put ${transaction} `))
+        this.#calls.fail(call, refused(`transaction ${transaction} is aborted`));
     }
   }
 

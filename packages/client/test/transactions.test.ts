@@ -13,7 +13,7 @@ import {
   UnreadableReply,
   type CallOptions,
 } from "../src/index.ts";
-import { answerTo, countedTime, failureOf, pass } from "./client-time.ts";
+import { after, answerTo, countedTime, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
 type Message = commit.TransactionMessage;
@@ -245,4 +245,17 @@ test("a commit that is repeated after a short deadline asks the next coordinator
   expect(await answerTo(client.commit(transaction, { deadlineMs: 100 }))).toBe(true);
   const commits = asked.filter((each) => each.startsWith("Commit"));
   expect(commits).toEqual(["Commit at coordinator 1", "Commit at coordinator 2"]);
+});
+
+test("a write that still waits when its transaction is aborted is refused, and not sent again", async () => {
+  const { client, asked } = transactionsOf((message, times) =>
+    message.kind === "Put" ? undefined : obeys(message, times),
+  );
+  const transaction = await answerTo(client.begin());
+  const written = client.put(transaction, "key", "value");
+  await after(100);
+  await client.abort(transaction);
+  await expect(written).rejects.toThrow(CommandRefused);
+  await after(2000);
+  expect(asked.filter((each) => each.startsWith("Put"))).toHaveLength(1);
 });
