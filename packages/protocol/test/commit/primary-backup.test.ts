@@ -11,6 +11,7 @@ import {
   type Entry,
   type Message,
 } from "../../src/commit/primary-backup/index.ts";
+import { Database } from "../../src/commit/primary-backup/database.ts";
 import { limits } from "../../src/limits.ts";
 import { client, CommitRoles } from "./world.ts";
 
@@ -105,4 +106,12 @@ test("a server ignores a key that is too long", () => {
   for (const sizeBytes of [1_000_000, limits.keyBytes + 1, limits.keyBytes])
     play.post(client, primary, { kind: "Get", sequence: sizeBytes, key: new Uint8Array(sizeBytes) });
   expect(play.answers).toMatchObject([{ kind: "GetReply", sequence: limits.keyBytes }]);
+});
+
+test("a full store takes a write that does not make it larger", () => {
+  const database = new Database(1);
+  const value = new Uint8Array(1000);
+  database.write({ kind: "Forward", view: 1, client, sequence: 1, key, value, removed: false, version: 1 });
+  const fits = (sizeBytes: number) => database.hasRoom({ key, value: new Uint8Array(sizeBytes) }, 1018);
+  expect([0, 1000, 1001].map(fits)).toEqual([true, true, false]);
 });

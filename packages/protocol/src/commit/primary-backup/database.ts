@@ -27,9 +27,10 @@ export class Database {
     return [...this.#rows.values()].filter(({ removed }) => !removed).length;
   }
 
-  /** Whether all rows, including a new one, have at most `mostBytes` bytes. */
+  /** Whether all rows, with a new one in place of that of its key, have at most `mostBytes` bytes. */
   hasRoom({ key, value }: Pick<Row, "key" | "value">, mostBytes: number): boolean {
-    return this.#bytes + sizeOf({ key, value }) <= mostBytes;
+    const before = this.#rows.get(nameOf(key));
+    return this.#bytes + sizeOf({ key, value }) - (before === undefined ? 0 : sizeOf(before)) <= mostBytes;
   }
 
   /**
