@@ -157,6 +157,8 @@ test("a reader that begins after overwritten messages has read the messages befo
   expect([...((await batch).value ?? [])]).toHaveLength(1);
   const end = batches.next();
   publisher.close();
+  // Nobody continues in its chunk.
+  memory.close(memory.take());
   for (let count = 0; count < 5; count++) await scripted(memory).deliver();
   expect(memory.find(before)).toBeUndefined();
   following.stop();
@@ -338,4 +340,15 @@ test("the object for a message is created only when the message is read", async 
   };
   const [first] = new MessageBatch([parcel, later], 3);
   expect(first).toHaveLength(8);
+});
+
+test("many clients that each send a little, one after the other, overwrite no message", async () => {
+  const memory = new MessageMemory();
+  const places: Uint8Array[] = [];
+  for (let sizeBytes = 1; sizeBytes <= 100; sizeBytes++) {
+    const { publisher, deliver } = scripted(memory);
+    places.push(await deliver(sizeBytes));
+    publisher.close();
+  }
+  expect(places.map((place) => read(memory, place)?.[0]?.length)).toEqual(places.map((_, index) => index + 1));
 });

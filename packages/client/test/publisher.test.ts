@@ -218,3 +218,37 @@ test("a signal that fires between two messages ends the call, which does not cla
   const sending = publisher.sendEach(3, mib - 8, () => each.abort(), { signal: each.signal });
   await expect(sending).rejects.toThrow("may still take effect");
 });
+
+test.each(["sendAll", "sendEach"] as const)(
+  "after a batch of %s has failed, its later batches are not sent",
+  async (call) => {
+    const { publisher, sent, wait } = scripted(new MessageMemory());
+    // With another call under way, the last batch has to wait.
+    const other = publisher.sendEach(1, 8, nothing);
+    const all =
+      call === "sendAll"
+        ? publisher.sendAll(Array.from({ length: 8 }, () => new Uint8Array(mib / 4)))
+        : publisher.sendEach(32, mib / 4, nothing);
+    await setImmediate();
+    expect([sent.length, publisher.calls.size]).toEqual([8, 9]);
+    publisher.disconnected();
+    await expect(Promise.any([other, all])).rejects.toThrow();
+    publisher.connected();
+    wait(300);
+    expect([sent.length, publisher.calls.size]).toEqual([8, 0]);
+  },
+);
+
+test("a call that finds no room after it has sent a part does not say that it had no effect", async () => {
+  const memory = new MessageMemory();
+  const { publisher, sent, wait } = scripted(memory);
+  const all = expect(publisher.sendEach(100, mib / 4, nothing)).rejects.toThrow(
+    "a part of the call may have taken effect",
+  );
+  void publisher.sendEach(1, 8, nothing, { deadlineMs: Infinity });
+  vi.spyOn(memory, "isFull", "get").mockReturnValue(true);
+  for (const { sequence } of sent.slice(0, 8)) publisher.hears({ kind: "Published", sequence });
+  await setImmediate();
+  wait(10_000);
+  await all;
+});

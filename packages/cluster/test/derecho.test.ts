@@ -7,6 +7,15 @@ import { Cluster, ClusterService } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 
+test("a reader gets no more messages after its signal has fired, or its client has closed", async () => {
+  await using cluster = await Cluster.start({ protocol: "derecho", nodes: 1, placement: "cluster" });
+  const [member, stopping, got] = [cluster.multicast(1), new AbortController(), [] as string[]];
+  await member.send(["a", "b"], patient);
+  for await (const message of member.messages({ signal: stopping.signal })) stopping.abort(got.push(message));
+  for await (const message of member.messages()) if (got.push(message)) member.close();
+  expect(got).toEqual(["a", "a"]);
+});
+
 test("a cluster without a leader continues when a member is killed, takes it back, and starts again as a whole", async () => {
   const data = newFolder();
   {

@@ -24,6 +24,8 @@ export interface Chunk {
   /** The same memory for writers, because `slice` of a Buffer does not copy. */
   readonly buffer: Buffer<ArrayBuffer>;
   readonly view: DataView<ArrayBuffer>;
+  /** The next value begins here. */
+  usedBytes: number;
   /** The number of clients that write to this chunk, including those with unfinished values. */
   writers: number;
   /** How many values were written there and may be delivered. */
@@ -72,6 +74,8 @@ const underWayChunks = 40;
  * to 25 clients write.
  */
 const mostChunks = 80;
+/** This many chunks of closed clients wait for other clients to fill them. */
+const maxUnfinished = 25;
 
 const placeBytes = 24;
 const isPlace = 0xffffffff;
@@ -82,6 +86,8 @@ export class MessageMemory {
   readonly #followers = new Map<Follower, Progress>();
   /** Chunks without writers, beginning with the one that was left first. */
   readonly #idle: Chunk[] = [];
+  /** Chunks that closed clients have begun. They still count as written to. */
+  readonly #unfinished: Chunk[] = [];
   readonly #keptChunks: number;
   readonly #every: Time["every"];
   #newest = 0;
@@ -116,10 +122,13 @@ export class MessageMemory {
 
   /** Returns a chunk for a client to write to, until the client closes it. */
   take(): Chunk {
+    const unfinished = this.#unfinished.shift();
+    if (unfinished !== undefined) return unfinished;
     const chunk = this.#spare() ?? newChunk();
     this.#open += 1;
     this.#newest += 1;
     chunk.number = this.#newest;
+    chunk.usedBytes = 0;
     chunk.writers = 1;
     chunk.values = 0;
     chunk.seen.clear();
@@ -131,6 +140,12 @@ export class MessageMemory {
   close(chunk: Chunk): void {
     this.#open -= 1;
     this.leave(chunk);
+  }
+
+  /** The client of this chunk has closed. Chunks are kept by their number, so short-lived clients must not each begin one. */
+  passOn(chunk: Chunk): void {
+    if (this.#unfinished.length < maxUnfinished) this.#unfinished.push(chunk);
+    else this.close(chunk);
   }
 
   /** Called when one of the reasons to keep this chunk has ended. */
@@ -273,5 +288,5 @@ export function placeOf({ number }: Chunk, start: number, end: number): Value {
 function newChunk(): Chunk {
   const memory = new ArrayBuffer(chunkBytes);
   const ways = { bytes: new Uint8Array(memory), buffer: Buffer.from(memory), view: new DataView(memory) };
-  return { number: 0, ...ways, writers: 0, values: 0, seen: new Map(), readers: 0 };
+  return { number: 0, ...ways, usedBytes: 0, writers: 0, values: 0, seen: new Map(), readers: 0 };
 }

@@ -22,8 +22,6 @@ export interface Draft extends Parcel {
 export class MessageWriter {
   readonly #memory: MessageMemory;
   #chunk: Chunk | undefined;
-  /** Of the chunk. */
-  #usedBytes = 0;
 
   constructor(memory: MessageMemory) {
     this.#memory = memory;
@@ -35,33 +33,35 @@ export class MessageWriter {
    */
   begin(sizeBytes: number): Draft {
     const chunk = this.#chunkWith(wordBytes + sizeBytes);
-    const start = this.#usedBytes;
+    const start = chunk.usedBytes;
     chunk.view.setUint32(start, 0);
-    this.#usedBytes += wordBytes;
+    chunk.usedBytes += wordBytes;
     chunk.writers += 1;
     chunk.values += 1;
-    return { bytes: chunk.bytes, chunk, start, end: this.#usedBytes };
+    return { bytes: chunk.bytes, chunk, start, end: chunk.usedBytes };
   }
 
   /** Extends a value. Returns false when other data follows it, or the chunk ends. */
   extend(draft: Draft, sizeBytes: number): boolean {
-    const isLast = draft.chunk === this.#chunk && draft.end === this.#usedBytes;
-    if (!isLast || this.#usedBytes + sizeBytes > draft.bytes.length) return false;
-    this.#usedBytes += sizeBytes;
-    draft.end = this.#usedBytes;
+    const { chunk } = draft;
+    const isLast = chunk === this.#chunk && draft.end === chunk.usedBytes;
+    if (!isLast || chunk.usedBytes + sizeBytes > draft.bytes.length) return false;
+    chunk.usedBytes += sizeBytes;
+    draft.end = chunk.usedBytes;
     return true;
   }
 
   close(): void {
-    if (this.#chunk !== undefined) this.#memory.close(this.#chunk);
+    if (this.#chunk !== undefined) this.#memory.passOn(this.#chunk);
     this.#chunk = undefined;
   }
 
   #chunkWith(sizeBytes: number): Chunk {
-    if (this.#chunk !== undefined && this.#usedBytes + sizeBytes <= this.#chunk.bytes.length) return this.#chunk;
-    this.close();
-    this.#chunk = this.#memory.take();
-    this.#usedBytes = 0;
+    this.#chunk ??= this.#memory.take();
+    while (this.#chunk.usedBytes + sizeBytes > this.#chunk.bytes.length) {
+      this.#memory.close(this.#chunk);
+      this.#chunk = this.#memory.take();
+    }
     return this.#chunk;
   }
 }

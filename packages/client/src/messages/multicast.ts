@@ -173,7 +173,10 @@ export class MulticastClient extends ClientBase<PlainMessage> {
 
   async *#copies(options: FollowOptions): AsyncGenerator<Uint8Array<ArrayBuffer>, void, void> {
     for await (const batch of this.#following.batches(options)) {
-      for (const message of batch) yield new Uint8Array(message);
+      for (const message of batch) {
+        if (options.signal?.aborted === true || this.isClosed) return;
+        yield new Uint8Array(message);
+      }
     }
   }
 }

@@ -6,13 +6,14 @@ import { addressOf, limits } from "@synod/protocol";
 import type { Delivered, Follow, PlainMessage, Publish } from "@synod/protocol/derecho";
 import { isBytes } from "@synod/machines";
 import { setImmediate } from "node:timers";
-import { afterEarlierSteps, defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
+import { defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";
 import { showValue } from "../base/numbers.ts";
 import { Cancelled, Closed, Overloaded, Timeout, type NotPermitted } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageMemory, placeOf, type Chunk } from "./message-memory.ts";
 import { notSentFor, type Hindrance } from "./not-sent.ts";
+import { Series } from "./series.ts";
 import { requireWanted, SharedCall } from "../base/shared-call.ts";
 import {
   MessageWriter,
@@ -30,12 +31,7 @@ interface Publication {
   readonly value: Uint8Array;
   /** The member may have sent it; otherwise no member will ever deliver it. */
   isSent: boolean;
-}
-
-/** Messages that travel together. */
-interface Sent {
-  readonly draft: Draft;
-  readonly sent: Promise<void>;
+  readonly series: Series | undefined;
 }
 
 /** Messages of one turn that are sent together. Others with the same deadline may still join. */
@@ -134,24 +130,24 @@ export class Publisher {
       throw new TypeError("messages: expected an array or another synchronous iterable");
     }
     requireWanted(options?.signal);
-    const underWay: Sent[] = [];
+    const series = new Series();
     for (const message of messages) {
       requireStillWanted(options?.signal);
       let sizeBytes = sizeOf([message]);
       let batch = this.#join(sizeBytes, this.#togetherBytes, options);
       if (batch === undefined) {
         // Waits before it opens a batch, because an open one is sent during the wait, however little it contains.
-        while (this.#isFull(underWay)) await this.#proceed(underWay, options);
+        while (this.#isFull(series)) await this.#proceed(series, options);
         // Checks again, because the caller may have transferred the message's memory during the wait.
         sizeBytes = sizeOf([message]);
-        batch = this.#open(sizeBytes, options);
+        batch = this.#open(sizeBytes, options, series);
       }
       const { draft, call } = batch;
       writeMessages(draft.chunk, draft.end - sizeBytes, [message]);
-      if (draft !== underWay.at(-1)?.draft) underWay.push(batchOfCall(draft, call.wait(options?.signal)));
+      if (draft !== series.last) series.add(draft, call.wait(options?.signal));
     }
     this.#close();
-    for (const { sent } of underWay) await sent;
+    while (series.size > 0) await series.takeOldest();
   }
 
   async sendEach(count: number, sizeBytes: number, write: WriteMessage, options?: CallOptions): Promise<void> {
@@ -161,10 +157,10 @@ export class Publisher {
     requireFit(eachBytes);
     requireWanted(options?.signal);
     const together = Math.max(this.#isPlaced ? largeTogether : 1, Math.floor(this.#togetherBytes / eachBytes));
-    const underWay: Sent[] = [];
+    const series = new Series();
     this.#close();
     for (let index = 0; index < count; index += together) {
-      while (this.#isFull(underWay)) await this.#proceed(underWay, options);
+      while (this.#isFull(series)) await this.#proceed(series, options);
       const messages = { first: index, count: Math.min(together, count - index), sizeBytes };
       const draft = this.#begin(messages.count * eachBytes);
       try {
@@ -173,42 +169,44 @@ export class Publisher {
         this.#drop(draft.chunk);
         throw failure;
       }
-      underWay.push(batchOfCall(draft, this.#publish(draft, options)));
+      series.add(draft, this.#publish(draft, options, series));
     }
-    for (const { sent } of underWay) await sent;
+    while (series.size > 0) await series.takeOldest();
   }
 
   /**
    * Whether a message must arrive before the next one is sent. A call without messages under way can always send one.
    */
-  #isFull(underWay: readonly Sent[]): boolean {
-    if (underWay.length >= mostUnderWay || this.#memory.isCrowded) return true;
+  #isFull(series: Series): boolean {
+    if (series.size >= mostUnderWay || this.#memory.isCrowded) return true;
     if (this.#memory.isFull && this.#waitingBytes > 0) return true;
     // Members send messages again if others do not receive them soon. So large messages that pass through the members
     // are sent one by one.
-    return !this.#isPlaced && sizeOfAll(underWay) >= mostUnderWay * carriedBytes;
+    return !this.#isPlaced && series.sizeBytes >= mostUnderWay * carriedBytes;
   }
 
   /**
    * Waits until there may be room for another message. Several calls may wait for the same room, so the caller must
    * check again.
    */
-  async #proceed(underWay: Sent[], options: CallOptions | undefined): Promise<void> {
-    await this.#room(underWay, options);
-    if (this.#isFull(underWay)) await underWay.shift()?.sent;
+  async #proceed(series: Series, options: CallOptions | undefined): Promise<void> {
+    // Other calls must not join a batch that fails with this one.
+    this.#close();
+    await this.#room(series, options);
+    if (this.#isFull(series)) await series.takeOldest();
     requireStillWanted(options?.signal);
   }
 
   /** Waits while readers are far behind, or while other calls have many messages under way. Rejects at the deadline. */
-  async #room(underWay: readonly Sent[], { deadlineMs = defaultDeadlineMs, signal }: CallOptions = {}): Promise<void> {
+  async #room(series: Series, { deadlineMs = defaultDeadlineMs, signal }: CallOptions = {}): Promise<void> {
     const { context, node } = this.#options;
-    const isHeldUp = (): boolean => this.#memory.isCrowded || (underWay.length === 0 && this.#isFull(underWay));
+    const isHeldUp = (): boolean => this.#memory.isCrowded || (series.size === 0 && this.#isFull(series));
     for (const since = context.now(); isHeldUp(); await this.#memory.progress()) {
       const afterMs = Math.round(context.now() - since);
       if (this.#isClosed) throw new Closed();
       requireStillWanted(signal);
       if (afterMs < deadlineMs) continue;
-      if (!this.#memory.isCrowded) throw notSentFor(node, this.#hindrance, afterMs);
+      if (!this.#memory.isCrowded) throw series.errorOf(notSentFor(node, this.#hindrance, afterMs));
       const reason = `the readers were too far behind for ${afterMs} ms, and the rest was not sent; try again later`;
       throw new Timeout({ afterMs, reason });
     }
@@ -263,7 +261,8 @@ export class Publisher {
    */
   #ask(call: Call<Publication, void>, unanswered: boolean): void {
     if (unanswered) return;
-    const { sequence, value } = call.asked;
+    const { sequence, value, series } = call.asked;
+    if (series?.failure !== undefined) return this.calls.fail(call, series.failure);
     const isHeldUp = this.calls.underWay.some(({ asked: before }) => !before.isSent && before.sequence < sequence);
     if (isHeldUp || this.#hindrance?.kind === "Down") return this.calls.askAfter(call, 0);
     call.asked.isSent = true;
@@ -282,13 +281,13 @@ export class Publisher {
   }
 
   /** Opens a batch for everything sent in this turn of the event loop. */
-  #open(sizeBytes: number, options: CallOptions | undefined): Batch {
+  #open(sizeBytes: number, options: CallOptions | undefined, series?: Series): Batch {
     this.#close();
     const draft = this.#begin(sizeBytes);
     const call = new SharedCall();
     const publish = (): void => {
       const { signal } = call;
-      call.make(this.#publish(draft, signal === undefined ? options : { ...options, signal }));
+      call.make(this.#publish(draft, signal === undefined ? options : { ...options, signal }, series));
     };
     const batch: Batch = { draft, deadlineMs: options?.deadlineMs, call, publish };
     this.#batch = batch;
@@ -320,11 +319,11 @@ export class Publisher {
     batch?.publish();
   }
 
-  async #publish({ chunk, start, end }: Draft, options: CallOptions | undefined): Promise<void> {
+  async #publish({ chunk, start, end }: Draft, options: CallOptions | undefined, series?: Series): Promise<void> {
     this.#sequence += 1;
     const sequence = this.#sequence;
     const value = this.#isPlaced ? placeOf(chunk, start, end) : chunk.bytes.subarray(start, end);
-    const publication = { sequence, value, isSent: false };
+    const publication = { sequence, value, isSent: false, series };
     this.#waitingBytes += end - start;
     try {
       await this.calls.call(String(sequence), publication, options);
@@ -364,19 +363,7 @@ function requireWhole(name: string, number: number): void {
   throw new RangeError(`${name}: expected a whole number from 0, got ${showValue(number)}`);
 }
 
-/** One of the batches of a call. Its other batches may be delivered although this one is refused. */
-function batchOfCall(draft: Draft, published: Promise<void>): Sent {
-  const sent = published.catch((failure: unknown) => Promise.reject(afterEarlierSteps(failure)));
-  // The caller may still wait for an earlier batch, and reads this result later.
-  sent.catch(() => undefined);
-  return { draft, sent };
-}
-
 /** For a call that has begun to send. @throws Cancelled */
 function requireStillWanted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason });
-}
-
-function sizeOfAll(underWay: readonly Sent[]): number {
-  return underWay.reduce((sum, { draft }) => sum + draft.end - draft.start, 0);
 }

@@ -19,6 +19,8 @@ interface Waiting {
   readonly through: Slot;
   /** The next slot to look at. There is nothing for the client between `asked` and this slot. */
   readonly next: Slot;
+  /** The room that these slots take in the member. */
+  readonly passedBytes: number;
 }
 
 export class Followers {
@@ -43,7 +45,7 @@ export class Followers {
     const known = this.#waiting.get(client);
     if (known?.asked === from && known.through === through) return;
     if (known === undefined && this.#waiting.size >= this.#limits.pendingReads) return;
-    this.#waiting.set(client, { asked: from, through, next: from });
+    this.#waiting.set(client, { asked: from, through, next: from, passedBytes: 0 });
   }
 
   /**
@@ -53,7 +55,8 @@ export class Followers {
    */
   tell(holdings: Holdings, delivered: Slot, out: Output): void {
     let toldBytes = 0;
-    for (const [client, { asked, through, next: wanted }] of this.#waiting) {
+    for (const [client, waiting] of this.#waiting) {
+      const { asked, through, next: wanted } = waiting;
       if (toldBytes >= this.#limits.answerBytes) return;
       if (wanted > delivered) continue;
       const isMissed = wanted <= holdings.trimmedThrough;
@@ -61,19 +64,23 @@ export class Followers {
       const values: { readonly value: Value }[] = [];
       let view: View | undefined;
       let sizeBytes = 0;
+      let { passedBytes } = waiting;
       let next = Math.max(wanted, from);
-      for (; next <= delivered && sizeBytes < this.#limits.valueBytes; next++) {
+      for (; next <= Math.min(delivered, through) && sizeBytes < this.#limits.valueBytes; next++) {
         const value = holdings.valueOf(next);
-        if (value === undefined || !isPlain(value)) continue;
+        if (value === undefined) continue;
+        passedBytes += holdings.placeBytes + value.length;
+        if (!isPlain(value)) continue;
         const own = this.#views.of(next);
         if (values.length > 0 && own !== view) break;
         view = own;
         sizeBytes += value.length;
         values.push({ value });
       }
-      // The slots contained only nulls and requests, and no message was missed, so the client continues to wait.
-      if (values.length === 0 && !isMissed && next <= through) {
-        this.#waiting.set(client, { asked, through, next });
+      // The slots contained only nulls and requests, and no message was missed, so the client continues to wait. But it
+      // must learn its position before that is trimmed, or it would report missed messages after a restart of the member.
+      if (values.length === 0 && !isMissed && next <= through && passedBytes < this.#limits.valueBytes) {
+        this.#waiting.set(client, { asked, through, next, passedBytes });
         continue;
       }
       toldBytes += sizeBytes;

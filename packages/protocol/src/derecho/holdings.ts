@@ -13,7 +13,7 @@ const answersOfLog = 16;
 export class Holdings {
   readonly #limits: Bounds;
   /** The memory that a value needs in addition to its bytes: 128 bytes with the default limits. */
-  readonly #placeBytes: number;
+  readonly placeBytes: number;
   readonly #values = new Map<Slot, Value>();
   #trimmedThrough: Slot = 0;
   #through: Slot = 0;
@@ -22,7 +22,7 @@ export class Holdings {
 
   constructor(limits: Bounds) {
     this.#limits = limits;
-    this.#placeBytes = limits.logBytes / (answersOfLog * limits.answerValues);
+    this.placeBytes = limits.logBytes / (answersOfLog * limits.answerValues);
   }
 
   /** All slots up to here have been dropped, because a snapshot contains them. */
@@ -55,7 +55,7 @@ export class Holdings {
   append(value: Value): void {
     this.#through += 1;
     this.#values.set(this.#through, value);
-    this.sizeBytes += this.#placeBytes + value.length;
+    this.sizeBytes += this.placeBytes + value.length;
   }
 
   /** Drops all slots above this one. */
@@ -119,7 +119,7 @@ export class Holdings {
   #drop(slot: Slot): void {
     const value = this.#values.get(slot);
     if (value === undefined) return;
-    this.sizeBytes -= this.#placeBytes + value.length;
+    this.sizeBytes -= this.placeBytes + value.length;
     this.#values.delete(slot);
   }
 }

@@ -83,6 +83,30 @@ describe("within a view", () => {
     expect(group.answers).toMatchObject([{ kind: "Delivered", asked: from, values: [] }]);
   });
 
+  test("a client gets no message after the slot that it names", () => {
+    const group = new Group(1);
+    const value = encodeMessages([new TextEncoder().encode("x")]);
+    group.run();
+    for (const sequence of [1, 2]) {
+      group.step(client, 1, { kind: "Publish", sequence, value });
+      group.run();
+    }
+    group.step(client, 1, { kind: "Follow", from: 1, through: 1 });
+    expect(group.answers.at(-1)).toMatchObject({ kind: "Delivered", next: 2, values: [{ value }] });
+  });
+
+  test("a client that waits behind many requests learns its position before it is trimmed", () => {
+    const group = new Group(1);
+    group.run();
+    group.step(client, 1, { kind: "Follow", from: 1, through: Infinity });
+    for (let slot = 1; slot <= 3; slot++) {
+      expect(group.answers).toEqual([]);
+      group.send(1, String(slot).repeat(400_000));
+      group.run();
+    }
+    expect(group.answers).toMatchObject([{ kind: "Delivered", asked: 1, from: 1, next: 4, values: [] }]);
+  });
+
   test("a group may have only one member", () => {
     const group = new Group(1);
     group.run();
