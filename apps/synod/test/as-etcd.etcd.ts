@@ -188,6 +188,16 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   expect(await plane.list(2)).toEqual([listed[0], [learner, "started", "cp2", second.moved, second.client, "false"]]);
   await eventually(() => plane.ctl(2, "put city Graz"));
 
+  const refuse = async (flags: string, reason: string): Promise<void> => {
+    const usual = `--data-dir=${members.path("cp2")} --listen-peer-urls=${third.peer}`;
+    expect(await members.start(reason, `${usual} ${flags}`.replaceAll("https", "http").split(" "))).toBe(1);
+    expect(members.logs.get(reason)).toContain(reason);
+  };
+  await members.stop("cp2");
+  const record = readFileSync(members.path("cp2/peer.json"), "utf8");
+  await refuse(`--force-new-cluster --listen-client-urls=${first.client}`, "is in use");
+  expect(readFileSync(members.path("cp2/peer.json"), "utf8")).toBe(record);
+
   await members.stop("cp1");
   const force = async (): Promise<void> => {
     await members.stop("cp2");
@@ -201,8 +211,7 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   await plane.ctl(2, `member add cp1 --peer-urls=${first.peer}`);
   await plane.votes(1, 2);
   // A start that is refused does not count as a start without the flag.
-  expect(await members.start("second", [`--data-dir=${members.path("cp2")}`])).toBe(1);
-  expect(members.logs.get("second")).toContain("in use");
+  await refuse(`--listen-client-urls=${third.local}`, "in use by process");
   await force();
   await plane.votes(2, 2);
   expect(members.logs.get("cp2")).toContain("--force-new-cluster is ignored");

@@ -17,6 +17,7 @@ import { allowForcingAgain, forceOnce } from "./force-new-cluster.ts";
 import { forward } from "./forward.ts";
 import { readGiven } from "./given.ts";
 import { memberConfigOf } from "./member-config.ts";
+import { requireFree } from "./ports.ts";
 
 const description = "Run a member with the flags, the ETCD_* variables or the configuration file of etcd";
 
@@ -51,6 +52,7 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   for (const place of furtherListen) yield* forward(place, peer.listen);
   // etcd has no flag for this.
   const { backup } = process.env["SYNOD_BACKUP"]?.trim() ? yield* loadBackupConfig({}) : { backup: undefined };
+  yield* requireFree([{ ...peer.listen, flag: "--listen-peer-urls" }, ...etcd.addresses]);
   if (forcesNewCluster) yield* forceOnce(peer, tell);
   const { ended } = yield* startPeer({ ...peer, backup }, format, options, etcd);
   if (!forcesNewCluster) yield* allowForcingAgain(peer);

@@ -1,11 +1,10 @@
 /** A node listens at one address, so connections to its other addresses are passed on to that one. */
-import { listeningOptions, showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { refusalOf } from "../etcd/refusal.ts";
-import { ProgramError } from "@synod/cli/failure";
+import type { ProgramError } from "@synod/cli/failure";
+import { listenAt } from "./ports.ts";
 
 /** As many as the node accepts. */
 const maxConnections = 4096;
@@ -26,16 +25,7 @@ export const forward = Effect.fnUntraced(function* (
     join(node, caller);
   });
   server.maxConnections = maxConnections;
-  yield* Effect.acquireRelease(
-    Effect.tryPromise({
-      try: () => once(server.listen(listeningOptions(from)), "listening"),
-      catch: (failure) => new ProgramError({ message: refusalOf(from, failure, "--listen-peer-urls") }),
-    }),
-    () =>
-      Effect.sync(() => {
-        server.close();
-        for (const socket of sockets) socket.destroy();
-      }),
-  );
+  yield* Effect.addFinalizer(() => Effect.sync(() => sockets.forEach((socket) => socket.destroy())));
+  yield* listenAt(server, { ...from, flag: "--listen-peer-urls" });
   server.on("error", ({ message }) => process.stderr.write(`${showPlace(from)} has lost a connection: ${message}\n`));
 });
