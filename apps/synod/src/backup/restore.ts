@@ -14,7 +14,7 @@ import {
   writeNewCluster,
 } from "@synod/node/internal";
 import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
-import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
+import { errorMessage, lockFolder, nodeFiles, StorageError } from "@synod/storage";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
@@ -82,7 +82,7 @@ export const restoreCommand = Command.make(
       // The data folder is not locked yet, so another restore may write there too. The earlier one then fails.
       const own = `restored-state-${randomUUID()}`;
       const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
-      const temporary = given.isDryRun ? undefined : makeFolder(dirname(file));
+      const temporary = given.isDryRun ? undefined : makeFolder(dirname(file), output === undefined);
       const unremoved = temporary === undefined || output !== undefined ? [] : await removeEarlierStates(temporary);
       const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
       work.onProgress("writing the state");
@@ -134,9 +134,11 @@ const requireReplaceable = Effect.fnUntraced(function* (path: string) {
   );
 });
 
-function makeFolder(path: string): string {
+function makeFolder(path: string, isOfNode: boolean): string {
   try {
     nodeFiles().createFolder(path);
+    // The state could fill the disk of a node that still runs there.
+    if (isOfNode) lockFolder(path).release();
     return path;
   } catch (cause) {
     throw new BackupError(errorMessage(cause), { cause });
