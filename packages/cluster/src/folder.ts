@@ -66,6 +66,10 @@ export const openFolder = Effect.fnUntraced(function* (
   const found = yield* readMarker(folder);
   if (found === undefined || found.unfinished === true) {
     if (mustExist) return yield* Effect.fail(lost(where, plan, own));
+    if (yield* attempt(folder, () => ["peer.json", "recovery.ready"].some((name) => isThere(join(folder, name))))) {
+      const message = `${folder} has the data of a peer or of a recovered node; start it as before, or use another folder`;
+      return yield* new ConfigurationError({ message });
+    }
     return yield* attempt(folder, () => begun(makeFolder(folder, plan, machine, found?.cluster, own), plan, own));
   }
   if (found.node !== own?.node || (own !== undefined && found.cluster !== own.cluster)) {
@@ -147,11 +151,11 @@ function partOf(plan: Plan, own: OwnNode | undefined): Plan {
   return own === undefined ? plan : planOf(plan, [own.node]);
 }
 
-/** Records the start of the nodes, unless the folder was only created. */
+/** Records the start of the nodes of a whole cluster. A separate node does so itself, once it has its port. */
 function begun(kept: Kept, plan: Plan, own: OwnNode | undefined): Kept {
-  if (own?.isNew === true) return kept;
+  if (own !== undefined) return kept;
   const { folder, comings } = kept;
-  for (const node of presentIn(partOf(plan, own), comings)) new NodeStarts(folder.path, node).begin();
+  for (const node of presentIn(plan, comings)) new NodeStarts(folder.path, node).begin();
   return kept;
 }
 

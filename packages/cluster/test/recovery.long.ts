@@ -69,6 +69,10 @@ test("a folder can be used only with the options of its cluster", async () => {
   expect(machine).toBeInstanceOf(ConfigurationError);
   expect(machine).toHaveProperty("message", expect.stringContaining("state machine kv/1, got counter/1"));
 
+  const ofPeer = newFolder();
+  writeFileSync(join(ofPeer, "peer.json"), "{}");
+  expect(await refusal({ ...base, data: ofPeer })).toHaveProperty("message", expect.stringContaining("data of a peer"));
+
   const marker = join(data, "cluster.json");
   const text = readFileSync(marker, "utf8");
   writeFileSync(marker, text.replace(/"format":\d/, '"format":9'));

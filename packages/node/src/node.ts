@@ -16,7 +16,7 @@ import {
   rolesOf,
 } from "@synod/cluster/parts";
 import { ConfigurationError, type ClusterOptions, type RoleState } from "@synod/cluster";
-import { attempt, modulesOf, quotaOf, recordVersion, storeModuleOf } from "@synod/cluster/internal";
+import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
@@ -164,7 +164,7 @@ export class Node implements AsyncDisposable {
       isNew: false,
       mayJoinAnew: config.joining,
     });
-    if (config.machine !== undefined) yield* recordVersion(data, version);
+    if (config.machine !== undefined) yield* requireVersion(data, version);
     let keys = yield* readKeys(config);
     const network: NodeNetwork = {
       cluster,
@@ -219,6 +219,7 @@ export class Node implements AsyncDisposable {
       ...(options.peer && { onLost: options.peer.onLost }),
       onQuestion: async (question) => (await whenStarted.promise).answer(question),
     });
+    if (config.machine !== undefined) yield* recordVersion(data, version);
     yield* Deferred.succeed(running, supervisor);
     observer.watch(supervisor);
     const caller = () => ({ cluster, tls: keys, generation: Number(generation) });

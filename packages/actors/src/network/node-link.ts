@@ -151,6 +151,7 @@ export class NodeLink {
     this.#revocations.load();
     this.#revocations.reconcile(this.#options.facts?.store);
     await this.transport.listen(this.#options.listen);
+    this.#recordStart();
     this.#isOpen = true;
     this.#timer = setInterval(() => {
       this.#rounds += 1;
@@ -261,6 +262,16 @@ export class NodeLink {
 
   renew(tls: TlsKeys): void {
     this.transport.renew(tls);
+  }
+
+  /** A start that is refused must not count: many of them would hide that the folder is an old copy. */
+  #recordStart(): void {
+    try {
+      this.starts.begin();
+    } catch (failure) {
+      // The log reports a disk that fails. Meanwhile, others know the node by its previous start.
+      if (errorCode(failure) === undefined && !(failure instanceof StorageError)) throw failure;
+    }
   }
 
   /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
