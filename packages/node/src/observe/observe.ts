@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { serve, type Page, type Pages } from "./http.ts";
 import type { Observer } from "./observer.ts";
-import { observeByMeter } from "./open-telemetry.ts";
+import { observersOf } from "./open-telemetry.ts";
 import { prometheusContentType, prometheusText } from "./prometheus.ts";
 import { whyNotReady } from "./readiness.ts";
 
@@ -20,8 +20,8 @@ export const observe = Effect.fnUntraced(function* (
 ): Effect.fn.Return<() => Place | undefined, never, Scope.Scope> {
   if (meter !== undefined) {
     yield* Effect.acquireRelease(
-      Effect.sync(() => observeByMeter(meter, observer)),
-      (end) => Effect.sync(end),
+      Effect.sync(() => observersOf(meter).add(observer)),
+      (observers) => Effect.sync(() => observers.delete(observer)),
     );
   }
   return yield* serve(place, pagesOf(observer), onFailure);

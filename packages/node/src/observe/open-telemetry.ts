@@ -17,21 +17,31 @@ import type { Observer } from "./observer.ts";
  */
 const histogramSeries = ["bucket", "sum", "count"] as const;
 
-/** Makes the meter read the metrics each time it collects. Returns a function that stops this. */
-export function observeByMeter(meter: Meter, observer: Observer): () => void {
+/** The SDK repeats the last value of a series for ever. Without these zeros, a node that has stopped would look ready. */
+const zeroWithoutNode = ["synod_ready", "synod_known_leader", "synod_is_leader", "synod_has_lease"];
+
+const observersByMeter = new WeakMap<Meter, Set<Observer>>();
+
+/** The observers of running nodes, which the meter reads each time it collects, from the first call on. */
+export function observersOf(meter: Meter): Set<Observer> {
+  const known = observersByMeter.get(meter);
+  if (known !== undefined) return known;
+  const observers = new Set<Observer>();
+  observersByMeter.set(meter, observers);
   const instruments = new Map(metrics.flatMap((metric) => instrumentsOf(meter, metric)));
-  const observables = [...instruments.values()];
   const read: BatchObservableCallback = async (result) => {
-    const seen = await observer.look();
-    for (const metric of metrics) {
-      for (const sample of metric.read(seen)) {
-        const instrument = instruments.get(nameOf(metric, sample.series));
-        if (instrument !== undefined) result.observe(instrument, sample.value, sample.labels);
-      }
+    const report = (name: string, value: number, labels?: Sample["labels"]): void => {
+      const instrument = instruments.get(name);
+      if (instrument !== undefined) result.observe(instrument, value, labels);
+    };
+    if (observers.size === 0) for (const name of zeroWithoutNode) report(name, 0);
+    for (const seen of await Promise.all(Array.from(observers, (observer) => observer.look()))) {
+      for (const metric of metrics)
+        for (const { series, value, labels } of metric.read(seen)) report(nameOf(metric, series), value, labels);
     }
   };
-  meter.addBatchObservableCallback(read, observables);
-  return () => meter.removeBatchObservableCallback(read, observables);
+  meter.addBatchObservableCallback(read, [...instruments.values()]);
+  return observers;
 }
 
 function instrumentsOf(meter: Meter, metric: Metric): readonly (readonly [string, Observable])[] {

@@ -95,6 +95,12 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
   expect(applied?.dataPoints[0]?.value).toBeGreaterThanOrEqual(sample("synod_applied_slot"));
   const series = new Set(collected.map(nameInPrometheus));
   expect([...series].sort()).toEqual([...new Set(text.match(/^(?:synod|process)_\w+/gm))].sort());
+
+  await nodes[0]?.close();
+  const afterwards = (await reader.collect()).resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
+  const valuesOf = (name: string) =>
+    afterwards.find(({ descriptor }) => descriptor.name === name)?.dataPoints.map(({ value }) => value);
+  expect(["synod_ready", "synod_known_leader"].map(valuesOf)).toEqual([[0], [0]]);
 });
 
 test("the metrics show the quota, and that the store refuses writes until keys are deleted", async () => {
