@@ -19,6 +19,8 @@ export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
     run: async (cluster, [name = ""], options) => {
       const client = cluster.client();
       try {
+        // `holder` has no deadline, and would wait for a majority in silence.
+        await client.getBytes(name, options);
         const holder = await client.holder(name, { signal: options?.signal });
         return {
           text: holder === undefined ? "nobody" : (holder.holder ?? "a client without a name"),
