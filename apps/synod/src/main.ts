@@ -38,6 +38,6 @@ const words = wordsAsEtcd(name, typed) ?? withEtcdPlace(separateCommand(typed));
 requireTextWords(typed).pipe(
   Effect.andThen(Effect.promise(() => synodFor(words))),
   Effect.flatMap((program) => Command.runWith(program, { version })(words)),
-  Effect.provide(Layer.merge(platform, cliConventions)),
+  Effect.provide(Layer.merge(platform, cliConventions(words))),
   NodeRuntime.runMain({ teardown }),
 );

@@ -46,7 +46,7 @@ export async function runHere(words: readonly string[], input: string | Uint8Arr
   ];
   try {
     const exit = await Command.runWith(await synodFor(words), { version: "1.2.3" })(words).pipe(
-      Effect.provide(Layer.merge(platform, cliConventions)),
+      Effect.provide(Layer.merge(platform, cliConventions(words))),
       Effect.provideService(Console.Console, output),
       Effect.runPromiseExit,
     );

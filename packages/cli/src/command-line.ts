@@ -36,7 +36,11 @@ const presenter: CliOutput.Presenter = {
       case "Version":
         return Console.log(formatter.formatVersion(event.name, event.version));
       case "InvalidInvocation": {
-        const refusals = event.errors.map(showRefusal).join("; ");
+        // A value that begins with a dash gives an error for each of its letters.
+        const letter = event.errors.find(
+          (error) => error._tag === "UnrecognizedOption" && !error.option.startsWith("--"),
+        );
+        const refusals = (letter === undefined ? event.errors : [letter]).map(showRefusal).join("; ");
         return Console.error(showError(`${refusals}; see ${event.commandPath.join(" ")} --help`));
       }
     }
@@ -68,11 +72,13 @@ function showSuggestions(suggestions: readonly string[]): string {
 }
 
 /** The formatting of help texts and errors for all commands. */
-export const cliConventions = Layer.mergeAll(
-  CliOutput.layer(formatter),
-  CliOutput.layerPresenter(presenter),
-  CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] }),
-);
+export function cliConventions(words: readonly string[]) {
+  // The parser splits a word such as -verbose into letters. With -h or -v among them, a write would succeed without effect.
+  const end = words.includes("--") ? words.indexOf("--") : undefined;
+  const hasLetters = words.slice(1, end).some((word) => /^-[^-]./s.test(word) && /[hv]/.test(word));
+  const builtIns = hasLetters ? [] : [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions];
+  return Layer.mergeAll(CliOutput.layer(formatter), CliOutput.layerPresenter(presenter), CliConfig.layer({ builtIns }));
+}
 
 /** A flag without a value. Otherwise, the next word would be its value if it is `1`, `no` or the like, and not a key. */
 export function plainFlag(name: string): Flag.Flag<boolean> {
