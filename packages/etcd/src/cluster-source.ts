@@ -61,6 +61,8 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       const own = roles.filter((role) => memberOf(role.node) === node);
       const most = (field: string, among = roles): number =>
         Math.max(0, ...among.map(({ report }) => Number(report?.status[field] ?? 0)));
+      // A member that stands for several nodes works without one of them.
+      const failed = seen.memberOf ? undefined : own.find(({ running, failure }) => !running && failure !== undefined);
       const storedBytes = own.reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
         leader: leader === 0 ? 0n : idAt(leader),
@@ -71,7 +73,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
         isLearner: members.some((each) => each.node === node && each.isLearner === true),
         members: members.map(withId),
         alarms: alarmsOf(roles, idAt),
-        failedRole: roles.find((role) => role.node === node && !role.running && role.failure !== undefined)?.role,
+        failedRole: failed?.role,
       };
     },
   };

@@ -37,6 +37,13 @@ test("the other nodes are asked for the term only until this node has heard of a
   expect([await termWith(0), await termWith(5)]).toEqual([7, 5]);
 });
 
+test("a member that stands for all nodes of a process has no failed role if one of them fails", async () => {
+  const failed = { ...roleOf(1, "acceptor", { ballot: 0 }), running: false, failure: "EIO" };
+  const seen = { name: "test", node: 1, members: () => [], status: async () => clusterStatusOf([failed]) };
+  const views = [seen, { ...seen, memberOf: () => 1 }].map((each) => clusterSource(each).view());
+  expect((await Promise.all(views)).map(({ failedRole }) => failedRole)).toEqual(["acceptor", undefined]);
+});
+
 test("a working view of derecho has a leader for clients of etcd, and a frozen one has none", async () => {
   const leaderWith = async (...states: readonly string[]): Promise<bigint> => {
     const status = async () =>

@@ -1,7 +1,7 @@
 /** The pages for probes: whether this member answers, and whether the cluster does. */
 import { etcdVersion, storageVersion } from "./maintenance.ts";
 import { asked, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
-import type { Backing } from "./backing.ts";
+import type { Backing, ClusterView } from "./backing.ts";
 import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
 
@@ -20,21 +20,19 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       if (!isWithoutRevisions(failure)) throw grpcErrorOf(failure);
     }
   };
-  const alarms = async () => (await backing.view()).alarms ?? [];
   /** Each check rejects if it fails. The names are those of etcd 3.6. */
-  const checks: Readonly<Record<string, () => Promise<void>>> = {
-    data_corruption: async () => {
-      if ((await alarms()).some(({ alarm }) => alarm === "CORRUPT")) throw new Error("alarm activated: CORRUPT");
+  const checks: Readonly<Record<string, (view: () => Promise<ClusterView>) => Promise<void>>> = {
+    data_corruption: async (view) => {
+      if ((await view()).alarms?.some(({ alarm }) => alarm === "CORRUPT")) throw new Error("alarm activated: CORRUPT");
     },
     serializable_read: readOwn,
-    linearizable_read: async () => {
-      const failure = failureOf(await backing.view());
+    linearizable_read: async (view) => {
+      const failure = failureOf(await view());
       if (failure !== undefined) throw new Error(failure);
       await read();
     },
-    non_learner: async () => {
-      if (backing.cluster.membership && (await backing.view()).isLearner === true)
-        throw new Error("not supported for learner");
+    non_learner: async (view) => {
+      if (backing.cluster.membership && (await view()).isLearner === true) throw new Error("not supported for learner");
     },
   };
   /** Runs checks one after the other, except those in the parameter `exclude`. */
@@ -44,9 +42,11 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       const excluded = query.getAll("exclude");
       const reasons: string[] = [];
       let status = 200;
+      // The checks share one view, because each waits for a member that hangs.
+      let viewed: Promise<ClusterView> | undefined;
       for (const name of names.filter((each) => !excluded.includes(each))) {
         try {
-          await checks[name]?.();
+          await checks[name]?.(() => (viewed ??= backing.view()));
           reasons.push(`[+]${name} ok\n`);
         } catch (failure) {
           status = 503;
