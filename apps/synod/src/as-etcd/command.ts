@@ -13,7 +13,7 @@ import { print } from "@synod/cli/output";
 import { version } from "../version.ts";
 import { importAdvice } from "./etcd-folder.ts";
 import { supported } from "./flags.ts";
-import { allowForcingAgain, forceOnce } from "./force-new-cluster.ts";
+import { allowForcingAgain, forceOnce, wasForced } from "./force-new-cluster.ts";
 import { forward } from "./forward.ts";
 import { readGiven } from "./given.ts";
 import { memberConfigOf } from "./member-config.ts";
@@ -52,7 +52,8 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   for (const place of furtherListen) yield* forward(place, peer.listen);
   // etcd has no flag for this.
   const { backup } = process.env["SYNOD_BACKUP"]?.trim() ? yield* loadBackupConfig({}) : { backup: undefined };
-  yield* requireFree([{ ...peer.listen, flag: "--listen-peer-urls" }, ...etcd.addresses]);
+  const isChanging = forcesNewCluster !== (yield* wasForced(peer));
+  if (isChanging) yield* requireFree([{ ...peer.listen, flag: "--listen-peer-urls" }, ...etcd.addresses]);
   if (forcesNewCluster) yield* forceOnce(peer, tell);
   const { ended } = yield* startPeer({ ...peer, backup }, format, options, etcd);
   if (!forcesNewCluster) yield* allowForcingAgain(peer);

@@ -17,6 +17,13 @@ const onDisk = <Result>(work: () => Result) => Effect.try({ try: work, catch: er
 const asFailureOfFlag = (failure: unknown) =>
   new ProgramError({ message: `--force-new-cluster: ${errorMessage(failure)}` });
 
+export function wasForced(peer: PeerConfig): Effect.Effect<boolean, ProgramError> {
+  return Effect.mapError(
+    onDisk(() => isThere(markerOf(peer))),
+    asFailureOfFlag,
+  );
+}
+
 export const forceOnce = Effect.fnUntraced(function* (peer: PeerConfig, tell: (notice: string) => void) {
   const used = markerOf(peer);
   if (yield* onDisk(() => isThere(used)))
