@@ -157,8 +157,7 @@ test("a reader that begins after overwritten messages has read the messages befo
   expect([...((await batch).value ?? [])]).toHaveLength(1);
   const end = batches.next();
   publisher.close();
-  // Nobody continues in its chunk.
-  memory.close(memory.take());
+  memory.closeUnfinished();
   for (let count = 0; count < 5; count++) await scripted(memory).deliver();
   expect(memory.find(before)).toBeUndefined();
   following.stop();
@@ -351,4 +350,46 @@ test("many clients that each send a little, one after the other, overwrite no me
     publisher.close();
   }
   expect(places.map((place) => read(memory, place)?.[0]?.length)).toEqual(places.map((_, index) => index + 1));
+});
+
+test("a busy reader asks again after an answer without messages, and may still begin with the oldest", async () => {
+  const { following, deliver, asked, tells } = followed(new MessageMemory());
+  const values = [{ value: await deliver(8) }];
+  const batches = following.batches();
+  const first = batches.next();
+  await tells(1, { asked: 1, from: 1, next: 5, values: [] });
+  await expect.poll(() => asked.length).toBe(2);
+  for (const node of [1, 2, 3]) await tells(node, { asked: 5, from: 9, next: 10, values });
+  expect([...((await first).value ?? [])]).toHaveLength(1);
+  const before = asked.length;
+  await tells(1, { asked: 10, from: 10, next: 20, values: [] });
+  await expect.poll(() => asked.length).toBe(before + 1);
+  following.stop();
+});
+
+test("senders do not wait for a reader to read the messages of closed clients before its beginning", async () => {
+  const memory = new MessageMemory();
+  const clients = Array.from({ length: 12 }, () => scripted(memory));
+  for (const { deliver } of clients) await deliver(8);
+  for (const { publisher } of clients) publisher.close();
+  const { following, deliver } = followed(memory);
+  const batch = following.batches({ from: 13 }).next();
+  for (let count = 0; count < 80; count++)
+    memory.look(following, [memory.find(await deliver()) ?? expect.unreachable()])();
+  expect(memory.isCrowded).toBe(false);
+  following.stop();
+  await batch;
+});
+
+test("a message that its member had when the sender closed is kept for the readers", async () => {
+  const memory = new MessageMemory(0);
+  const { publisher, sent } = scripted(memory);
+  memory.follow({});
+  const sending = publisher.sendEach(1, 8, () => undefined);
+  publisher.close();
+  publisher.calls.close();
+  await expect(sending).rejects.toThrow("closed");
+  memory.closeUnfinished();
+  memory.take();
+  expect(read(memory, sent[0]?.value ?? new Uint8Array())).toHaveLength(1);
 });

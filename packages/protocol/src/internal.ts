@@ -4,3 +4,4 @@ export type * from "./peers/messages.ts";
 export { PeerRole, worksWithout, type PeerRules } from "./peers/peer-role.ts";
 export { SurvivingLog, survivingValue } from "./multi/survivors.ts";
 export { Pipeline } from "./pipeline.ts";
+export { endlessWithProgress } from "./derecho/progress.ts";

@@ -3,6 +3,7 @@
  */
 import { addressOf, nodeOf, type Address, type Value } from "@synod/protocol";
 import type { Delivered, PlainMessage } from "@synod/protocol/derecho";
+import { endlessWithProgress } from "@synod/protocol/internal";
 import { showValue } from "../base/numbers.ts";
 import { MessagesMissed } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
@@ -53,8 +54,6 @@ const silentTicks = 4;
 const patienceTicks = 2;
 /** How often the silent ones among them are asked, if no other member has the messages. */
 const roundsOfOthers = 3;
-/** Higher than any slot. */
-const endless = Number.MAX_SAFE_INTEGER;
 
 export class Following {
   readonly #options: FollowingOptions;
@@ -70,7 +69,7 @@ export class Following {
     this.#memory = options.memory ?? new MessageMemory();
   }
 
-  async *batches({ from = 1, through = endless, signal }: FollowOptions = {}): AsyncGenerator<
+  async *batches({ from = 1, through = endlessWithProgress, signal }: FollowOptions = {}): AsyncGenerator<
     MessageBatch,
     void,
     void
@@ -86,16 +85,18 @@ export class Following {
     const current = {};
     const end = (): void => this.#end(current);
     this.#current = current;
+    // This reader skips the earlier values of such chunks, and senders would wait for it to read them.
+    if (from > 1) this.#memory.closeUnfinished();
     this.#memory.follow(this);
     this.#stopAsking = this.#options.context.every(tickMs, () => this.#askAgain());
     signal?.addEventListener("abort", end, { once: true });
     try {
-      let coming = this.#whole(current, from, through);
+      let coming = this.#nextMessages(current, from, through);
       for (let hasBegun = from > 1; ;) {
         const told = await coming;
         if (told === undefined || this.#current !== current) return;
         // The next messages are requested while these are read.
-        if (told.next <= through) coming = this.#whole(current, told.next, through);
+        if (told.next <= through) coming = this.#nextMessages(current, told.next, through);
         coming.catch(() => undefined);
         const parcels = this.#find(told, hasBegun);
         hasBegun ||= parcels.length > 0;
@@ -175,12 +176,20 @@ export class Following {
     }
   }
 
+  /** Asks again after an answer without messages, also while the reader is busy. Otherwise its position would be trimmed. */
+  async #nextMessages(current: object, from: number, through: number): Promise<Delivered | undefined> {
+    let told = await this.#whole(current, from, through, from === 1);
+    while (told?.values.length === 0 && told.next <= through)
+      told = await this.#whole(current, told.next, through, from === 1);
+    return told;
+  }
+
   /**
    * The messages delivered from a slot on. The chosen member may lack the first of them, because it received them only
    * as part of a state. Then other members are asked. If none has them, a reader that begins with the first message
    * ever gets the oldest messages of the chosen member instead.
    */
-  async #whole(current: object, from: number, through: number): Promise<Delivered | undefined> {
+  async #whole(current: object, from: number, through: number, isFirst: boolean): Promise<Delivered | undefined> {
     const { node: own, nodes } = this.#options;
     const told = await this.#ask(current, { from, through, node: own, patienceTicks: Infinity });
     if (told === undefined || told.from === from) return told;
@@ -192,10 +201,10 @@ export class Following {
         if (theirs?.from === from) return theirs;
         // A silent member may have the messages. A reader that continues from a position waits some seconds for that
         // member.
-        if (theirs !== undefined || from === 1) others.delete(node);
+        if (theirs !== undefined || isFirst) others.delete(node);
       }
     }
-    if (from === 1) return told;
+    if (isFirst) return told;
     throw new MessagesMissed({ silent: [...others], next: told.from });
   }
 

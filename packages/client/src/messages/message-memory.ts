@@ -148,6 +148,11 @@ export class MessageMemory {
     else this.close(chunk);
   }
 
+  /** No client will continue in the chunks that were passed on. */
+  closeUnfinished(): void {
+    for (const chunk of this.#unfinished.splice(0)) this.close(chunk);
+  }
+
   /** Called when one of the reasons to keep this chunk has ended. */
   leave(chunk: Chunk): void {
     chunk.writers -= 1;

@@ -332,7 +332,9 @@ export class Publisher {
         this.#inDoubt.push({ sequence, chunk });
         chunk.readers += 1;
       }
-      this.#drop(chunk);
+      // After a close, the member still delivers what it has, so the readers must see it before the chunk is used again.
+      if (this.#isPlaced && publication.isSent && failure instanceof Closed) this.#memory.leave(chunk);
+      else this.#drop(chunk);
       throw failure;
     } finally {
       this.#waitingBytes -= end - start;

@@ -11,6 +11,7 @@ import type { Holdings } from "./holdings.ts";
 import type { Follow, View } from "./messages.ts";
 import { PastViews } from "./past-views.ts";
 import { isPlain } from "./plain-messages.ts";
+import { endlessWithProgress } from "./progress.ts";
 
 interface Waiting {
   /** The slot from which the client asked for messages. */
@@ -77,9 +78,10 @@ export class Followers {
         sizeBytes += value.length;
         values.push({ value });
       }
-      // The slots contained only nulls and requests, and no message was missed, so the client continues to wait. But it
-      // must learn its position before that is trimmed, or it would report missed messages after a restart of the member.
-      if (values.length === 0 && !isMissed && next <= through && passedBytes < this.#limits.valueBytes) {
+      // If the client's position were trimmed, it would report missed messages after a restart of the member.
+      const isProgressDue = through === endlessWithProgress && passedBytes >= this.#limits.valueBytes;
+      // The slots contained only nulls and requests, and no message was missed, so the client continues to wait.
+      if (values.length === 0 && !isMissed && next <= through && !isProgressDue) {
         this.#waiting.set(client, { asked, through, next, passedBytes });
         continue;
       }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { nodeOf, timing } from "../../src/index.ts";
+import { addressOf, nodeOf, timing } from "../../src/index.ts";
+import { endlessWithProgress } from "../../src/derecho/progress.ts";
 import { encodeMessages, messagesOf } from "../../src/derecho/index.ts";
 import { client, Group, text } from "./group.ts";
 
@@ -98,7 +99,9 @@ describe("within a view", () => {
   test("a client that waits behind many requests learns its position before it is trimmed", () => {
     const group = new Group(1);
     group.run();
-    group.step(client, 1, { kind: "Follow", from: 1, through: Infinity });
+    group.step(client, 1, { kind: "Follow", from: 1, through: endlessWithProgress });
+    // A client of an earlier release gets no answer.
+    group.step(addressOf("client", 9), 1, { kind: "Follow", from: 1, through: Number.MAX_SAFE_INTEGER });
     for (let slot = 1; slot <= 3; slot++) {
       expect(group.answers).toEqual([]);
       group.send(1, String(slot).repeat(400_000));
