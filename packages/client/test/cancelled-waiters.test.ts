@@ -98,3 +98,43 @@ test("an effect that is interrupted at a barrier leaves no key, although its cli
   await after(200);
   expect(store.size).toBe(0);
 });
+
+test.each(waits)("a client that gives up at a %s during a long outage leaves no key", async (_, wait, isTaken) => {
+  const store = newStore();
+  const { connection, setDown } = connectToOneNode(heldTime, store);
+  using client = new KeyValueClient(connection);
+  if (isTaken) await answerTo(wait(client));
+  const [keys, givingUp] = [store.size, new AbortController()];
+  const waiting = wait(client, givingUp.signal);
+  await after(200);
+  expect(store.size).toBe(keys + 1);
+  setDown(true);
+  // The removal must wait behind other requests, or it would be sent again although it has failed.
+  for (let count = 0; count < 8; count++) await answerTo(client.put("", "", { deadlineMs: 20 }).catch(() => undefined));
+  givingUp.abort();
+  await expect(answerTo(waiting)).rejects.toThrow(Cancelled);
+  await after(6000);
+  setDown(false);
+  await answerTo(client.delete(""));
+  await after(200);
+  expect(store.size).toBe(keys);
+});
+
+test("a lock that a cancelled call has taken is free after a long outage", async () => {
+  const store = newStore();
+  const { connection, setDown } = connectToOneNode(heldTime, store);
+  using client = new KeyValueClient(connection);
+  await answerTo((await answerTo(client.lock("a"))).release());
+  const givingUp = new AbortController();
+  const apply = store.apply.bind(store);
+  vi.spyOn(store, "apply").mockImplementationOnce((...call) => {
+    apply(...call);
+    setDown(true);
+    givingUp.abort();
+  });
+  await expect(answerTo(client.lock("a", { signal: givingUp.signal, holder: "gone" }))).rejects.toThrow(Cancelled);
+  await after(6000);
+  setDown(false);
+  await answerTo(client.put("other", "1"));
+  expect(await answerTo(client.get("a"))).not.toContain("gone");
+});

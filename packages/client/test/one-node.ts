@@ -16,14 +16,19 @@ export function connectToOneNode(
 ): {
   readonly connection: Connection;
   readonly closeNode: () => void;
+  /** While it is down, the node neither hears nor answers. */
+  readonly setDown: (isDown: boolean) => void;
 } {
+  let isDown = false;
   const replica = new Replica({ machine, node: 1 });
   const node: ScriptedOptions<multi.Message> = {
     layout: multi.layout,
     addresses: [addressOf("proposer", 1)],
     time,
     take(_to, message, answer) {
-      const respond = (_client: number, reply: Uint8Array): void => answer({ kind: "Response", reply });
+      if (isDown) return;
+      const respond = (_client: number, reply: Uint8Array): void =>
+        void (isDown || answer({ kind: "Response", reply }));
       if (message.kind === "Request") replica.apply(replica.appliedSlot + 1, message.command, respond);
       if (message.kind === "Read") replica.query(addressOf("client", 1), message.query, respond);
     },
@@ -32,5 +37,5 @@ export function connectToOneNode(
     node,
     (place) => new Connection({ access: leaderAccess([1]), generation, ...place }),
   );
-  return { connection: client, closeNode: close };
+  return { connection: client, closeNode: close, setDown: (down) => void (isDown = down) };
 }

@@ -35,6 +35,8 @@ export class LeasedKey implements Held {
   readonly #tenure: Tenure;
   /** The revision of the last write that was answered. */
   #writtenAt = 0;
+  /** Whether a release has failed, and continues in the background. */
+  #isEnding = false;
 
   private constructor({ store, time, isClosed }: LeasedStore, { key, queue, entry, lease }: Joined, terms: Terms) {
     this.key = key;
@@ -69,7 +71,7 @@ export class LeasedKey implements Held {
     let lease: bigint | undefined;
     let since = 0;
     let mayHaveJoined = false;
-    const abandon = (): void => void (lease !== undefined && endLease(store, lease).catch(leaveToExpire));
+    const abandon = (): void => void (lease !== undefined && endInBackground(store, lease));
     for (;;) {
       try {
         if (lease === undefined) {
@@ -118,11 +120,16 @@ export class LeasedKey implements Held {
   }
 
   async release(): Promise<void> {
-    // The lease does not age while the cluster is down, so the key may still be there when it is back.
-    if (this.#tenure.isLost) return void endLease(this.#store, this.#lease, lasting(undefined)).catch(leaveToExpire);
+    if (this.#tenure.isLost) return endInBackground(this.#store, this.#lease);
     // It does not wait for a renewal that is under way, because the client may be closed in this turn.
     this.#tenure.stop();
-    await endLease(this.#store, this.#lease);
+    try {
+      await endLease(this.#store, this.#lease);
+    } catch (failure) {
+      if (!this.#isEnding) endInBackground(this.#store, this.#lease);
+      this.#isEnding = true;
+      throw failure;
+    }
   }
 
   /** Deletes a lost key and waits for the answer, which `release` does not. It is static because users get the instances. */
@@ -159,6 +166,11 @@ export class LeasedKey implements Held {
 export async function endLease(store: StoreClient, lease: bigint, options?: CallOptions): Promise<void> {
   const revoke = () => store.revokeLease(lease, options).catch(falseIfExpired);
   await revoke().catch((failure: unknown) => (failure instanceof SessionExpired ? revoke() : Promise.reject(failure)));
+}
+
+/** It has no deadline. A lease does not age while the cluster is down, so its key may still be there afterwards. */
+function endInBackground(store: StoreClient, lease: bigint): void {
+  endLease(store, lease, lasting(undefined)).catch(leaveToExpire);
 }
 
 /** Its client may be closed before a cancelled call has rejected. Returns the function that stops listening. */

@@ -101,11 +101,11 @@ class Contender {
     }
   }
 
-  /** Removes the client's key from the queue. If this fails, the other clients notice that the key stays unchanged. */
+  /** Removes the client's key from the queue, also after an outage. If this fails, the other clients notice that the key stays unchanged. */
   leaveQueue(): void {
     const place = this.#place;
     if (place === undefined) return;
-    const deleting = againIfExpired(() => this.#store.delete(place));
+    const deleting = againIfExpired(() => this.#store.delete(place, lasting(undefined)));
     run(deleting, ignore, ignore);
   }
 
@@ -181,7 +181,8 @@ class Contender {
       return undefined;
     } catch (failure) {
       if (failure instanceof Cancelled) {
-        const free = () => store.cas(this.#key, JSON.stringify(own), JSON.stringify({ token: own.token }));
+        const free = () =>
+          store.cas(this.#key, JSON.stringify(own), JSON.stringify({ token: own.token }), lasting(undefined));
         run(againIfExpired(free), ignore, ignore);
       }
       throw failure;
