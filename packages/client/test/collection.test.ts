@@ -170,3 +170,19 @@ test("Effect programs have the same calls, and InvalidValue among their errors",
   });
   await Effect.runPromise(program);
 });
+
+test("a listing fails at the next item after its signal has fired, also within a page", async () => {
+  using client = newClient();
+  const users = client.collection("users/", schemas.zod);
+  await Promise.all(["a", "b"].map((key) => users.put(key, ada)));
+  for (const list of [
+    (signal: AbortSignal) => users.list({ signal }),
+    (signal: AbortSignal) => client.allKeys("", { signal }),
+  ]) {
+    const stopping = new AbortController();
+    const items = list(stopping.signal);
+    await items.next();
+    stopping.abort();
+    await expect(items.next()).rejects.toThrow("cancelled");
+  }
+});

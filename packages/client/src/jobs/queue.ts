@@ -4,6 +4,7 @@ import type { DeadLetterPage, JobSettings, queues, StandardSchema, TakenJob } fr
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown, type Known } from "../base/known-options.ts";
+import { requireWanted } from "../base/shared-call.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
@@ -176,9 +177,11 @@ export class Queue<Data, Input = Data> {
     let { dead: left } = await this.counts(options);
     for (let from: number | undefined = 0; from !== undefined && left > 0;) {
       const page: DeadLetterPage = await this.#client.deadLetters({ queue: this.name, from }, options);
-      // `add` has stored data of this type.
-      for (const { id, data, attempt, error } of page.letters.slice(0, left))
+      for (const { id, data, attempt, error } of page.letters.slice(0, left)) {
+        requireWanted(options?.signal);
+        // `add` has stored data of this type.
         yield { id, data: decodeData(data) as Input, attempts: attempt, error };
+      }
       left -= page.letters.length;
       from = page.next;
     }

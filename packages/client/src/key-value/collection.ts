@@ -3,6 +3,7 @@ import { limits } from "@synod/protocol";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
 import type { QueryOptions } from "../base/admission.ts";
 import { requireKnown, type Known } from "../base/known-options.ts";
+import { requireWanted } from "../base/shared-call.ts";
 import { leavable } from "../base/leavable.ts";
 import { promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
@@ -139,6 +140,7 @@ export class Collection<Value, Input = Value> {
       const asked: PageOptions = { ...reading, after, limit: Math.min(left, limits.listedKeys) };
       const page = await this.#store.entriesBytes(this.#wholeKey(prefix, "prefix"), asked);
       for (const { key, value } of page.entries) {
+        requireWanted(options.signal);
         const whole = decodeText(key, "entriesBytes");
         yield { key: whole.slice(this.prefix.length), value: await this.#read(whole, value) };
       }

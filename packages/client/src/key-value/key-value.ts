@@ -19,6 +19,7 @@ import type { StandardSchemaV1 } from "effect/StandardSchema";
 import { afterEarlierSteps, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { rejectUnknown, requireKnown } from "../base/known-options.ts";
+import { requireWanted } from "../base/shared-call.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
 import { mayBeTooLarge, type MembersKnow } from "../legacy/earlier-store.ts";
@@ -251,7 +252,10 @@ export class KeyValueClient extends CoordinationClient {
     do {
       const page = await this.keys(prefix, { ...options, after });
       // `yield*` would create further promises for each key.
-      for (const key of page.keys) yield key;
+      for (const key of page.keys) {
+        requireWanted(options.signal);
+        yield key;
+      }
       after = page.next;
     } while (after !== undefined);
   }
