@@ -29,12 +29,15 @@ export function observersOf(meter: Meter): Set<Observer> {
   const observers = new Set<Observer>();
   observersByMeter.set(meter, observers);
   const instruments = new Map(metrics.flatMap((metric) => instrumentsOf(meter, metric)));
+  // Some protocols never report a leader, and a 0 would stay for ever.
+  const reported = new Set(["synod_ready"]);
   const read: BatchObservableCallback = async (result) => {
     const report = (name: string, value: number, labels?: Sample["labels"]): void => {
       const instrument = instruments.get(name);
       if (instrument !== undefined) result.observe(instrument, value, labels);
+      reported.add(name);
     };
-    if (observers.size === 0) for (const name of zeroWithoutNode) report(name, 0);
+    if (observers.size === 0) for (const name of zeroWithoutNode) if (reported.has(name)) report(name, 0);
     for (const seen of await Promise.all(Array.from(observers, (observer) => observer.look()))) {
       for (const metric of metrics)
         for (const { series, value, labels } of metric.read(seen)) report(nameOf(metric, series), value, labels);

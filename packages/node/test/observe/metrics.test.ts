@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { metrics } from "../../src/observe/metrics.ts";
+import { observersOf } from "../../src/observe/open-telemetry.ts";
 import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
 import { observed } from "./observations.ts";
@@ -101,6 +102,13 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
   const valuesOf = (name: string) =>
     afterwards.find(({ descriptor }) => descriptor.name === name)?.dataPoints.map(({ value }) => value);
   expect(["synod_ready", "synod_known_leader"].map(valuesOf)).toEqual([[0], [0]]);
+});
+
+test("a meter without a node reports only that it is not ready, because its protocol may have no leader", async () => {
+  const reader = new Reader();
+  observersOf(new MeterProvider({ readers: [reader] }).getMeter("test"));
+  const collected = (await reader.collect()).resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
+  expect(collected).toMatchObject([{ descriptor: { name: "synod_ready" }, dataPoints: [{ value: 0 }] }]);
 });
 
 test("the metrics show the quota, and that the store refuses writes until keys are deleted", async () => {
