@@ -14,6 +14,7 @@ describe("an invalid command line gives one line:", () => {
   test.each<[words: string, line: string]>([
     ["up --bogus", "(error) unknown flag --bogus; see synod up --help"],
     ["put key -xv", "(error) unknown flag -x (put -- before a value that begins with a dash); see synod put --help"],
+    ["put key -v", "(error) unknown flag -v (put -- before a value that begins with a dash); see synod put --help"],
     ["put key -x", "(error) unknown flag -x (put -- before a value that begins with a dash); see synod put --help"],
     ["up --node 5", "(error) unknown flag --node (did you mean --nodes?); see synod up --help"],
     ["up --nodes 0", '(error) --nodes: expected a whole number from 1 to 30, got "0"; see synod up --help'],

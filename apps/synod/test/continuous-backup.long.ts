@@ -167,7 +167,8 @@ test("a target that fails is reported, and the backup continues afterwards", { t
   const other = await backedUpNode({ backup: join(newFolder(), "backup") });
   const config = join(other.dir, "client", "synod.yaml");
   const prefix = ["restore-prefix", "state", "--revision", String(buffered), "--from", target, "--config", config];
-  expect((await runHere([...prefix, "--yes"])).stderr).toContain("has the backup of another cluster");
+  for (const source of [[], ["--source", ""]])
+    expect((await runHere([...prefix, "--yes", ...source])).stderr).toContain("has the backup of another cluster");
   expect(await runHere([...prefix, "--yes", "--source", world.cluster.name])).toMatchObject({ code: 0 });
   expect(await other.client.get("state")).toBe("buffered");
   mkdirSync(join(target, `${world.cluster.name}.17`));

@@ -13,7 +13,7 @@ test.each([
   expect(Effect.runSync(endpointsOf(where))).toEqual(endpoints);
 });
 
-test.each(["localhost", "10.0.0.1", "http://a", "a:1,b", "a,b:2379", "a:2379;b", "'http://a:2379'"])(
+test.each(["localhost", "10.0.0.1", "10.0.0.1:", "http://a", "a:1,b", "a,b:2379", "a:2379;b", "'http://a:2379'"])(
   "%j is not taken for the name of a file",
   (where) => {
     expect(Effect.runSync(Effect.flip(endpointsOf(where))).message).toContain("expected endpoints with ports");

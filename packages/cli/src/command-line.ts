@@ -76,7 +76,9 @@ export function cliConventions(words: readonly string[]) {
   // The parser splits a word such as -verbose into letters. With -h or -v among them, a write would succeed without effect.
   const end = words.includes("--") ? words.indexOf("--") : undefined;
   const hasLetters = words.slice(1, end).some((word) => /^-[^-]./s.test(word) && /[hv]/.test(word));
-  const builtIns = hasLetters ? [] : [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions];
+  // Behind an operand, -v is a value, too.
+  const hasVersionAsValue = words.slice(2, end).some((word) => word === "-v" || word === "--version");
+  const builtIns = hasLetters || hasVersionAsValue ? [] : [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions];
   return Layer.mergeAll(CliOutput.layer(formatter), CliOutput.layerPresenter(presenter), CliConfig.layer({ builtIns }));
 }
 

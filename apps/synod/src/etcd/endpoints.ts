@@ -2,7 +2,7 @@ import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";
 
 /** A URL, a host of the usual kinds alone, or a name with a port. The time of day in the name of a file is no port. */
-const addressPattern = /:\/\/|^\s*(localhost|\d+(\.\d+){3})\s*(,|$)|:\d{4,5}($|[,;\s])|:\d+\s*,/i;
+const addressPattern = /:\/\/|^\s*(localhost|\d+(\.\d+){3})\s*(,|$)|:\d{4,5}($|[,;\s])|:\d+\s*,|:\s*(,|$)/i;
 
 /**
  * Reads endpoints as `etcdctl` accepts them: `HOST:PORT` or URLs, separated by commas. Succeeds with undefined if the

@@ -49,7 +49,7 @@ export const fromBackup = Effect.fnUntraced(function* (
   const { store, point, about, problems, warnings } = yield* working(async (work) => {
     const archive = await openArchive(backup, Option.getOrUndefined(name));
     // The restore would delete all keys of the prefix that the other cluster lacks.
-    if (Option.isNone(name) && archive.cluster !== cluster) {
+    if (!Option.getOrUndefined(name) && archive.cluster !== cluster) {
       throw new BackupError(
         `${backup.target} has the backup of another cluster than ${cluster}; to use it anyway, add --source ${archive.name}`,
       );

@@ -2,7 +2,7 @@
  * Commands for a cluster whose nodes run elsewhere, other than those of its store. They work at the prompt and as
  * commands of the program.
  */
-import type { CallOptions, CopyProgress, RemoteCluster } from "@synod/client";
+import type { CallOptions, CopyProgress, RemoteCluster, RoleState } from "@synod/client";
 import { standingOf, witnessesOf } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
 import { openLine } from "@synod/cli/progress-line";
@@ -69,10 +69,17 @@ async function changeMembers(
 ): Promise<void> {
   const [first = "", second = ""] = words;
   if (change === "add" && words.length === 1) await replace(cluster, 0, parseNode(first), options);
-  else if (change === "remove" && words.length === 1) await cluster.remove(parseNode(first), options);
+  else if (change === "remove" && words.length === 1) await remove(cluster, parseNode(first), options);
   else if (change === "replace" && words.length === 2)
     await replace(cluster, parseNode(first), parseNode(second), options);
   else throw new ShellError("expected members, members add NODE, members remove NODE or members replace OLD NEW");
+}
+
+/** A mistyped number would seem to be removed already. A node that is still joining has an address. */
+async function remove(cluster: RemoteCluster, node: number, options: CallOptions | undefined): Promise<void> {
+  if (!cluster.nodes.has(node) && node > highestIn((await cluster.status()).roles))
+    throw new ShellError(`node ${node} has never been a member: synod members lists them`);
+  await cluster.remove(node, options);
 }
 
 /** A terminal shows how much of the state the new node has. */
@@ -94,11 +101,15 @@ async function replace(
 /** With the two numbers swapped, the change would seem to be made already. */
 async function requireNotSwapped(cluster: RemoteCluster, old: number, node: number): Promise<void> {
   const { roles } = await cluster.status();
-  const highest = Math.max(...roles.map(({ report }) => Number(report?.status["highestNode"] ?? 0)));
-  if (old > highest && membersOf(roles)?.includes(node) === true)
+  if (old > highestIn(roles) && membersOf(roles)?.includes(node) === true)
     throw new ShellError(
       `node ${old} has never been a member, and node ${node} is one: expected members replace OLD NEW`,
     );
+}
+
+/** The highest number that a member has had. */
+function highestIn(roles: readonly RoleState[]): number {
+  return Math.max(...roles.map(({ report }) => Number(report?.status["highestNode"] ?? 0)));
 }
 
 function showCopy(node: number, { slot, knownSlot, fetchedBytes, sizeBytes }: CopyProgress): string {
