@@ -3,7 +3,7 @@
  * once there are some, and then asks for the next. So no client gets messages faster than it processes them.
  */
 import type { Address } from "../address.ts";
-import type { Bounds } from "../limits.ts";
+import { endlessWithProgress, type Bounds } from "../limits.ts";
 import type { Slot } from "../replication/messages.ts";
 import type { Value } from "../value.ts";
 import type { Output } from "./delivery.ts";
@@ -11,7 +11,6 @@ import type { Holdings } from "./holdings.ts";
 import type { Follow, View } from "./messages.ts";
 import { PastViews } from "./past-views.ts";
 import { isPlain } from "./plain-messages.ts";
-import { endlessWithProgress } from "./progress.ts";
 
 interface Waiting {
   /** The slot from which the client asked for messages. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { addressOf, nodeOf, timing } from "../../src/index.ts";
-import { endlessWithProgress } from "../../src/derecho/progress.ts";
+import { endlessWithProgress } from "../../src/limits.ts";
 import { encodeMessages, messagesOf } from "../../src/derecho/index.ts";
 import { client, Group, text } from "./group.ts";
 
