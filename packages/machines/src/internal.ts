@@ -20,5 +20,5 @@ export type { DeadLetterPage, JobSettings, TakenJob, WorkerReport } from "./jobs
 export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
 export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
-export { headersOf, LogTail, recordsOf, type LogPoint, type LogRecords } from "@synod/replica/internal";
+export { commandsOf, headersOf, LogTail, recordsOf, type LogPoint, type LogRecords } from "@synod/replica/internal";
 export { restoreSteps, runSteps, unnamedWrites, unnamedWritesOf, type Steps } from "@synod/replica/internal";

@@ -385,6 +385,12 @@ export function queriesOf(read: Uint8Array): readonly Uint8Array[] {
   return Array.from({ length: readCount(reader).count }, () => reader.bytes("query"));
 }
 
+/** The commands of a request, as their client wrote them. */
+export function commandsOf(request: Uint8Array): readonly Uint8Array[] {
+  const reader = new ByteReader(request, requestStartBytes - 4);
+  return Array.from({ length: reader.u32("command count") }, () => reader.bytes("command"));
+}
+
 /** Skips `count` commands. Each must be complete, and no bytes may follow the last one. @throws DecodeError */
 export function skipAll(commands: ByteReader, count: number): void {
   const { numbers, offset, endOffset: end } = commands;

@@ -12,7 +12,7 @@ export { readSnapshotStart, replicaParts, restOf, startParts } from "./replica-s
 export { Sessions } from "./sessions.ts";
 export * from "./utf8.ts";
 export { WaitingReads } from "./waiting-reads.ts";
-export { headersOf } from "./entries.ts";
+export { commandsOf, headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
 export * from "./restore-steps.ts";

@@ -3,8 +3,15 @@
  * objects as possible: the promise, the call, and its arguments.
  */
 import { limits } from "@synod/protocol";
-import { IllFormedText, queriesOf, type QueryWriter, type Refusal } from "@synod/machines";
-import type { ReplyVisitor, RequestWriter } from "@synod/machines";
+import {
+  IllFormedText,
+  queriesOf,
+  RequestWriter,
+  type QueryWriter,
+  type Refusal,
+  type ReplyVisitor,
+} from "@synod/machines";
+import { commandsOf } from "@synod/machines/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { onAbort, type Signal } from "../base/abort-listeners.ts";
 import { admit, type CallOptions, type WithAnySignal } from "../base/admission.ts";
@@ -41,7 +48,8 @@ export class Batch implements ReplyVisitor {
   /** How many empty reads must be answered before a large request is sent again, and the number that the next answer must have. */
   emptyReadsLeft = 0;
   emptyRead = 0;
-  /** The number of calls that still wait. */
+  /** The number of calls, and of those that still wait. */
+  size = 0;
   open = 0;
   // A call is an index of these arrays, in the order of the calls' bytes. Millions of objects would cost too much.
   readonly #decodes: (Decode<unknown> | undefined)[] = [];
@@ -114,7 +122,7 @@ export class Batch implements ReplyVisitor {
     this.open += 1;
     this.#waiting.open += 1;
     // V8 does not inline `push` here.
-    const index = this.#resolves.length;
+    const index = this.size++;
     this.#decodes[index] = decode;
     this.#resolves[index] = resolve;
     this.#rejects[index] = reject;
@@ -291,7 +299,7 @@ export class Intake {
       if (batch.open === 0) continue;
       batch.date(now);
       if (batch === this.#open) this.#end();
-      return batch;
+      return batch.open < batch.size && this.#writer instanceof RequestWriter ? this.#withoutFailed(batch, now) : batch;
     }
     return undefined;
   }
@@ -370,6 +378,19 @@ export class Intake {
     if (options?.signal !== undefined) batch.cancelWith(options.signal, index);
     if (deadlineMs <= rareTickMs) this.#options.hurry();
     return batch;
+  }
+
+  /** Otherwise, one call that outlasts an outage would take all commands with it that have failed beside it. */
+  #withoutFailed(batch: Batch, now: number): Batch {
+    const [writer, rest] = [new RequestWriter(0, this.#options.requestBytes), new Batch(this.waiting)];
+    writer.begin();
+    for (const [index, command] of commandsOf(batch.bytes).entries()) {
+      if (!batch.isOpen(index)) continue;
+      writer.add((call) => call.raw(command));
+      batch.passOn(index, rest, now);
+    }
+    rest.bytes = writer.take();
+    return rest;
   }
 
   /** Writes a call to the last batch, or to a new one if it has no room there. If `encode` throws, nothing is added. */
