@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { KeyValueClient, LockLost } from "../src/index.ts";
-import { answerTo, heldTime, pass } from "./client-time.ts";
+import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const ttlMs = 2000;
@@ -22,3 +22,44 @@ test.each([
   await answerTo(store.put("done", "1", { lock: next }));
   expect(next.token).toBeGreaterThan(lost.token);
 });
+
+test.each([
+  ["lock", (store: KeyValueClient) => store.lock("jobs", { ttlMs: 60_000 })],
+  ["place of a semaphore", (store: KeyValueClient) => store.semaphore("jobs", { size: 1, ttlMs: 60_000 })],
+])("a %s whose release has failed in an outage is free when the cluster is back", async (_, take) => {
+  const { connection, setDown } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
+  const held = await answerTo(take(store));
+  setDown(true);
+  await fillRequests(store);
+  await expect(answerTo(held.release())).rejects.toThrow("timeout");
+  setDown(false);
+  const since = heldTime.now();
+  await answerTo(take(store));
+  expect(heldTime.now() - since).toBeLessThan(10_000);
+});
+
+test("writes that have failed before they were sent do not leave with one that has outlasted the outage", async () => {
+  const { connection, setDown } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
+  await answerTo(store.put("before", "1"));
+  setDown(true);
+  await fillRequests(store);
+  const givingUp = new AbortController();
+  const first = store.append("log", "a", { deadlineMs: Infinity });
+  const failed = [store.append("log", "-", { signal: givingUp.signal }), store.append("log", "-", { deadlineMs: 100 })];
+  const last = store.append("log", "b", { deadlineMs: Infinity });
+  givingUp.abort();
+  await answerTo(Promise.allSettled(failed));
+  setDown(false);
+  expect(await answerTo(Promise.all([first, last]))).toEqual([1, 2]);
+  expect(await answerTo(store.get("log"))).toBe("ab");
+});
+
+/** Later commands wait in the client, because as many requests as possible are under way. */
+async function fillRequests(store: KeyValueClient): Promise<void> {
+  for (let count = 0; count < 8; count++) {
+    store.put("filler", "", { deadlineMs: Infinity }).catch(() => undefined);
+    await after(20);
+  }
+}

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
 import type { ChangesOptions } from "../key-value/changes.ts";
-import { endLease } from "../key-value/leased-key.ts";
+import { endInBackground, endLease } from "../key-value/leased-key.ts";
 import type { TransactionRequest, WithKeys } from "../key-value/requests.ts";
 import type { LeaseTerms, RangeQuery, StoreClient } from "../key-value/store.ts";
 import type { WriteOptions } from "../key-value/write-options.ts";
@@ -55,7 +55,8 @@ export function storeEffects(client: StoreClient): StoreEffects {
       // A cancelled grant could still take effect, and its lease would stay.
       const { lease } = yield* heldInScope(async () => {
         const granted = await client.grantLease(terms);
-        return { lease: granted, release: () => endLease(client, granted.id) };
+        const release = () => endLease(client, granted.id).catch(() => endInBackground(client, granted.id));
+        return { lease: granted, release };
       }, storeCall);
       const keeping = storeCall((signal) => client.keepLease(lease.id, { signal }));
       yield* Effect.forkScoped(

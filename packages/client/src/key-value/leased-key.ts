@@ -169,7 +169,7 @@ export async function endLease(store: StoreClient, lease: bigint, options?: Call
 }
 
 /** It has no deadline. A lease does not age while the cluster is down, so its key may still be there afterwards. */
-function endInBackground(store: StoreClient, lease: bigint): void {
+export function endInBackground(store: StoreClient, lease: bigint): void {
   endLease(store, lease, lasting(undefined)).catch(leaveToExpire);
 }
 

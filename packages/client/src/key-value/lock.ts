@@ -38,6 +38,7 @@ export class Lock implements Held {
   /** A recovery may take `#held` back. A confirmation must not repeat a text, which others would take for unchanged. */
   #lastBeat: number;
   #releasing: Promise<void> | undefined;
+  #freeing: Promise<void> | undefined;
 
   /** @param since the time before the lock was requested */
   constructor(store: LockStore, time: Time, key: string, held: LockRecord & { readonly ttlMs: number }, since: number) {
@@ -66,13 +67,21 @@ export class Lock implements Held {
     return this.#tenure.isHeld;
   }
 
-  /** Releases the lock for the next client. Rejects like `cas`; then call it again, or let the lock expire. */
+  /** Releases the lock for the next client. Rejects like `cas`, and then continues in the background until the client closes. */
   release(): Promise<void> {
-    // Frees a lost lock in the background, so that others need not wait for another `ttlMs` after an outage. It expires if that fails.
-    if (this.#tenure.isLost)
-      promiseOf(againIfExpired(() => this.#writeFree(lasting(undefined)))).catch(() => undefined);
-    this.#releasing ??= promiseOf(this.free()).finally(() => (this.#releasing = undefined));
+    if (this.#tenure.isLost) this.#freeInBackground();
+    this.#releasing ??= promiseOf(this.free())
+      .catch((failure: unknown) => {
+        this.#freeInBackground();
+        throw failure;
+      })
+      .finally(() => (this.#releasing = undefined));
     return this.#releasing;
+  }
+
+  /** It has no deadline, so that others need not wait for another `ttlMs` after an outage. The lock expires if it fails. */
+  #freeInBackground(): void {
+    this.#freeing ??= promiseOf(againIfExpired(() => this.#writeFree(lasting(undefined)))).catch(() => undefined);
   }
 
   /** `release` as a routine. */

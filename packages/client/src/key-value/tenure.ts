@@ -18,7 +18,7 @@ export interface Held extends AsyncDisposable {
   readonly signal: AbortSignal;
   /** Whether the client certainly still holds it. */
   readonly isHeld: boolean;
-  /** Releases it for the next client. If this fails, call it again, or let it expire. */
+  /** Releases it for the next client. If this fails, it continues in the background until the client closes. */
   release(): Promise<void>;
 }
 
