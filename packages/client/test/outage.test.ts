@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { newStore } from "@synod/machines";
+import { expect, test, vi } from "vitest";
 import { KeyValueClient, LockLost } from "../src/index.ts";
 import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
@@ -63,3 +64,18 @@ async function fillRequests(store: KeyValueClient): Promise<void> {
     await after(20);
   }
 }
+
+test("a release that is called again after an outage resolves only when the lock is free", async () => {
+  const machine = newStore();
+  const { connection, setDown } = connectToOneNode(heldTime, machine);
+  using store = new KeyValueClient(connection);
+  const lock = await answerTo(store.lock("jobs", { ttlMs: 60_000 }));
+  // The next confirmation takes effect, but gets no answer.
+  const [apply, confirmed] = [machine.apply.bind(machine), Promise.withResolvers<void>()];
+  vi.spyOn(machine, "apply").mockImplementationOnce((...call) => (apply(...call), setDown(true), confirmed.resolve()));
+  await answerTo(confirmed.promise);
+  await expect(answerTo(lock.release())).rejects.toThrow("timeout");
+  const again = lock.release().then(() => store.get("jobs"));
+  setDown(false);
+  expect(await answerTo(again)).toBe(JSON.stringify({ token: lock.token }));
+});

@@ -81,7 +81,9 @@ export class Lock implements Held {
 
   /** It has no deadline, so that others need not wait for another `ttlMs` after an outage. The lock expires if it fails. */
   #freeInBackground(): void {
-    this.#freeing ??= promiseOf(againIfExpired(() => this.#writeFree(lasting(undefined)))).catch(() => undefined);
+    this.#freeing ??= promiseOf(againIfExpired(() => this.#writeFree(lasting(undefined)))).catch(
+      () => (this.#freeing = undefined),
+    );
   }
 
   /** `release` as a routine. */
@@ -93,11 +95,13 @@ export class Lock implements Held {
 
   *#writeFree(options?: CallOptions): Routine<void> {
     const free = JSON.stringify({ token: this.token });
-    while (!(yield* this.#store.cas(this.key, JSON.stringify(this.#held), free, options))) {
+    // A release in the background may run beside this one.
+    let held = this.#held;
+    while (!(yield* this.#store.cas(this.key, JSON.stringify(held), free, options))) {
       // An unanswered confirmation may have taken effect.
       const there = readRecord(this.key, yield* this.#store.get(this.key, options));
-      if (there.id !== this.#held.id || there.beat === this.#held.beat) return;
-      this.#held = there;
+      if (there.id !== held.id || there.beat === held.beat) return;
+      held = there;
     }
   }
 

@@ -69,7 +69,7 @@ export class Registration implements AsyncDisposable {
     values.splice(0, values.indexOf(own));
   }
 
-  /** Deletes the entry. If this fails, call it again, or let the entry expire. */
+  /** Deletes the entry. If this fails, it continues in the background until the client closes. */
   async release(): Promise<void> {
     this.#over.abort(new DOMException("the entry is released: to store a value again, call register", "AbortError"));
     const entry = this.#present ?? (await this.#entry.catch(leaveToExpire));
