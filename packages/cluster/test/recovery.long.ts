@@ -213,7 +213,7 @@ test("an acceptor with a damaged older log file gets the missing values from the
   await using cluster = await Cluster.start({ ...options, onNotice: (notice) => notices.push(notice) });
   expect(notices).toEqual([
     expect.stringMatching(
-      /^node 2 acceptor: .* a record is damaged .*; it replaces the data from its own state or from other nodes$/,
+      /^node 2 acceptor: .* a record is damaged\b.*; it replaces the data from its own state or from other nodes$/,
     ),
   ]);
   const client = cluster.client();
