@@ -38,6 +38,7 @@ export class Lock implements Held {
   /** A recovery may take `#held` back. A confirmation must not repeat a text, which others would take for unchanged. */
   #lastBeat: number;
   #releasing: Promise<void> | undefined;
+  /** The release in the background, unless it has failed. */
   #freeing: Promise<void> | undefined;
 
   /** @param since the time before the lock was requested */

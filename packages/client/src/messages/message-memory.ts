@@ -142,7 +142,7 @@ export class MessageMemory {
     this.leave(chunk);
   }
 
-  /** The client of this chunk has closed. Chunks are kept by their number, so short-lived clients must not each begin one. */
+  /** The client of this chunk has closed. Only a few chunks are kept, so short-lived clients must not each begin one. */
   passOn(chunk: Chunk): void {
     if (this.#unfinished.length < maxUnfinished) this.#unfinished.push(chunk);
     else this.close(chunk);

@@ -380,7 +380,7 @@ export class Intake {
     return batch;
   }
 
-  /** Otherwise, one call that outlasts an outage would take all commands with it that have failed beside it. */
+  /** Moves the waiting calls to a new batch. Failed commands must not run after an outage only because they were beside these. */
   #withoutFailed(batch: Batch, now: number): Batch {
     const [writer, rest] = [new RequestWriter(0, this.#options.requestBytes), new Batch(this.waiting)];
     writer.begin();
