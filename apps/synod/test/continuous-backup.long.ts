@@ -176,6 +176,11 @@ test("a target that fails is reported, and the backup continues afterwards", { t
   const { stdout } = await runHere([...whole, "--dry-run"]);
   expect(stdout).toContain(`its writes since then are in --source ${world.cluster.name}.17`);
   expect(stdout).toContain(`the nodes belong to ${other.cluster.name}`);
+  // A restore removes the states of earlier ones before it writes its own. In the folder of a running node it does neither.
+  const earlier = join(other.dir, "node1", "data", `restored-state-${randomUUID()}`);
+  writeFileSync(earlier, "earlier");
+  expect(await runHere(whole)).toMatchObject({ code: 1, stderr: expect.stringContaining("in use") });
+  expect(readFileSync(earlier, "utf8")).toBe("earlier");
 });
 
 test("a folder that was unmounted for a while gets the writes of that time", { timeout }, async () => {

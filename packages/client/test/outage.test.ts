@@ -1,6 +1,7 @@
 import { newStore } from "@synod/machines";
+import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { KeyValueClient, LockLost } from "../src/index.ts";
+import { KeyValue, KeyValueClient, LockLost } from "../src/index.ts";
 import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -78,4 +79,21 @@ test("a release that is called again after an outage resolves only when the lock
   const again = lock.release().then(() => store.get("jobs"));
   setDown(false);
   expect(await answerTo(again)).toBe(JSON.stringify({ token: lock.token }));
+});
+
+test("a lease whose scope has closed in an outage ends when the cluster is back", async () => {
+  const { connection, setDown } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
+  const program = Effect.gen(function* () {
+    const { id: lease } = yield* KeyValue.over(store).lease({ ttlSeconds: 600 });
+    yield* Effect.promise(async () => {
+      await store.put("leased", "1", { lease });
+      setDown(true);
+      await fillRequests(store);
+    });
+  });
+  await answerTo(Effect.runPromise(Effect.scoped(program)));
+  setDown(false);
+  await answerTo(store.put("after", "1"));
+  expect(await answerTo(store.get("leased"))).toBeUndefined();
 });

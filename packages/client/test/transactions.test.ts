@@ -259,3 +259,15 @@ test("a write that still waits when its transaction is aborted is refused, and n
   await after(2000);
   expect(asked.filter((each) => each.startsWith("Put"))).toHaveLength(1);
 });
+
+test("a write that still waits when the commit is decided against is refused", async () => {
+  const { client } = transactionsOf((message, times) => {
+    if (message.kind === "Commit") return { kind: "Decision", transaction: message.transaction, committed: false };
+    return message.kind === "Put" ? undefined : obeys(message, times);
+  });
+  using _ = client;
+  const transaction = await answerTo(client.begin());
+  const written = client.put(transaction, "key", "value").catch((failure: unknown) => failure);
+  expect(await answerTo(client.commit(transaction))).toBe(false);
+  expect(await answerTo(written)).toBeInstanceOf(CommandRefused);
+});

@@ -110,6 +110,11 @@ describe("a queue", () => {
       onError: ignore,
     });
     await hasCounts(queue, { dead: numbers.length });
+    const stopping = new AbortController();
+    const stopped = queue.deadLetters({ signal: stopping.signal });
+    await stopped.next();
+    stopping.abort();
+    await expect(stopped.next()).rejects.toThrow("cancelled");
     const [seen, removals]: [number[], Promise<boolean>[]] = [[], []];
     for await (const { id, data } of queue.deadLetters()) {
       seen.push(data);

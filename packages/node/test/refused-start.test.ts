@@ -6,17 +6,19 @@ import { expect, test } from "vitest";
 import { makeFolders, newThreeNodes } from "./three-nodes.ts";
 
 // `recover` takes a recorded start as proof that the folder has the node's votes.
-test("a start is recorded only once the node has its port", async () => {
-  await using nodes = await newThreeNodes();
+test("a start and the version of the machine are recorded only once the node has its port", async () => {
+  await using nodes = await newThreeNodes({
+    machine: { url: import.meta.resolve("@synod/machines"), factory: "newKeyValueMachine" },
+  });
   await makeFolders(nodes);
   const [{ data, listen } = expect.unreachable()] = nodes.configs;
-  const isRecorded = () => existsSync(join(data, "node-1", "starts.json"));
+  const recorded = () => ["node-1/starts.json", "machine-version"].map((name) => existsSync(join(data, name)));
   {
     await using other = createServer().listen(listen);
     await once(other, "listening");
     await expect(nodes.start(1)).rejects.toThrow("EADDRINUSE");
-    expect(isRecorded()).toBe(false);
+    expect(recorded()).toEqual([false, false]);
   }
   await nodes.start(1);
-  expect(isRecorded()).toBe(true);
+  expect(recorded()).toEqual([true, true]);
 });

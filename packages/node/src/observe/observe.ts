@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { serve, type Page, type Pages } from "./http.ts";
 import type { Observer } from "./observer.ts";
-import { observersOf } from "./open-telemetry.ts";
+import { attachMeter } from "./open-telemetry.ts";
 import { prometheusContentType, prometheusText } from "./prometheus.ts";
 import { whyNotReady } from "./readiness.ts";
 
@@ -20,7 +20,7 @@ export const observe = Effect.fnUntraced(function* (
 ): Effect.fn.Return<() => Place | undefined, never, Scope.Scope> {
   if (meter !== undefined) {
     yield* Effect.acquireRelease(
-      Effect.sync(() => observersOf(meter).add(observer)),
+      Effect.sync(() => attachMeter(meter).add(observer)),
       (observers) => Effect.sync(() => observers.delete(observer)),
     );
   }

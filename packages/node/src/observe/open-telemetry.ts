@@ -22,8 +22,8 @@ const zeroWithoutNode = ["synod_ready", "synod_known_leader", "synod_is_leader",
 
 const observersByMeter = new WeakMap<Meter, Set<Observer>>();
 
-/** The observers of running nodes, which the meter reads each time it collects, from the first call on. */
-export function observersOf(meter: Meter): Set<Observer> {
+/** Registers the metrics, once for each meter. Returns the set of observers that the meter reads each time it collects. */
+export function attachMeter(meter: Meter): Set<Observer> {
   const known = observersByMeter.get(meter);
   if (known !== undefined) return known;
   const observers = new Set<Observer>();

@@ -11,7 +11,7 @@ import { readKeys } from "../keys.ts";
 import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { waitingPages } from "../observe/observe.ts";
-import { observersOf } from "../observe/open-telemetry.ts";
+import { attachMeter } from "../observe/open-telemetry.ts";
 import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
@@ -43,7 +43,7 @@ export class PeerHost {
   constructor(parts: HostParts) {
     this.#parts = parts;
     // The meter reports that the peer is not ready until it has a node.
-    if (parts.options.meter !== undefined) observersOf(parts.options.meter);
+    if (parts.options.meter !== undefined) attachMeter(parts.options.meter);
   }
 
   get node(): Node | undefined {

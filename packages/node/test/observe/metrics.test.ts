@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { metrics } from "../../src/observe/metrics.ts";
-import { observersOf } from "../../src/observe/open-telemetry.ts";
+import { attachMeter } from "../../src/observe/open-telemetry.ts";
 import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
 import { observed } from "./observations.ts";
@@ -106,7 +106,7 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
 
 test("a meter without a node reports only that it is not ready, because its protocol may have no leader", async () => {
   const reader = new Reader();
-  observersOf(new MeterProvider({ readers: [reader] }).getMeter("test"));
+  attachMeter(new MeterProvider({ readers: [reader] }).getMeter("test"));
   const collected = (await reader.collect()).resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
   expect(collected).toMatchObject([{ descriptor: { name: "synod_ready" }, dataPoints: [{ value: 0 }] }]);
 });
