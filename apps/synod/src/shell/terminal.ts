@@ -7,6 +7,7 @@ import { createInterface, type Interface } from "node:readline";
 import { Readable } from "node:stream";
 import { outputError } from "@synod/cli/output";
 import { visibleData, visibleLines, type Completion } from "@synod/client/prompt";
+import { EnteredLines } from "./entered-lines.ts";
 import { readLines, LineError } from "./lines.ts";
 
 /** The reactions to keys at a terminal. */
@@ -67,6 +68,7 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
       // If text follows a tab, the text was pasted, so the tab is kept.
       let isPasted = false;
       stdin.on("data", (chunk: string | Uint8Array) => (isPasted = /\t[^]/.test(String(chunk))));
+      const entered = new EnteredLines(stdin);
       const opened = createInterface({
         input: stdin,
         output: stdout,
@@ -80,6 +82,8 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
       input = opened;
       let isWarned = false;
       opened.on("SIGINT", () => {
+        const dropped = entered.drop();
+        if (dropped > 0) notice(`Ctrl-C has dropped the ${dropped === 1 ? "next line" : `next ${dropped} lines`}`);
         if (!asking) return keys.interrupt();
         if (opened.line === "" && isWarned) return keys.leave();
         isWarned = opened.line === "";
@@ -90,11 +94,14 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
         asking = false;
         isWarned = false;
       });
-      return opened;
+      opened.once("close", () => (input = undefined));
+      // A line that was typed ahead begins to run after the next prompt.
+      return entered.read(opened, () => (asking = false));
     },
     prompt() {
       asking = true;
-      input?.prompt();
+      // The cursor stays where it is, because a part of the next line may have arrived already.
+      input?.prompt(true);
     },
     reply: (reply) => write(visibleData(reply), stdout),
     notice,
