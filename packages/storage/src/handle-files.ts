@@ -144,8 +144,7 @@ export class HandleFiles implements FileLayer {
 }
 
 function holderOf(handle: AccessHandle): Holder {
-  const labels = new Uint8Array(2 * labelBytes);
-  handle.read(labels, { at: 0 });
+  const labels = readLabels(handle);
   const holder: Holder = { handle, path: "", sequence: 0, side: 0, isRelabelled: false };
   for (const side of [0, 1] as const) {
     const label = labels.subarray(side * labelBytes, (side + 1) * labelBytes);
@@ -154,7 +153,20 @@ function holderOf(handle: AccessHandle): Holder {
     const path = new TextDecoder().decode(label.subarray(labelHeaderBytes, labelHeaderBytes + u32(label, 4)));
     Object.assign(holder, { path, sequence, side });
   }
+  // An earlier worker may have ended before it flushed this label.
+  if (holder.sequence > 0) handle.flush();
   return holder;
+}
+
+/** A label that is read only in part would look torn, and the file would seem to be free. */
+function readLabels(handle: AccessHandle): Uint8Array {
+  const labels = new Uint8Array(2 * labelBytes);
+  for (let at = 0; at < Math.min(labels.length, handle.getSize());) {
+    const read = handle.read(labels.subarray(at), { at });
+    if (read === 0) throw new Error("its name cannot be read");
+    at += read;
+  }
+  return labels;
 }
 
 class HandleFile implements OpenFile {
