@@ -1,7 +1,9 @@
+import { readGeneration } from "@synod/actors";
 import { jsonCodec } from "@synod/client";
 import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import { cpSync } from "node:fs";
+import fs, { cpSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, Node, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
@@ -111,6 +113,19 @@ test("a cluster with a witness and a state machine of its own is recovered from 
   cpSync(second.data, `${second.data}-copy`, { recursive: true });
   await expect(recover({ nodes: [first] })).rejects.toThrow("needs 3 nodes, among them the witness 3");
   await expect(recover({ nodes: [first, second, witness] }, [witness.data])).rejects.toThrow("has no state");
+  // The disk of a main fails. If the witness had its new folder by then, the old ones would be left out from now on.
+  const { renameSync } = fs;
+  const rename = vi.spyOn(fs, "renameSync").mockImplementation((from, to) => {
+    if (String(to) === `${first.data}/recovery.ready`) throw new Error("EIO");
+    renameSync(from, to);
+  });
+  syncBuiltinESMExports();
+  const failed = recover({ nodes: [witness, first, second] }).finally(() => {
+    rename.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await expect(failed).rejects.toThrow("run the command again");
+  expect(Number(readGeneration(witness.data)?.generation ?? 0)).toBe(0);
   await recover({ nodes: [first, second, witness] }, [`${second.data}-copy`]);
   const lone = await world.start(3);
   await expect.poll(async () => (await readinessOf(lone)).text(), soon).toContain("a witness, and reaches no main");

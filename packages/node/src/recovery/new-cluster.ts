@@ -111,7 +111,11 @@ export const writeNewCluster = Effect.fnUntraced(function* (
           new ConfigurationError({ message: `${cause.message}; run the command again before you start a node`, cause }),
       ),
     );
-  return { cluster, generation, folders: yield* Effect.uninterruptible(Effect.forEach(nodes, swap)) };
+  // A witness has no state. If only its folder were new, another attempt would find nothing to recover from.
+  const { witnesses = [] } = plan.access;
+  const mainsFirst = nodes.toSorted((one, other) => +witnesses.includes(one.node) - +witnesses.includes(other.node));
+  const swapped = yield* Effect.uninterruptible(Effect.forEach(mainsFirst, swap));
+  return { cluster, generation, folders: nodes.flatMap(({ node }) => swapped.filter((each) => each.node === node)) };
 }, Effect.scoped) satisfies (...all: never) => Effect.Effect<NewGeneration, NodeError>;
 
 /** A damaged folder is set aside like any other, so it is left out here. */
