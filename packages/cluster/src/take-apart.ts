@@ -90,13 +90,19 @@ async function takeApart(
   }
   // The log knows the members, so the folder of a single node names no others.
   const { joined: _joined, left: _left, ...ofOne } = marker;
+  // A full disk has no room to write the old marker again, but a copy can still be renamed.
+  const [path, earlier] = [join(folder, "cluster.json"), join(folder, "cluster.json.whole")];
+  await cp(path, earlier);
+  await syncFile(earlier);
   try {
     // The old folder is marked first, so that the nodes can never be started from both places.
     writeMarker(folder, { ...marker, format: takenApartFormat, takenApart: where });
     for (const [node, target] of folders) writeMarker(target, { ...ofOne, node });
+    await rm(earlier);
   } catch (cause) {
     for (const target of folders.values()) await rm(join(target, "cluster.json"), { force: true });
-    writeMarker(folder, marker);
+    nodeFiles().rename(earlier, path);
+    nodeFiles().syncFolder(folder);
     throw cause;
   }
 }

@@ -91,3 +91,19 @@ test("the old folder is restored if the disk fails just after it was marked as s
   await expect(takeApart(data, new Map([[1, join(newFolder(), "data")]]))).rejects.toThrow("EIO");
   expect(JSON.parse(readFileSync(marker, "utf8"))).toEqual(before);
 });
+
+test("the old folder is restored if the disk stays full after it was marked as split", async () => {
+  const data = await folderOfCluster();
+  const marker = join(data, "cluster.json");
+  const before = readFileSync(marker, "utf8");
+  const { openSync } = fs;
+  using _open = vi.spyOn(fs, "openSync").mockImplementation((path, flags, mode) => {
+    if (flags !== "r" && readFileSync(marker, "utf8").includes("the cellar")) throw new Error("ENOSPC");
+    return openSync(path, flags, mode);
+  });
+  syncBuiltinESMExports();
+  onTestFinished(syncBuiltinESMExports);
+  await expect(takeApart(data, new Map([[1, join(newFolder(), "data")]]))).rejects.toThrow("ENOSPC");
+  expect(readFileSync(marker, "utf8")).toBe(before);
+  expect(existsSync(`${marker}.whole`)).toBe(false);
+});
