@@ -30,6 +30,7 @@ import {
 } from "@synod/client/prompt";
 import type { PromptCommands } from "../shell/services.ts";
 import { openTerminal } from "../shell/terminal.ts";
+import { cancellable } from "./cancellable.ts";
 import { messagesCommand } from "./messages.ts";
 import { attempt, explained, place, reach, refuse, type Place } from "./reach.ts";
 import { readLastWord } from "./standard-input.ts";
@@ -66,9 +67,8 @@ const runOnce = Effect.fnUntraced(
         ...verb,
         run: (typed, asking) => explained(cluster, verb.run(clientOf(cluster), typed, asking)),
       };
-      return yield* Effect.promise(() =>
-        runWords(command, name, given.words, { staleMs, lastWord: given.lastWord, lock: given.lock }),
-      );
+      const { lastWord, lock } = given;
+      return yield* cancellable((signal) => runWords(command, name, given.words, { staleMs, lastWord, lock, signal }));
     });
     const reply = yield* asked.pipe(Effect.catch(({ message }) => Effect.succeed({ refusal: message })));
     if ("refusal" in reply) return yield* refuse(reply, asJson);
