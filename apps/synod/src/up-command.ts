@@ -7,7 +7,7 @@ import { folder, loaded, nodes, placement, protocol, signatures, volatile } from
 import { quorums, reads, recovery, replies, wholeNumber } from "@synod/cli/command-line";
 import { electionTimeouts } from "@synod/protocol/internal";
 import { etcd, etcdHistory } from "./etcd/flag.ts";
-import { failWith } from "@synod/cli/failure";
+import { failCluster } from "@synod/cli/failure";
 import { up } from "./up.ts";
 
 export const upCommand = Command.make(
@@ -52,7 +52,7 @@ export const upCommand = Command.make(
       });
     },
     Effect.scoped,
-    failWith,
+    failCluster,
   ),
 ).pipe(
   Command.withDescription(

@@ -55,24 +55,29 @@ type Reported = RuleBroken | Refused;
 
 type StorageError = Extract<StartError, { readonly reason: string }>;
 
-const advice: Readonly<Record<StorageError["reason"], string>> = {
-  corrupt: "restore the folder from a copy, or use another with --data",
-  version: "use the version of synod that wrote it, or another folder with --data",
-  "in-use": "stop that one first, or use another folder with --data",
-  full: "make room on that disk, or use a folder on another one with --data",
-  io: "name a folder that can be read and written with --data",
-};
+type Advice = Readonly<Record<StorageError["reason"], string>>;
+
+/** @param how names the flag for the folder, if the command has only one */
+const adviceWith = (how: string): Advice => ({
+  corrupt: `restore the folder from a copy, or use another${how}`,
+  version: `use the version of synod that wrote it, or another folder${how}`,
+  "in-use": `stop that one first, or use another folder${how}`,
+  full: `make room on that disk, or use a folder on another one${how}`,
+  io: `name a folder that can be read and written${how}`,
+});
+
+const dataAdvice = adviceWith(" with --data");
 
 /**
  * This advice is for a single node. It must not be restored from a copy, because it would forget its later promises.
  */
-const nodeAdvice: typeof advice = {
-  ...advice,
+const nodeAdvice: Advice = {
+  ...dataAdvice,
   corrupt:
     "replace it by a new node (see synod certificate node --help), or run synod recover if it is a witness; do not restore the folder from a copy, because the copy lacks later promises",
 };
 
-function explain(failure: StartError | ProgramError, advised: typeof advice): string {
+function explain(failure: StartError | ProgramError, advised: Advice): string {
   if ("reason" in failure) return `${failure.message}; ${advised[failure.reason]}`;
   if (failure._tag === "ActorError" && failure.storageFailure !== undefined) {
     return `${failure.message}; correct the problem, or ${advised.corrupt}`;
@@ -80,7 +85,7 @@ function explain(failure: StartError | ProgramError, advised: typeof advice): st
   return failure.message;
 }
 
-const failBy = (advised: typeof advice) =>
+const failBy = (advised: Advice) =>
   Effect.mapError((failure: StartError | ProgramError | ReaderGone | Reported) =>
     failure instanceof ReaderGone || failure instanceof RuleBroken || failure instanceof Refused
       ? failure
@@ -88,7 +93,10 @@ const failBy = (advised: typeof advice) =>
   );
 
 /** Converts a failure into an error that the command line prints. */
-export const failWith = failBy(advice);
+export const failWith = failBy(adviceWith(""));
+
+/** The same for a whole cluster in the folder that `--data` names. */
+export const failCluster = failBy(dataAdvice);
 
 /** The same for one node of a cluster. */
 export const failNode = failBy(nodeAdvice);

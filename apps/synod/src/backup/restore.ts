@@ -98,6 +98,8 @@ export const restoreCommand = Command.make(
         },
       };
     });
+    if (target !== undefined && !given.isDryRun)
+      yield* Effect.addFinalizer(() => Effect.promise(() => removeState(file)).pipe(Effect.flatMap(warn)));
     yield* warn(unremoved);
     yield* tell([...showFound(found), ...(target === undefined ? [] : showPlan(target))]);
     const made = target === undefined || given.isDryRun ? undefined : yield* writeFolders(file, target, used);
@@ -106,7 +108,7 @@ export const restoreCommand = Command.make(
     else if (output !== undefined)
       yield* tell([`wrote ${output}`, `next: npx synod init --snapshot ${shellWord(output)}`]);
     return yield* given.json ? print(JSON.stringify({ ...found, ...made })) : Effect.void;
-  }),
+  }, Effect.scoped),
 ).pipe(
   Command.withDescription(
     "Make a cluster with the end of the backup, or with the state of a time or a revision. It takes the settings of synod node",
@@ -187,7 +189,6 @@ function writeFolders(file: string, target: Target, used: NewClusterOptions) {
     readBackup(file).pipe(
       Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRollback: true, onProgress })),
       Effect.scoped,
-      Effect.ensuring(Effect.promise(() => removeState(file)).pipe(Effect.flatMap(warn))),
     ),
   );
 }

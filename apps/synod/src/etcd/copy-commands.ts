@@ -254,6 +254,11 @@ function attemptCopy<Done>(place: string, run: () => Promise<Done>): Effect.Effe
     try {
       return await run();
     } catch (failure) {
+      // The only file that a copy writes is the snapshot of an etcd.
+      if (["ENOSPC", "EDQUOT"].includes(errorCode(failure) ?? "")) {
+        const message = `${tmpdir()} has no room for the snapshot of ${place}: make room, or name another folder in TMPDIR`;
+        throw new Error(message, { cause: failure });
+      }
       const isFile = failure instanceof NoBoltFile || errorCode(failure) !== undefined;
       const isFinal = isFile || [LimitError, CommandRefused, ImportRefused].some((final) => failure instanceof final);
       const advice = isFinal ? "" : "; run the command again to continue";

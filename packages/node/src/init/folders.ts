@@ -72,10 +72,17 @@ export function namesIn(folder: string): Effect.Effect<readonly string[], Config
   });
 }
 
+export function removeFile(folder: string, name: string): Effect.Effect<void, ConfigurationError> {
+  return attempt(folder, () => rm(join(folder, name), { force: true }));
+}
+
+/** Cleans up after another error, which a second one must not hide. */
 export function removeFolders(folders: readonly string[]): Effect.Effect<void> {
-  return Effect.promise(async () => {
-    for (const folder of folders) await rm(folder, { recursive: true, force: true });
-  });
+  const remove = (folder: string): Promise<void> =>
+    rm(folder, { recursive: true, force: true }).catch((cause: unknown) =>
+      process.emitWarning(`${folder} is unfinished: ${showCause(cause)}; remove it by hand`, "SynodWarning"),
+    );
+  return Effect.forEach(folders, (folder) => Effect.promise(() => remove(folder)), { discard: true });
 }
 
 /** Only the owner may read a key. */

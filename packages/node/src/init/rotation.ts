@@ -10,7 +10,7 @@ import { join, resolve } from "node:path";
 import { nextAuthority } from "../certificates/authority.ts";
 import { changeNames, readAuthority, type AuthorityFolder } from "./authority-folder.ts";
 import { certificateNames } from "./config-text.ts";
-import { removeFolders, renameFile, replaceFile } from "./folders.ts";
+import { removeFile, renameFile, replaceFile } from "./folders.ts";
 import { readHolders, updateTrust } from "./holders.ts";
 import { renewCertificates } from "./renewal.ts";
 import { readRevoked } from "./revoked-file.ts";
@@ -55,7 +55,7 @@ export const removeOldAuthority = Effect.fnUntraced(function* (dir: string) {
   const files = yield* updateAll(dir);
   yield* replaceFile(folder, certificateNames.certificate, next.certificate);
   yield* replaceFile(folder, certificateNames.key, next.key);
-  yield* removeFolders([join(folder, changeNames.signing)]);
+  yield* removeFile(folder, changeNames.signing);
   return files;
 });
 
