@@ -12,6 +12,8 @@ export const bundled = "bundled";
 /** One letter outside Latin-1 would make V8 store the whole file with two bytes per letter, in each thread. */
 export const outputOptions: OutputOptions = {
   chunkFileNames: `${bundled}/[name].js`,
+  // Errors show the name of their class, and `synod explore` knows roles by it.
+  keepNames: true,
   comments: { jsdoc: false },
   minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
 };

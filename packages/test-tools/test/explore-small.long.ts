@@ -2,11 +2,16 @@
  * Tests `synod explore` with small bounds: it visits all states, and finds a mistake with the fewest steps.
  */
 import { exhibits, filmSteps, smallBasic, SmallRun, type Target } from "@synod/museum";
-import { explore, exploreCluster } from "../src/explore/task.ts";
+import * as Effect from "effect/Effect";
+import * as Fiber from "effect/Fiber";
+import type { Pool } from "../src/check/pool.ts";
+import { exploreOn } from "../src/explore/explore.ts";
+import { explore, exploreCluster, type ExploreTask } from "../src/explore/task.ts";
 import { StateReader } from "../src/explore/state-text.ts";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExploreReport } from "../src/explore/report.ts";
 import { violationIn } from "./explored-bugs.ts";
+import { run as runBuilt } from "../../../apps/synod/test/program.ts";
 import { runHere } from "../../../apps/synod/test/run-here.ts";
 
 const nothing = (): void => undefined;
@@ -18,6 +23,39 @@ test("all states of a small cluster obey the rules", async () => {
   expect(report).toMatchObject({ protocol: "basic", bounds: { ballots: 1 }, interrupted: false, violations: [] });
   expect(report.states).toBeGreaterThan(report.cases.length);
 });
+
+test("the built program visits the same states as the sources, although the bundler renames classes", async () => {
+  const words = ["explore", "fast", "--json"];
+  const reports = [await runBuilt(words), await runHere(words)].map(
+    ({ stdout }) => JSON.parse(stdout) as ExploreReport,
+  );
+  expect(reports[0]?.cases).toEqual(reports[1]?.cases);
+});
+
+test.each(["after", "during"])(
+  "an interruption %s the search for the fewest steps reports the violation",
+  async (when) => {
+    const target = { kind: "exhibit", name: "stale-promise-counted" } as const;
+    const waiting = Promise.withResolvers<void>();
+    const exploreFirst = async (_: string, task: ExploreTask) => {
+      const found = task.begins === "requests" && explore(task);
+      if (found && when === "after") return found;
+      waiting.resolve();
+      return new Promise(nothing);
+    };
+    let printed = "";
+    using _write = vi.spyOn(process.stdout, "write").mockImplementation((text, done: unknown) => {
+      printed += String(text);
+      if (typeof done === "function") Reflect.apply(done, undefined, []);
+      return true;
+    });
+    const pool = { threads: 1, run: exploreFirst } as Pool;
+    const fiber = Effect.runFork(exploreOn(pool, { target, json: false }));
+    await waiting.promise;
+    await Effect.runPromise(Fiber.interrupt(fiber));
+    expect(printed).toMatch(when === "after" ? /^VIOLATION: /m : /INTERRUPTED .*: a rule is broken/);
+  },
+);
 
 test("a cluster that cannot be explored is refused with the reason", async () => {
   const exhibit = exhibits.find(({ simulation }) => simulation.name === "byzantine")?.name ?? "";

@@ -43,7 +43,10 @@ export function exploreOn(
   const cases = Object.entries(casesOf(target)).map(([name, what]): Case => {
     return { name, what, visited: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT) };
   });
-  const report = (found: readonly Explored[], interrupted: boolean): ExploreReport => ({
+  const broken = new SharedArrayBuffer(1);
+  /** The results of the cases that have ended. */
+  const found: (Explored | undefined)[] = cases.map(() => undefined);
+  const report = (interrupted: boolean): ExploreReport => ({
     protocol: protocolOf(target),
     ...(target.kind === "exhibit" ? { exhibit: target.name } : {}),
     bounds: found[0]?.bounds ?? {},
@@ -54,6 +57,7 @@ export function exploreOn(
     wallSeconds: rounded((performance.now() - began) / 1000, 3),
     threads: Math.min(pool.threads, cases.length),
     interrupted,
+    ...(interrupted && Atomics.load(new Uint8Array(broken), 0) === 1 && { isRuleBroken: true }),
     violations: shortestOf({ target, ...limits }, cases, found),
   });
   const tell = (told: ExploreReport): Effect.Effect<void, ProgramError | ReaderGone> =>
@@ -61,17 +65,19 @@ export function exploreOn(
   const exploring = Effect.scoped(
     Effect.gen(function* () {
       yield* showProgress(cases);
-      return yield* Effect.forEach(
+      yield* Effect.forEach(
         cases,
-        ({ name, visited }) =>
-          attempt("explore", () => pool.run("explore", { target, begins: name, ...limits, visited })),
+        ({ name, visited }, index) =>
+          attempt("explore", async () => {
+            found[index] = await pool.run("explore", { target, begins: name, ...limits, visited, broken });
+          }),
         { concurrency: pool.threads },
       );
     }),
   );
   return Effect.gen(function* () {
-    const found = yield* Effect.onInterrupt(exploring, () => tell(report([], true)));
-    const told = report(found, false);
+    yield* Effect.onInterrupt(exploring, () => tell(report(true)));
+    const told = report(false);
     yield* tell(told);
     if (told.violations.length > 0) return yield* new RuleBroken();
   });
@@ -85,11 +91,11 @@ export function visitedIn({ visited }: Case): number {
 function shortestOf(
   explored: Omit<Exploration, "begins">,
   cases: readonly Case[],
-  found: readonly Explored[],
+  found: readonly (Explored | undefined)[],
 ): readonly StepsReport[] {
   return found
-    .flatMap(({ violation }, index) => {
-      const begins = cases[index]?.name;
+    .flatMap((result, index) => {
+      const [violation, begins] = [result?.violation, cases[index]?.name];
       if (violation === undefined || begins === undefined) return [];
       const way = { ...explored, begins, steps: violation.steps };
       return [{ rule: violation.rule, explored: way, replay: replayCommand(way), play: playCommand(way) }];

@@ -16,6 +16,8 @@ export interface ExploreReport {
   readonly threads: number;
   /** Whether a signal ended the exploration early. */
   readonly interrupted: boolean;
+  /** Set if it had found a violation by then. `violations` stays empty while it searches for the fewest steps. */
+  readonly isRuleBroken?: true;
   /** Empty, or one violation. */
   readonly violations: readonly StepsReport[];
 }

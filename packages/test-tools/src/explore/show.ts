@@ -10,8 +10,9 @@ export function showExplored(report: ExploreReport): string {
   const searched = showSearched(report);
   const [violation] = violations;
   if (violation === undefined) {
+    const soFar = report.isRuleBroken ? "a rule is broken; let it finish to get the steps" : "no violation until then";
     const verdict = interrupted
-      ? `${target}, INTERRUPTED after ${count(states)} states: no violation until then`
+      ? `${target}, INTERRUPTED after ${count(states)} states: ${soFar}`
       : `${target}: no violation in any of ${count(states)} states`;
     return [verdict, ...searched, "", verdict].join("\n");
   }
@@ -37,7 +38,7 @@ export function showExplored(report: ExploreReport): string {
 export function showSearched({ cases, wallSeconds, threads }: Omit<ExploreReport, "violations">): readonly string[] {
   const limits = cases.map(({ bounds }) =>
     Object.entries(bounds)
-      .map(([name, number]) => `${number} ${number === 1 ? name.replace(/s$/, "") : name}`)
+      .map(([name, number]) => `${number} ${number === 1 ? name.replace(/ies$/, "y").replace(/s$/, "") : name}`)
       .join(", "),
   );
   const areAlike = new Set(limits).size === 1;

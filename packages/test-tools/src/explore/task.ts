@@ -8,6 +8,8 @@ import { violationOf, type Violation } from "./steps.ts";
 export interface ExploreTask extends Exploration {
   /** An `Int32Array` with one number: the count of visited states, for the thread that shows the progress. */
   readonly visited: SharedArrayBuffer;
+  /** One byte, which is set to 1 as soon as a violation is found. */
+  readonly broken?: SharedArrayBuffer;
 }
 
 /** The result of an exploration. */
@@ -20,15 +22,21 @@ export interface Explored {
   readonly violation: Violation | undefined;
 }
 
-export function explore({ visited, ...exploration }: ExploreTask): Explored {
+export function explore({ visited, broken, ...exploration }: ExploreTask): Explored {
   const count = new Int32Array(visited);
-  return withSmallCluster(exploration, (cluster) => exploreCluster(cluster, () => void Atomics.add(count, 0, 1)));
+  const onVisit = (): void => void Atomics.add(count, 0, 1);
+  const onBroken = (): void => void (broken && Atomics.store(new Uint8Array(broken), 0, 1));
+  return withSmallCluster(exploration, (cluster) => exploreCluster(cluster, onVisit, onBroken));
 }
 
-/** @param onVisit called for each state that is visited */
+/**
+ * @param onVisit called for each state that is visited
+ * @param onBroken called at the first violation, before the search for the fewest steps
+ */
 export function exploreCluster<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
   cluster: SmallCluster<Message, Entry, Delivery>,
   onVisit: () => void,
+  onBroken?: () => void,
 ): Explored {
   const tables = new Tables(cluster);
   try {
@@ -40,6 +48,7 @@ export function exploreCluster<Message extends { readonly kind: string }, Entry 
     });
     const explored = { states, messages: tables.messages.count, bounds: cluster.bounds };
     if (first === undefined) return { ...explored, violation: undefined };
+    onBroken?.();
     // The way that was found first need not be the shortest.
     const counted = new StateSpace(tables, true);
     const shorter = findBreach(counted, onVisit, first.steps);

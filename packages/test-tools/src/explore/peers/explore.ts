@@ -26,7 +26,10 @@ export const exploreAllPeers = Effect.fnUntraced(function* (
   const cases = Object.entries(peerCases).map(([name, { what, bounds }]) => {
     return { name, what, bounds, visited: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT) };
   });
-  const tell = (found: readonly PeersViolation[], interrupted: boolean) => {
+  /** The violations of the cases that have ended. */
+  const ofCases: (PeersViolation | undefined)[] = [];
+  const tell = (interrupted: boolean) => {
+    const found = ofCases.flatMap((each) => each ?? []);
     const report: PeersReport = {
       protocol: "peers",
       ...(target.kind === "exhibit" ? { exhibit: target.name } : {}),
@@ -42,13 +45,16 @@ export const exploreAllPeers = Effect.fnUntraced(function* (
   };
   const searching = Effect.forEach(
     cases,
-    ({ name, visited }) => attempt("explore", () => pool.run("explorePeers", { target, begins: name, visited })),
+    ({ name, visited }, index) =>
+      attempt("explore", async () => {
+        ofCases[index] = await pool.run("explorePeers", { target, begins: name, visited });
+      }),
     { concurrency: pool.threads },
   );
   const exploring = Effect.scoped(Effect.andThen(showProgress(cases), searching));
-  const found = (yield* Effect.onInterrupt(exploring, () => tell([], true))).flatMap((each) => each ?? []);
-  yield* tell(found, false);
-  if (found.length > 0) return yield* new RuleBroken();
+  yield* Effect.onInterrupt(exploring, () => tell(true));
+  yield* tell(false);
+  if (ofCases.some((each) => each !== undefined)) return yield* new RuleBroken();
 });
 
 function showPeers({ violations: [violation], ...report }: PeersReport): string {
