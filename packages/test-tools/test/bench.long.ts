@@ -81,8 +81,9 @@ describe("bench", () => {
   });
 
   test("--commands reports the protocol, each tenth of the run, and the restart", async () => {
-    const { code, stdout } = await run(["bench", "--protocol", "cheap", "--commands", "2000", "--clients", "64"]);
+    const { code, stdout } = await run(["bench", "--protocol", "cheap", "--commands", "2000"]);
     expect(code).toBe(0);
+    expect(stdout).toMatch(/ 200 clients/);
     expect(stdout).toMatch(/^cheap, 3 nodes/);
     expect(stdout).toMatch(/2000 commands\n/);
     expect(stdout).toMatch(/a restart answers after \d+ ms\n$/);

@@ -18,6 +18,7 @@ test("real processes that are killed, paused and cut off lose nothing, and serve
   const report: unknown = JSON.parse(stdout);
   const struck = { kill: 1, pause: 1, cut: 1 };
   expect(report).toMatchObject({ violations: [], undecidedKeys: [], faults: struck, impossible: {}, rounds: 1 });
+  expect(report).toMatchObject({ unused: [] });
   const history = readHistory(readFileSync(join(folder, "history.jsonl"), "utf8"));
   expect(checkHistory(history, keyValueModel)).toMatchObject({ outcome: "linearizable" });
   const again = await run(words);

@@ -43,7 +43,7 @@ export const benchCommand = Command.make(
     volatile,
     clients: wholeNumber("clients", 1, limits.clientCommands).pipe(
       Flag.withDescription(
-        "How many clients, each with one command at a time. Default: 4096 with a store, 512 otherwise, and fewer if their values have more than 8 MiB together; with --etcd, 1, 64 and 256; with --operation send, as many messages as the members accept",
+        "How many clients, each with one command at a time. Default: 4096 with a store, 512 otherwise, and fewer if their values have more than 8 MiB together; with --commands, at most a tenth of these; with --etcd, 1, 64 and 256; with --operation send, as many messages as the members accept",
       ),
       Flag.optional,
     ),
@@ -152,10 +152,14 @@ export const benchCommand = Command.make(
       });
       for (const warning of warnings) yield* Console.error(warning);
       const payloadBytes = Option.getOrElse(isCounter ? Option.none() : flags.payloadBytes, () => (isApart ? 100 : 16));
+      // With more clients, a tenth of the commands would already be under way when its time begins.
+      const maxClients = Option.match(commands, { onNone: () => Infinity, onSome: (count) => Math.ceil(count / 10) });
+      if (Option.exists(flags.clients, (count) => count > maxClients))
+        yield* Console.error(`warning: with more than ${maxClients} clients, the rates of the tenths are wrong`);
       const cluster = {
         ...flags,
         nodes: Option.getOrElse(flags.nodes, () => usualNodes),
-        clients: Option.getOrElse(flags.clients, () => defaultClients(service, payloadBytes)),
+        clients: Option.getOrElse(flags.clients, () => Math.min(maxClients, defaultClients(service, payloadBytes))),
         payloadBytes,
         quorums: Option.getOrUndefined(flags.quorums),
         recovery: Option.getOrUndefined(flags.recovery),

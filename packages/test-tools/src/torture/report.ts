@@ -19,6 +19,8 @@ export interface TortureReport {
   readonly failures: Readonly<Record<string, number>>;
   /** How often each fault was injected. */
   readonly faults: Readonly<Record<string, number>>;
+  /** The faults that were asked for, but had not been injected when the run ended. */
+  readonly unused: readonly string[];
   /** The reasons why some faults could not be injected. */
   readonly impossible: Readonly<Record<string, string>>;
   /** The results of the clients that hold locks. */
@@ -71,6 +73,7 @@ export function showReport(report: TortureReport): string {
     ],
     ...(etcd === undefined ? [] : etcdRows(etcd)),
     ["faults", `${showCounts(faults) || "none"}, in ${report.rounds} rounds`],
+    ...(report.unused.length === 0 ? [] : [["faults that never happened", report.unused.join(", ")] as const]),
     ...Object.entries(impossible).map(([name, why]) => [`no ${name}`, why] as const),
     ["leader changes", String(report.leaderChanges)],
     ["longest time without an answer", inSeconds(report.longestSilenceMs)],

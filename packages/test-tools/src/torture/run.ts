@@ -187,6 +187,7 @@ export class Run {
       answered: tally.answeredOperations,
       failures: tally.failures,
       faults: Object.fromEntries(this.#struck),
+      unused: this.#options.faults.filter((fault) => !this.#struck.has(fault)),
       impossible: Object.fromEntries(this.#options.impossible),
       locks: { ...this.#locks },
       watches: { ...this.#watches },
