@@ -24,7 +24,10 @@ export function describeError(thrown: unknown, errors: ErrorClasses): unknown {
 /** The class's constructor does not run, because its arguments are not known. */
 export function errorFrom(described: unknown, errors: ErrorClasses): Error {
   const { type, name, message, fields } = Object(described);
-  const Class = new Map(Object.entries({ ...alwaysKnown, ...errors })).get(type) ?? Error;
+  const classes = new Map(Object.entries({ ...alwaysKnown, ...errors }));
+  // A replica's thread may have two copies of this class, and names only one. Its reply must not change, because digests include it.
+  const isInvalidInput = fields?._tag === "InvalidInput" && Array.isArray(fields.issues);
+  const Class = classes.get(type) ?? (isInvalidInput ? InvalidInput : Error);
   const error: Error = Reflect.construct(Error, [String(message)], Class);
   for (const [key, value] of Object.entries(Object(fields))) setProperty(error, key, value);
   if (error.name !== name) Object.defineProperty(error, "name", { value: name, writable: true, configurable: true });
