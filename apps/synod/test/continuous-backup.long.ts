@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
 import { patiently } from "./peers.ts";
-import { newFolder } from "./program.ts";
+import { newFolder, run } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 const timeout = 300_000;
@@ -78,6 +78,17 @@ test(
     for (const report of [await restoring(), await recovering()])
       expect(report).toMatch(/^(?![^]*warning)[^]*revision/);
     expect(await backup("verify")).toMatchObject({ code: 0, stdout: expect.stringContaining("as recorded by node 1") });
+    // A node only reports a promise that a command leaves rejected, so a replay must not end at it either.
+    vi.stubEnv("TEST_REJECTS", "1");
+    for (const words of [
+      ["backup", "verify", ...world.words],
+      ["recover", "--dir", world.dir, "--machines", machines, "--dry-run"],
+    ])
+      expect(await run(words)).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining("rejected with Error: no receipt"),
+      });
+    vi.unstubAllEnvs();
     const without = async (...words: string[]) =>
       (await runHere(["backup", "verify", "--backup", target, ...words])).stderr;
     expect(await without()).toContain("is encrypted; name its secret with --backup-key-file");

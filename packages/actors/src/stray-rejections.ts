@@ -11,8 +11,10 @@ const ownPath = pathOf(new URL("../../", import.meta.url));
 const modules = new Set<string>();
 let reported: string | undefined;
 
+const warn = (message: string): void => process.emitWarning(message, "SynodWarning");
+
 /** If several nodes share the thread, the first one reports. */
-export function reportRejectionsOf(url: string, report: (message: string) => void): void {
+export function reportRejectionsOf(url: string, report = warn): void {
   const rejected = (reason: unknown): void => {
     // The user's program has a listener of its own.
     if (process.listenerCount("unhandledRejection") > 1) return;

@@ -1,5 +1,6 @@
 /** Computes the state that the survivors have together: their newest snapshot, and every value that they accepted after it. */
 import { importDefinitions, importMachine, keyValueModule, type MachineModule, type Plan } from "@synod/actors";
+import { reportRejectionsOf } from "@synod/actors/internal";
 import { splitMemberships } from "@synod/driver";
 import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
 import type { KeyValueMachine, StateMachine } from "@synod/machines/internal";
@@ -38,6 +39,7 @@ const turnMs = 100;
 
 /** The state machine as a node runs it. @param machines the URLs of modules with defined machines */
 export async function loadMachine(module: MachineModule, machines: readonly string[] = []): Promise<StateMachine> {
+  for (const url of [module.url, ...machines]) if (url !== keyValueModule.url) reportRejectionsOf(url);
   const make = (await importMachine(module))[module.factory] as () => StateMachine;
   if (module.url !== keyValueModule.url) return make();
   const definitions = await importDefinitions(machines.map((url) => ({ url })));

@@ -1,5 +1,6 @@
 /** The state machine on which the log of a backup is replayed. */
 import { importDefinitions, importMachine, type MachineModule } from "@synod/actors";
+import { reportRejectionsOf } from "@synod/actors/internal";
 import { builtInMachines, StoreWithMachines, type StateMachine } from "@synod/machines/internal";
 import { errorMessage } from "@synod/storage";
 import { KeyValueMachine, storeMachine } from "@synod/store/internal";
@@ -44,6 +45,7 @@ export async function machineFor(manifest: Manifest, code: MachineCode): Promise
 }
 
 async function load({ machines = [], machine }: MachineCode): Promise<StateMachine> {
+  for (const url of machine === undefined ? machines : [machine.url]) reportRejectionsOf(url);
   if (machine === undefined) {
     const definitions = await importDefinitions(machines.map((url) => ({ url })));
     return new ReplayedStore(new KeyValueMachine(), [...builtInMachines, ...definitions]);
