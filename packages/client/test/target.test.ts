@@ -192,3 +192,25 @@ test("a redirect leads to the leader's learner again once that one has answered 
   target.follow(1, 300);
   expect(target.learner).toBe(1);
 });
+
+test.each([
+  ["a node names itself", () => 2],
+  ["two nodes name each other", (node: number) => (node === 1 ? 2 : 1)],
+])("reads do not multiply while %s as leader", async (_, leaderAt) => {
+  const cluster = new ScriptedCluster();
+  const reads = ["a", "b", "c", "d"].map((key) => {
+    const read = cluster.get(key);
+    cluster.turn();
+    return read;
+  });
+  // Each message is redirected, and no time passes.
+  for (let index = 0; index < Math.min(cluster.sent.length, 1000); index++) {
+    const { to = 0, message } = cluster.sent[index] ?? {};
+    if (message?.kind !== "Read") continue;
+    cluster.session.post(to, { kind: "Redirect", sequence: message.sequence, leader: leaderAt(nodeOf(to)) });
+    cluster.turn();
+  }
+  expect(cluster.sent.length).toBeLessThanOrEqual(5 * reads.length);
+  cluster.answer(...cluster.choose(...cluster.wait(250)));
+  expect(await Promise.all(reads)).toEqual(reads.map(() => undefined));
+});

@@ -471,11 +471,10 @@ export class Session implements HostedActor<ServiceMessage> {
     const now = this.#options.now();
     if (this.#target.isUnreachable(leader)) this.#refusal = { message: redirect, atMs: now };
     else if (this.#refusal?.message.kind === "Redirect") this.#refusal = undefined;
-    if (!this.#target.followsLeader || !this.#target.mayFollow(leader)) {
+    if (!this.#target.redirect(leader, now)) {
       this.#target.refusedBy(from, now);
       return this.#sent.retrySoon(refused, now);
     }
-    this.#target.follow(leader, now);
     if ("encode" in refused) return this.#register(refused, now);
     // The other batches were sent to the same wrong node, unless that node got only their empty reads.
     for (const batch of this.#sent.requests.values())

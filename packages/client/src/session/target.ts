@@ -11,6 +11,12 @@ import { addressOf, everyReplica, nodeOf, type Access, type Address, type Random
 const distrustMs = 1000;
 /** The time after which the replica that the caller named is asked again, if it did not answer. */
 const returnMs = 10_000;
+/**
+ * During an election, nodes may name each other or themselves as leader. A redirect that is followed repeats all batches, and each
+ * of these is redirected again. So only this many are followed within `redirectsMs`.
+ */
+const maxRedirects = 4;
+const redirectsMs = 40;
 
 /** A learner that did not answer at `until - forMs`, and is not asked again until then. */
 interface Distrusted {
@@ -40,6 +46,8 @@ export class Target {
   readonly #silentLearners = new Set<number>();
   /** Whether no answer was missing since the last redirect. */
   #isRedirected = false;
+  #redirects = 0;
+  #redirectsUntil = 0;
 
   /**
    * @param onlyLearner the only node whose learner may answer; by default, any node
@@ -189,9 +197,18 @@ export class Target {
     return false;
   }
 
-  /** Whether to follow a redirect. For as long as an election takes, other nodes may name a leader that has ended. */
-  mayFollow(leader: number): boolean {
-    return leader !== 0 && leader !== nodeOf(this.proposer) && this.#reachable.includes(leader);
+  /**
+   * Follows a redirect if that may help. For as long as an election takes, other nodes may name a leader that has ended.
+   *
+   * @returns whether it was followed
+   */
+  redirect(leader: number, now: number): boolean {
+    if (!this.followsLeader || leader === nodeOf(this.proposer) || !this.#reachable.includes(leader)) return false;
+    if (now >= this.#redirectsUntil) [this.#redirects, this.#redirectsUntil] = [0, now + redirectsMs];
+    if (this.#redirects === maxRedirects) return false;
+    this.#redirects += 1;
+    this.follow(leader, now);
+    return true;
   }
 
   /** Whether a redirect names a leader that the client needs, and to which it has no connection. */
