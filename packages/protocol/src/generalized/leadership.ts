@@ -96,9 +96,9 @@ export class Leadership {
     this.#acceptors = nodes.map((each) => addressOf("acceptor", each));
     this.#learners = nodes.map((each) => addressOf("learner", each));
     this.#others = nodes.filter((each) => each !== node).map((each) => addressOf("proposer", each));
-    const { quorum, chosenThrough } = preparation;
+    const { quorum, chosenThrough, ageTicks } = preparation;
     const answered = nodes.filter((each) => hasAcceptor(quorum, each));
-    this.#attendance = new Attendance(timing, nodes, answered, chosenThrough);
+    this.#attendance = new Attendance(timing, nodes, answered, chosenThrough, ageTicks);
     this.#instance = new Instance(chosenThrough + 1, quorums, interference);
     this.#begunWith = this.#instance.empty;
     this.#proposed = this.#begunWith;

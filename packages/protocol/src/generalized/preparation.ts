@@ -26,6 +26,10 @@ export class Preparation {
     this.#asked = new Map(nodes.map((node) => [node, 0]));
   }
 
+  get ageTicks(): number {
+    return this.#ageTicks;
+  }
+
   /** The next page to request from each acceptor that has not answered completely. */
   get unanswered(): ReadonlyMap<number, Slot> {
     return this.#asked;

@@ -377,3 +377,13 @@ describe("a request", () => {
     expect(stage.turn([client, request(c)])).toEqual([{ to: client, message: refused }]);
   });
 });
+
+test("a leader waits for the first answers as long as its election took", () => {
+  // Each attempt without promises doubles the time for the next one.
+  const stage = new Stage().prepares().prepares().prepares();
+  const tripTicks = 3 * usual.timing.electionTicks;
+  for (let tick = 0; tick < tripTicks; tick++) stage.tick();
+  stage.promised(9);
+  for (let tick = 0; tick < tripTicks; tick++) stage.tick();
+  expect(stage.proposer.status().state).toBe("leading");
+});
