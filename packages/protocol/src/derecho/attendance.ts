@@ -5,10 +5,10 @@
  */
 import type { Timing } from "../limits.ts";
 import type { Slot } from "../replication/messages.ts";
-import type { View } from "./messages.ts";
+import type { Place, View } from "./messages.ts";
 import { majorityOf, rankOf } from "./turns.ts";
 
-/** In the first view, a member may be silent for this many more election times before it is suspected. */
+/** How many election times a member gets to begin a view: by starting, in the first view, or by learning of a later one. */
 const startsOfSilence = 4;
 
 /**
@@ -28,18 +28,22 @@ export class Attendance {
    */
   readonly #held: Slot[] = [];
   readonly #lagTicks: number[];
+  /** The time that members still have to begin this view. */
+  #startTicks: number;
 
   constructor(view: View, node: number, timing: Timing) {
     this.#view = view;
     this.#node = node;
     this.#timing = timing;
+    this.#startTicks = startsOfSilence * timing.electionTicks;
     // Threads and machines do not all start at the same time, so members get more time in the first view.
-    const ticks = view.number === 1 ? -startsOfSilence * timing.electionTicks : 0;
+    const ticks = view.number === 1 ? -this.#startTicks : 0;
     this.#silentTicks = view.members.map(() => ticks);
     this.#lagTicks = view.members.map(() => 0);
   }
 
   tick(): void {
+    if (this.#startTicks > 0) this.#startTicks -= 1;
     this.#silentTicks.forEach((ticks, rank) => (this.#silentTicks[rank] = ticks + 1));
   }
 
@@ -61,6 +65,11 @@ export class Attendance {
     if (rank >= 0 && this.#silentTicks[rank] !== Infinity) this.#silentTicks[rank] = 0;
   }
 
+  /** A member writes as if it did not know this view yet. On a slow network, it does so for a whole round trip. */
+  hearsBehind(node: number): void {
+    if (this.#startTicks > 0) this.hears(node);
+  }
+
   /** The member has reported that it lost its state. */
   isGone(node: number): void {
     const rank = rankOf(this.#view, node);
@@ -70,6 +79,14 @@ export class Attendance {
   /** Whether so many members have lost their state that the view can never end. */
   get isLost(): boolean {
     return this.#silentTicks.filter((ticks) => ticks !== Infinity).length < majorityOf(this.#view);
+  }
+
+  /** Whether messages arrive from a majority, of which this member is one. */
+  get hearsMajority(): boolean {
+    const maxTicks = Math.max(this.#timing.electionTicks, this.#timing.retryTicks);
+    const isHeard = ({ node }: Place, rank: number): boolean =>
+      node === this.#node || (this.#silentTicks[rank] ?? 0) < maxTicks;
+    return this.#view.members.filter(isHeard).length >= majorityOf(this.#view);
   }
 
   readonly isMissed = (node: number): boolean =>

@@ -55,10 +55,9 @@ export class Ending {
    * succeed.
    *
    * @param isWanted whether this member wants the view to end
-   * @param turn the place of this member among the present members, from 0
    * @returns whether its row has changed
    */
-  tick(isWanted: boolean, turn: number, table: StateTable): boolean {
+  tick(isWanted: boolean, table: StateTable, attendance: Attendance): boolean {
     if (!this.hasFrozen && !isWanted) {
       this.#ticks = 0;
       return false;
@@ -66,7 +65,10 @@ export class Ending {
     const { heartbeatTicks } = this.#configuration.timing;
     this.#ticks += 1;
     if (this.hasFrozen) this.#frozenTicks += 1;
+    const turn = attendance.present.indexOf(this.#node);
     if (this.#ticks <= (this.hasFrozen ? this.#retryTicks : turn * 2 * heartbeatTicks)) return false;
+    // Such a ballot cannot succeed. If this member's messages still arrive, it would interrupt the ballots of the others.
+    if (this.hasFrozen && !attendance.hearsMajority) return false;
     const above = Math.max(this.promised, table.promised);
     this.#promise(nextBallot(above, this.#node, this.#configuration.nodes.length));
     return true;

@@ -284,10 +284,13 @@ export class Member implements RoleMachine<Message, Entry, Delivery>, Replicated
     if (row.view === view.number) {
       attendance.hears(nodeOf(from));
       table.write(nodeOf(from), row);
-    } else if (nodeOf(from) !== this.#node) {
-      // Sends the current view to a member that is behind.
-      if (row.view < view.number) out.send.push({ to: from, message: view });
-      else if (isMember) out.sendAfterPersist.push({ to: from, message: this.#row });
+    } else if (nodeOf(from) === this.#node) {
+      return;
+    } else if (row.view < view.number) {
+      attendance.hearsBehind(nodeOf(from));
+      out.send.push({ to: from, message: view });
+    } else if (isMember) {
+      out.sendAfterPersist.push({ to: from, message: this.#row });
     }
   }
 

@@ -171,6 +171,7 @@ export class Participation {
     if (!this.isMember) return;
     const place = { node: nodeOf(from), life };
     const known = this.view.members[rankOf(this.view, place.node)];
+    if (isPlace(place, known)) this.attendance.hearsBehind(place.node);
     // A Join from an earlier life of the node may arrive late, after this view has begun. It does not mean that the
     // member has lost its state.
     if (heard !== this.view.number || isPlace(place, known)) out.send.push({ to: from, message: this.view });
@@ -235,9 +236,8 @@ export class Participation {
   tick(): boolean {
     this.attendance.tick();
     if (!this.ending.hasFrozen) this.attendance.compare(this.table.held);
-    const { present, missesAny } = this.attendance;
-    const isWanted = this.isMute || missesAny || this.table.joiner !== undefined;
-    return this.ending.tick(isWanted, present.indexOf(this.#node), this.table);
+    const isWanted = this.isMute || this.attendance.missesAny || this.table.joiner !== undefined;
+    return this.ending.tick(isWanted, this.table, this.attendance);
   }
 }
 
