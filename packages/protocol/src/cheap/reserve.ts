@@ -45,6 +45,9 @@ export class Reserve implements Roster {
   /** Whether auxiliaries received proposals and may still store values that are no longer needed. */
   #owesRelief = true;
   #pending: Pending | undefined;
+  /** The commit points at the ends of the last two election times, beginning with the earlier one. */
+  #commitPoints: readonly Slot[] = [];
+  #ticks = 0;
 
   /**
    * @param membership the membership in force
@@ -82,6 +85,8 @@ export class Reserve implements Roster {
   }
 
   tick(memberships: Memberships, commitPoint: Slot): boolean {
+    this.#ticks = (this.#ticks + 1) % timeoutOf(this.#configuration.timing);
+    if (this.#ticks === 0) this.#commitPoints = [...this.#commitPoints.slice(-1), commitPoint];
     let isOther = false;
     const { absent } = memberships.latest.membership;
     const mains = memberships.mainsFrom(commitPoint + 1);
@@ -111,7 +116,8 @@ export class Reserve implements Roster {
       const next = withoutMain(membership, node);
       if (next !== undefined) return { change: { add: 0, remove: node }, next };
     }
-    const near = commitPoint - this.#configuration.limits.windowSlots;
+    // A main's report is a round trip old, and many slots may have been chosen since.
+    const near = (this.#commitPoints[0] ?? commitPoint) - this.#configuration.limits.windowSlots;
     for (const node of this.followers(membership)) {
       const main = this.#mains.get(node);
       if (main?.knows === undefined || main.silentTicks > this.#suspectTicks || main.knows < near) continue;

@@ -84,6 +84,10 @@ describe("a main", () => {
     expect(reserve.followers(withoutSecond)).toEqual([2]);
     expect(reserve.followers(first)).toEqual([]);
     const commitPoint = 100;
+    for (let tick = 0; tick < 2 * electionTicks; tick++) {
+      reserve.hears(1);
+      reserve.tick(unchanged, commitPoint);
+    }
     expect(reserve.wanted(withoutSecond, commitPoint)).toBeUndefined();
     reserve.hears(2);
     reserve.knows(2, commitPoint - windowSlots - 1);
@@ -158,4 +162,19 @@ test("a longer election timeout delays the removal of a silent main, but not the
   expect(reserve.wanted(first, 0)).toBeUndefined();
   pass(reserve, 1, [1]);
   expect(reserve.wanted(first, 0)?.change).toEqual({ add: 0, remove: 2 });
+});
+
+test.each([
+  [electionTicks, true],
+  [3 * electionTicks, false],
+])("under load, a main whose reports are %i ticks old is added again: %s", (delayTicks, isAdded) => {
+  const reserve = new cheap.Reserve(configuration, first, new Set([1]));
+  const slotsPerTick = 10 * windowSlots;
+  const wishes = Array.from({ length: 10 * electionTicks }, (_, tick) => {
+    for (const node of [1, 2]) reserve.hears(node);
+    reserve.knows(2, (tick - delayTicks) * slotsPerTick);
+    reserve.tick(unchanged, tick * slotsPerTick);
+    return reserve.wanted(withoutSecond, tick * slotsPerTick) !== undefined;
+  });
+  expect(new Set(wishes.slice(5 * electionTicks))).toEqual(new Set([isAdded]));
 });
