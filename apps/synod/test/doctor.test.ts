@@ -87,6 +87,11 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
     ["critical down 2", "warning no-tolerance 2"],
   ],
   [
+    "a main of cheap that is left out, but answers",
+    each([1, 2, 3], { all: { members: "1,3", witnesses: "3", absent: "2" } }),
+    ["warning no-tolerance 2"],
+  ],
+  [
     "a member of derecho outside the view",
     [...each([1, 2], { all: view }), down(3)],
     ["critical down 3", "warning no-tolerance 3"],

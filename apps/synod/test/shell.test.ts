@@ -230,7 +230,7 @@ describe("a wrong command is refused:", () => {
       getBytes: async () => Promise.reject(new Error("one\n  two\n")),
     };
     expect(await replies(["put k v", "get k"], newShell({ client }))).toEqual([
-      "(error) no quorum: 1 of 2 needed acceptors answer, tried for 5000 ms; restart a node",
+      "(error) no quorum: 1 of 2 needed acceptors answer, tried for 5000 ms; restart a node, or check the network",
       "(error) one two",
     ]);
   });

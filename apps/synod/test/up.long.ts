@@ -71,7 +71,9 @@ test("with two of three nodes down, commands fail with NoQuorum, and a restart r
   const { stdout, code } = await runHere(upIn(newFolder()), commands.join("\n"));
   expect(linesOf(stdout)).toEqual([
     ...["OK", "OK", "OK"],
-    expect.stringMatching(/^\(error\) no quorum: 1 of 2 needed acceptors answer, tried for \d{4,} ms; restart a node$/),
+    expect.stringMatching(
+      /^\(error\) no quorum: 1 of 2 needed acceptors answer, tried for \d{4,} ms; restart a node, or check the network$/,
+    ),
     ...["OK", "OK", "after"],
   ]);
   expect(code).toBe(0);

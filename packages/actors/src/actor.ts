@@ -151,8 +151,10 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     start() {
       const recovered = actor.start();
       const { records, sizeBytes, tornBytes, snapshotSlot } = recovered;
-      const { damage = lost, lacks = lost } = recovered;
+      const { damage, lacks = lost } = recovered;
       if (damage !== undefined) findsDamage(damage);
+      // A missing log says nothing about the disk, which may be a new one.
+      else if (lost !== undefined) damaged(role, lost);
       const recovery = { role, records, logBytes: sizeBytes, tornBytes, snapshotSlot };
       return lacks === undefined ? recovery : { ...recovery, lacks: lacks.message };
     },

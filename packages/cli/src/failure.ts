@@ -74,7 +74,7 @@ const dataAdvice = adviceWith(" with --data");
 const nodeAdvice: Advice = {
   ...dataAdvice,
   corrupt:
-    "replace it by a new node (see synod certificate node --help), or run synod recover if it is a witness; do not restore the folder from a copy, because the copy lacks later promises",
+    "replace it by a new node (see synod certificate node --help), or run synod recover if it is a witness; with fast or generalized, start a new cluster from a backup; do not restore the folder from a copy, because the copy lacks later promises",
 };
 
 function explain(failure: StartError | ProgramError, advised: Advice): string {

@@ -15,7 +15,7 @@ export class NoQuorum extends Data.TaggedError("NoQuorum")<{
   readonly afterMs: number;
 }> {
   override get message(): string {
-    return `no quorum: ${this.reachable} of ${this.needed} needed acceptors answer, tried for ${this.afterMs} ms; restart a node`;
+    return `no quorum: ${this.reachable} of ${this.needed} needed acceptors answer, tried for ${this.afterMs} ms; restart a node, or check the network`;
   }
 }
 

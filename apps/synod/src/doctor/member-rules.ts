@@ -92,7 +92,19 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       remedy:
         "Check again in a few seconds. If it stays so, check that the nodes reach each other, and read their logs.",
     };
-  } else if (voting.length <= needed || voting.filter((node) => !witnesses.includes(node)).length < 2) {
+  } else if (missing.length === 0 && voteless.length > 0 && voting.length - voteless.length <= needed) {
+    yield {
+      kind: "no-tolerance",
+      severity: "warning",
+      nodes: voteless,
+      problem: `the cluster has left out ${named(voteless)}, so it may stop when one more member fails`,
+      remedy:
+        "A main returns once it has caught up. If it does not, check its disk and its network. Restart no other node until then.",
+    };
+  } else if (
+    voting.length - voteless.length <= needed ||
+    voting.filter((node) => !witnesses.includes(node)).length < 2
+  ) {
     yield {
       kind: "no-tolerance",
       severity: "warning",
@@ -100,7 +112,7 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       problem: `${count}, so the cluster may stop when one more fails`,
       remedy:
         missing.length > 0
-          ? `Bring back ${missing.some((node) => witnesses.includes(node)) ? "" : "or replace "}${named(missing)}. Restart no other node until then.`
+          ? `Bring back ${isFixed(members) || missing.some((node) => witnesses.includes(node)) ? "" : "or replace "}${named(missing)}. Restart no other node until then.`
           : "Add nodes with synod members add, or with a longer list of peers: three tolerate one failure, and five two.",
     };
   }
@@ -126,20 +138,25 @@ function knowsLeader(node: AnsweringNode): boolean {
 }
 
 /** What to do about a member whose disk is lost. */
-function replacementOf(node: number, { answering, witnesses, onlyMain, hasViews }: Members): string {
+function replacementOf(node: number, members: Members): string {
+  const { answering, witnesses, onlyMain, hasViews } = members;
   if (hasViews) return "start it with --joining true";
   if (answering.some(({ status }) => status.isPeer === true)) return "start its peer with an empty folder";
   if (witnesses.includes(node)) return "stop all nodes and run synod recover, because a witness cannot be replaced";
   if (node === onlyMain) return "stop all nodes and run synod recover, because no other main can take over";
+  if (isFixed(members)) return "start a new cluster from a backup, because this protocol cannot replace a member";
+  return `replace it: synod members replace ${node} NEW`;
+}
+
+/** Whether the protocol is known to have no change of members. */
+function isFixed({ answering, witnesses }: Members): boolean {
   // Roles that have stopped report nothing, so the protocol may be unknown. A witness reports no members.
   const reporting = answering.filter((each) => valuesOf(each, "connectedNodes").length > 0);
-  if (
+  return (
     witnesses.length === 0 &&
     reporting.length > 0 &&
     reporting.every((each) => valuesOf(each, "membership").length === 0)
-  )
-    return "start a new cluster from a backup, because this protocol cannot replace a member";
-  return `replace it: synod members replace ${node} NEW`;
+  );
 }
 
 export function* downProblems(members: Members): Generator<Problem> {
