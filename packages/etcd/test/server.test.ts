@@ -232,6 +232,12 @@ test("a request for the head of a page is refused without a body, which clients 
   expect([headers[":status"], stream.rstCode, bodies]).toEqual([405, 0, []]);
 });
 
+test("a health check with OPTIONS, as HAProxy sends it, is answered", async () => {
+  const stream = client.session.request({ ":method": "OPTIONS", ":path": "/health" }, { endStream: true });
+  const [headers] = (await once(stream.resume(), "response")) as [Record<string, unknown>];
+  expect(headers[":status"]).toBe(200);
+});
+
 test("watches of ever more keys each receive every change of their key, whatever else begins and ends", async () => {
   const keys = ["m", "k", "p", "a", "z", "n"].map((name) => `growing/${name}`);
   const versions = keys.map((): number[] => []);
@@ -256,4 +262,16 @@ test("watches of ever more keys each receive every change of their key, whatever
     const [first = 0] = seen;
     expect(seen).toEqual(Array.from({ length: 2 * keys.length + 2 - first }, (_, index) => first + index));
   }
+});
+
+test("the header of earlier events never claims more than was sent, because etcd's proxy continues behind it", async () => {
+  const value = Buffer.alloc(700_000, "v");
+  const revisions: (number | undefined)[] = [];
+  for (let count = 0; count < 3; count++) revisions.push((await put("proxied", value)).header?.revision);
+  const headers: (number | undefined)[] = [];
+  const stream = watch("proxied", { start_revision: revisions[0] });
+  for await (const { header, events } of messagesOf(stream, WatchResponse)) {
+    if (events.length > 0 && headers.push(header?.revision) === revisions.length) break;
+  }
+  expect(headers).toEqual(revisions);
 });

@@ -84,7 +84,8 @@ export class Gateway {
     const [, route = "", query] = /^([^?]*)(.*)$/s.exec(path) ?? [];
     const name = route.replace(/^\/v3(alpha|beta)\//, "/v3/");
     const page = this.#pages.get(name);
-    if (page !== undefined && verb === "GET") {
+    // HAProxy checks health with OPTIONS by default.
+    if (page !== undefined && (verb === "GET" || verb === "OPTIONS")) {
       const { status, body: shown } = await show(page, new URLSearchParams(query));
       if (typeof shown === "string") return plain(status, shown);
       answer.begin(status, json);

@@ -221,7 +221,8 @@ export class Watcher implements Follower {
     const first = parts[0];
     if (first === undefined || this.#isClosed) return undefined;
     this.isBusy = true;
-    this.#sentAt = Math.max(this.#next - 1, this.#feed.position);
+    // etcd's gRPC proxy takes the header for the progress of the watch, and would skip the events up to the store's revision.
+    this.#sentAt = this.#next - 1;
     return this.#ends.sendPast(parts.length === 1 ? first : Buffer.concat(parts), this.#sentAt);
   }
 }
