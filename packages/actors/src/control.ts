@@ -42,7 +42,9 @@ export interface MachineModule {
 export interface DefinitionsModule {
   readonly url: string;
   /** The machines that it defines; by default, all that it exports. */
-  readonly machines?: readonly { readonly name: string; readonly version: number }[] | undefined;
+  readonly machines?:
+    | readonly { readonly name: string; readonly version: number; readonly variant?: number }[]
+    | undefined;
   /** Whether the module is the program itself, as in a bundle. */
   readonly isProgram?: boolean | undefined;
 }

@@ -1,5 +1,7 @@
 /** Imports the modules with defined machines into a worker thread. */
-import { setDefinitionLoader, type MachineDefinition } from "@synod/machines/internal";
+import { setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
+import { errorMessage } from "@synod/storage";
+import { basename } from "node:path";
 import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
 import { importMachine } from "./machine-module.ts";
@@ -41,10 +43,13 @@ function newestOf(found: readonly MachineDefinition[]): readonly MachineDefiniti
 }
 
 async function importModule({ url, machines, isProgram }: DefinitionsModule): Promise<readonly MachineDefinition[]> {
-  const wanted = (): readonly MachineDefinition[] | undefined => {
-    const all = machines?.flatMap(
-      ({ name, version }) => defined.find((each) => each.name === name && each.version === version) ?? [],
-    );
+  // The folders may differ by symbolic links, and a CommonJS bundle has no URL.
+  const isOfModule = (each: MachineDefinition): boolean => fileOf(each.url ?? url) === fileOf(url);
+  const wanted = (isExact = true): readonly MachineDefinition[] | undefined => {
+    const all = machines?.flatMap(({ name, version, variant = 0 }) => {
+      const alike = defined.filter((each) => each.name === name && each.version === version);
+      return alike.find((each) => !isExact || (isOfModule(each) && variantOf(each) === variant)) ?? [];
+    });
     return all?.length === machines?.length ? all : undefined;
   };
   const started = Promise.withResolvers<Record<string, unknown>>();
@@ -58,16 +63,36 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
   const exports = await Promise.race([importMachine({ url, factory: "" }), started.promise]).catch(
     (failure: unknown) => {
       // The main thread has imported the same module. So this is code after the definitions that runs only there, such as a test.
-      if (wanted() === undefined) throw failure;
-      return {};
+      if (wanted(false) !== undefined) return {};
+      throw isMainThread ? failure : notImported(url, failure);
     },
   );
-  const found = machines === undefined ? defined.filter((each) => Object.values(exports).includes(each)) : wanted();
+  const exported = (): readonly MachineDefinition[] => defined.filter((each) => Object.values(exports).includes(each));
+  const found = machines === undefined ? exported() : wanted();
   if (found !== undefined && found.length > 0) return found;
   const names = machines?.map(({ name }) => name).join(", ");
+  const alike = wanted(false);
+  if (alike !== undefined && alike.length > 0) {
+    const warning = `importing ${url} does not repeat the program's definition of ${names}, so the replicas run an earlier one with that name and version`;
+    process.emitWarning(`${warning}; call defineMachine at the top level`, "SynodWarning");
+    return alike;
+  }
   throw new TypeError(
     names === undefined
       ? `${url} exports no machine: export the result of defineMachine`
-      : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started`,
+      : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started; if the file has changed, restart the program`,
   );
+}
+
+function fileOf(url: string): string {
+  return basename(url.replace(/[?#].*/, ""));
+}
+
+function notImported(url: string, cause: unknown): unknown {
+  const isOfLoading =
+    cause instanceof SyntaxError || /^ERR_(MODULE_NOT_FOUND|UNKNOWN_FILE|UNSUPPORTED)/.test(Object(cause).code);
+  if (!isOfLoading) return cause;
+  const advice =
+    "Threads load it with Node alone, without a test runner or bundler: compile it first, or import files with their real extensions, and use no enums or path aliases";
+  return new Error(`a worker thread cannot import ${url}: ${errorMessage(cause)}. ${advice}`, { cause });
 }

@@ -150,7 +150,7 @@ export class Cluster implements AsyncDisposable {
     const isOld = service === "store" && supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     const isRepair = isOld && trustsOneNode();
     if (isOld) yield* requireReplica(cluster.machineClient(emptyCodec), isRepair);
-    yield* requireVersions(cluster.#machines, machines);
+    yield* requireVersions(cluster.#machines, machines, supervisor);
     if (isRepair) yield* keepTrustedState(supervisor, onNotice);
     // After a start that failed, the log has no command for this version, so the earlier one may start again.
     if (kept !== undefined && checked.machine !== undefined) yield* recordVersion(kept.folder.path, version);

@@ -1,6 +1,6 @@
 /** Finds the modules of defined machines, which worker threads import. */
 import type { DefinitionsModule } from "@synod/actors";
-import { builtInMachines, type MachineDefinition } from "@synod/machines/internal";
+import { builtInMachines, variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
@@ -18,24 +18,26 @@ export function faultOfNames(machines: readonly MachineDefinition[]): string | u
 
 export function modulesOf(machines: readonly MachineDefinition[]): readonly DefinitionsModule[] {
   if (machines.length === 0) return [];
-  const program = programUrl();
+  const programs = programUrls();
   // In a CommonJS bundle, `import.meta` is empty.
-  const byModule = Map.groupBy(machines, ({ url }) => url ?? program ?? "");
+  const byModule = Map.groupBy(machines, ({ url }) => url ?? programs[0] ?? "");
   return Array.from(byModule, ([url, defined]) => ({
     url,
-    machines: defined.map(({ name, version }) => ({ name, version })),
-    isProgram: url === program,
+    machines: defined.map((each) => ({ name: each.name, version: each.version, variant: variantOf(each) })),
+    isProgram: programs.includes(url),
   }));
 }
 
-/** Undefined if the program is no file, as with `node --eval`. */
-function programUrl(): string | undefined {
-  const [, path = ""] = process.argv;
+/** The URLs that the module of a program can have, depending on `--preserve-symlinks-main`; none if it is no file. */
+function programUrls(): readonly string[] {
+  const [, started = ""] = process.argv;
+  // pm2 starts a script of its own, which imports the program.
+  const path = /ProcessContainer\w*\.js$/.test(started) ? (process.env["pm_exec_path"] ?? started) : started;
   try {
     // `node service` also finds service.js.
-    return pathToFileURL(realpathSync(createRequire(process.execPath).resolve(path))).href;
+    return [realpathSync(createRequire(process.execPath).resolve(path)), path].map((each) => pathToFileURL(each).href);
   } catch (failure) {
     if (!(failure instanceof Error && "code" in failure)) throw failure;
-    return undefined;
+    return [];
   }
 }

@@ -2,6 +2,7 @@
  * Checks whether a cluster can continue from its folder. Replicas apply the log again, and may all halt at the same
  * command as before.
  */
+import type { Supervisor } from "@synod/actors";
 import { CommandRefused, MachineHalted, Timeout, type MachineClient } from "@synod/client";
 import type { MachineClients } from "@synod/client/internal";
 import type { MachineDefinition } from "@synod/machines";
@@ -47,6 +48,7 @@ const migrationMs = 120_000;
 export function requireVersions(
   clients: MachineClients,
   machines: readonly MachineDefinition[],
+  supervisor: Supervisor,
 ): Effect.Effect<void, ConfigurationError> {
   return Effect.tryPromise({
     try: (signal) =>
@@ -54,8 +56,19 @@ export function requireVersions(
         machines.map((each) => clients.callsOf(each).requireVersion(each.version, { signal, deadlineMs: migrationMs })),
       ),
     catch: (cause) => new ConfigurationError({ message: `machines: ${whyNotRunning(cause)}`, cause }),
-  });
+  }).pipe(Effect.raceFirst(failWithoutReplicas(supervisor)));
 }
+
+/** Fails once the threads of all replicas have ended so often that they stay down. */
+const failWithoutReplicas = Effect.fnUntraced(function* (supervisor: Supervisor) {
+  for (;;) {
+    yield* Effect.sleep("250 millis");
+    const replicas = supervisor.actors.filter(({ plan }) => plan.roles.includes("learner"));
+    const reasons = replicas.map(({ running, failed }) => (running ? undefined : failed.get("learner")));
+    if (!reasons.includes(undefined))
+      return yield* new ConfigurationError({ message: `machines: no replica can run: ${reasons[0]}` });
+  }
+});
 
 function whyNotRunning(cause: unknown): string {
   if (cause instanceof MachineHalted) return cause.reason;

@@ -1,8 +1,14 @@
 /** The cluster keeps running when the code of its user fails. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
+import { modulesOf } from "../src/defined-machines.ts";
+import { newFolder } from "./folders.ts";
 import { patient, soon } from "./load.ts";
 import { unawaited } from "./unawaited.ts";
+import { exiting, free, paid } from "./mistaken-machines.ts";
 
 test("a promise that a command leaves behind ends no replica, and an error in Synod's code does", async () => {
   const notices: string[] = [];
@@ -45,4 +51,41 @@ test.each([
   await cluster.remove(3);
   await vi.waitFor(async () => expect((await cluster.status()).roles).toHaveLength(6), soon);
   expect(printed.mock.calls.join()).toMatch(/node 3 was removed.*\nsynod: onNotice failed with SyntaxError/);
+});
+
+test("the replicas run the given definition, although its module has made another with the same name and version", async () => {
+  await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [paid] });
+  expect(await cluster.clientOf(paid).price(100, patient)).toBe(105);
+});
+
+/** The definition `free`, as if it came from a file with this text. */
+function inFile(name: string, text: string) {
+  const path = join(newFolder(), name);
+  writeFileSync(path, text);
+  return { ...free, url: pathToFileURL(path).href };
+}
+
+test.each(["enum Fee { low }", 'import "./fees";'])(
+  "a start names the module that Node cannot import: %s",
+  async (text) => {
+    await expect(Cluster.start({ nodes: 1, placement: "node", machines: [inFile("shop.mts", text)] })).rejects.toThrow(
+      /a worker thread cannot import .*shop\.mts: .*use no enums/s,
+    );
+  },
+);
+
+test("a start fails as soon as the threads of all replicas stay down", async () => {
+  const starting = Cluster.start({ nodes: 1, placement: "node", machines: [exiting], onNotice: () => undefined });
+  await expect(starting).rejects.toThrow(/no replica can run: .*ended unexpectedly/);
+});
+
+test("the script that pm2 imports counts as the program", () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("pm_exec_path", join(import.meta.dirname, "mistaken-machines.ts"));
+  // A process that such a program starts inherits the variable.
+  expect(modulesOf([free])).toMatchObject([{ isProgram: false }]);
+  const { argv } = process;
+  onTestFinished(() => void (process.argv = argv));
+  process.argv = ["node", "/opt/pm2/lib/ProcessContainerFork.js"];
+  expect(modulesOf([free])).toMatchObject([{ isProgram: true }]);
 });

@@ -112,7 +112,7 @@ export function defineMachine<
   const unknown = Object.keys(options).find((option) => !(option in definition) || option === "url");
   const fault = unknown === undefined ? faultOf(checked) : `there is no option ${unknown}`;
   if (fault !== undefined) throw new TypeError(`the machine ${name}: ${fault}`);
-  registerDefinition(checked);
+  registerDefinition(checked, Object(module));
   return definition as MachineDefinition<State, Commands, Queries, Inputs, Errors>;
 }
 

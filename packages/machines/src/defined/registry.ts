@@ -19,8 +19,25 @@ function loader(): DefinitionLoader | undefined {
   return Reflect.get(globalThis, loaderKey);
 }
 
-export function registerDefinition(definition: object): void {
+const variantKey = Symbol.for("synod.definitionVariant");
+/** By `import.meta`, which is a new object whenever its module runs again: how often each name and version was defined. */
+const counts = new WeakMap<object, Map<string, number>>();
+
+export function registerDefinition(
+  definition: { readonly name: string; readonly version: number },
+  meta: object,
+): void {
+  const ofModule = counts.get(meta) ?? new Map<string, number>();
+  const key = `${definition.name} ${definition.version}`;
+  const variant = ofModule.get(key) ?? 0;
+  counts.set(meta, ofModule.set(key, variant + 1));
+  Object.defineProperty(definition, variantKey, { value: variant });
   loader()?.defined(definition);
+}
+
+/** How many definitions with the same name and version its module has made before it, for example with other constants. */
+export function variantOf(definition: object): number {
+  return Reflect.get(definition, variantKey) ?? 0;
 }
 
 /** Never resolves in a thread that imports the program only for its machines, so that the program runs only once. */

@@ -1,0 +1,20 @@
+import { defineMachine } from "@synod/machines";
+
+const shop = (fee: number) =>
+  defineMachine(import.meta, {
+    name: "shop",
+    version: 1,
+    initial: () => ({}),
+    commands: { price: (_, cents: number) => cents + fee },
+  });
+
+/** Two machines with the same name and version. */
+export const [free, paid] = [shop(0), shop(5)];
+
+/** It ends the thread of each replica. */
+export const exiting = defineMachine(import.meta, {
+  name: "exiting",
+  version: 1,
+  initial: (): object => process.exit(3),
+  commands: {},
+});
