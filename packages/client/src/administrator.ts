@@ -48,6 +48,7 @@ interface Asked {
   /** Whether the last answer has named the successor of a transfer as the leader, and how often it then did not lead. */
   isHandedOver: boolean;
   failedHandovers: number;
+  redirects: number;
 }
 
 /** The answer is undefined after a change of the leader. */
@@ -58,6 +59,8 @@ type ChangeCall = Call<Asked, ChangeMade | undefined>;
  * milliseconds.
  */
 const soonMs = 50;
+/** During an election, two nodes may name each other as leader. So only this many redirects are followed without waiting. */
+const quickRedirects = 4;
 /** Each failed handover costs an election. One is too few, because an outdated redirect looks the same. */
 const maxHandovers = 3;
 /** This is long, because a leader waits for a joining node while it makes progress. */
@@ -126,6 +129,7 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
       refusal: undefined,
       isHandedOver: false,
       failedHandovers: 0,
+      redirects: 0,
     };
     const { deadlineMs = defaultDeadlineMs } = options;
     return this.#calls.call(`${sequence}`, asked, { ...options, deadlineMs });
@@ -201,7 +205,9 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
     else if (asked.refusal?.kind === "Redirect") asked.refusal = undefined;
     if (leader === asked.node || !isReachable) return this.#askNextNode(call);
     asked.node = leader;
-    this.#calls.ask(call);
+    asked.redirects += 1;
+    if (asked.redirects <= quickRedirects) this.#calls.ask(call);
+    else this.#calls.askAfter(call, soonMs);
   }
 
   #refused(call: ChangeCall, refusal: Refusal): void {

@@ -194,3 +194,13 @@ test("a cancelled change is not requested again, and another one may follow", as
   expect(await answerTo(administrator.change({ add: 5, remove: 0 }))).toEqual({ number: 1, fromSlot: 65 });
   expect(asked).toEqual([1, 1]);
 });
+
+test("an administrator waits between its requests while two nodes name each other as leader", async () => {
+  const { administrator, asked } = administratorOf(
+    (message, times) => (times < 100 ? redirects(2) : made)(message, times),
+    redirects(1),
+  );
+  using _ = administrator;
+  expect(await failureOf(administrator.change(add4, { deadlineMs: 500 }))).toBeInstanceOf(Timeout);
+  expect(asked.length).toBeLessThan(20);
+});
