@@ -120,13 +120,20 @@ test("Ctrl-D ends the prompt after the lines that were entered before it", async
 test("only Enter ends a line", async () => {
   const { lines, press } = await begin();
   await press(["say a\u2028say b\u2029c\r"], /OK\n/);
-  expect(lines).toEqual(["a\u2028say b\u2029c"]);
+  await press(["\x1b[A", "say d\r"], /OK\n/);
+  expect(lines).toEqual(["a\u2028say b\u2029c", "d"]);
 });
 
 test("a line with invalid UTF-8 is refused, and the replacement character itself is not", async () => {
   const { lines, press } = await begin();
-  await press(["say \ufffd\r"], /OK\n/);
   await press([Buffer.from("say café x\r", "latin1")], /\(error\) the line is not UTF-8/);
-  await press(["say café\r"], /OK\n/);
-  expect(lines).toEqual(["\ufffd", "café"]);
+  await press(["say \ufffd\r"], /OK\n/);
+  expect(lines).toEqual(["\ufffd"]);
+});
+
+test("Ctrl-C right behind pasted lines drops them, and does not end the prompt", async () => {
+  const { lines, press } = await begin();
+  await press([`say a\r${interrupt}`], /dropped the next line\n.*synod> /);
+  await press(["say b\r"], /OK\n/);
+  expect(lines).toEqual(["b"]);
 });

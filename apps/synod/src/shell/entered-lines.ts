@@ -10,24 +10,28 @@ export class EnteredLines {
   readonly #waiting: (string | LineError)[] = [];
   #lastKey = "";
   #unfinished = "";
-  #hasSentInvalidBytes = false;
+  /** Whether the input had invalid bytes since it last paused at the end of a line. */
+  #hasInvalidBytes = false;
 
   /** Must listen before readline does. */
   constructor(stdin: NodeJS.ReadableStream) {
     const decoder = new TextDecoder("utf-8", { fatal: true });
     stdin.on("keypress", (key = "") => (this.#lastKey = key));
     stdin.on("data", (chunk: string | Uint8Array) => {
+      if (this.#lastKey === "\r" || this.#lastKey === "\n") this.#hasInvalidBytes = false;
       try {
         decoder.decode(Buffer.from(chunk), { stream: true });
       } catch (failure) {
         if (!(failure instanceof TypeError)) throw failure;
-        this.#hasSentInvalidBytes = true;
+        this.#hasInvalidBytes = true;
       }
     });
   }
 
   /** Also keeps the lines that arrive before the first one is requested. @param onTaken called as a line is passed on */
   read(input: Interface, onTaken: () => void): AsyncIterable<string | LineError> {
+    // A part of a line must not be recalled as a command of its own.
+    input.on("history", (history) => void ((this.#goesOn || this.#unfinished !== "") && history.shift()));
     input.on("line", (text) => this.#add(text));
     return this.#takeAfterEach(input[Symbol.asyncIterator](), onTaken);
   }
@@ -38,12 +42,15 @@ export class EnteredLines {
     return this.#waiting.splice(0).length;
   }
 
+  get #goesOn(): boolean {
+    return this.#lastKey === "\u2028" || this.#lastKey === "\u2029";
+  }
+
   #add(text: string): void {
     const line = this.#unfinished + text;
-    const goesOn = this.#lastKey === "\u2028" || this.#lastKey === "\u2029";
-    this.#unfinished = goesOn ? line + this.#lastKey : "";
-    if (goesOn) return;
-    const isInvalid = this.#hasSentInvalidBytes && line.includes("\ufffd");
+    this.#unfinished = this.#goesOn ? line + this.#lastKey : "";
+    if (this.#goesOn) return;
+    const isInvalid = this.#hasInvalidBytes && line.includes("\ufffd");
     this.#waiting.push(isInvalid ? new LineError("the line is not UTF-8: set the terminal to that encoding") : line);
   }
 

@@ -57,6 +57,13 @@ export interface Screen {
 export function openPrompt({ stdin, stdout, stderr }: Screen = process): Terminal {
   let input: Interface | undefined;
   let asking = false;
+  /** Whether a command runs, or the first prompt is still to come. Lines that are entered meanwhile wait. */
+  let isBusy = true;
+  const prompt = (): void => {
+    [asking, isBusy] = [true, false];
+    // The cursor stays where it is, because a part of the next line may have arrived already.
+    input?.prompt(true);
+  };
   const notice = (text: string): void => {
     if (asking) stdout.write("\r\x1b[K");
     stderr.write(`${visibleLines(text)}\n`);
@@ -84,7 +91,8 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
       opened.on("SIGINT", () => {
         const dropped = entered.drop();
         if (dropped > 0) notice(`Ctrl-C has dropped the ${dropped === 1 ? "next line" : `next ${dropped} lines`}`);
-        if (!asking) return keys.interrupt();
+        if (isBusy) return keys.interrupt();
+        if (dropped > 0) return prompt();
         if (opened.line === "" && isWarned) return keys.leave();
         isWarned = opened.line === "";
         if (!isWarned) return cancelLine(opened, stdout);
@@ -95,14 +103,9 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
         isWarned = false;
       });
       opened.once("close", () => (input = undefined));
-      // A line that was typed ahead begins to run after the next prompt.
-      return entered.read(opened, () => (asking = false));
+      return entered.read(opened, () => ([asking, isBusy] = [false, true]));
     },
-    prompt() {
-      asking = true;
-      // The cursor stays where it is, because a part of the next line may have arrived already.
-      input?.prompt(true);
-    },
+    prompt,
     reply: (reply) => write(visibleData(reply), stdout),
     notice,
     close() {
