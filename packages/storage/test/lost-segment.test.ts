@@ -84,7 +84,12 @@ test.each([1, 2])("a lost record is noticed, even if the power failed while segm
   log.rotate([]);
   const outcomes = new Set<unknown>();
   for (const crashed of crashes) {
-    for (const path of losableSegments(crashed)) {
+    const segments = crashed
+      .names("data")
+      .filter((name) => name.endsWith(".log"))
+      .map((name) => `data/${name}`);
+    // The node, not the log, notices the loss of a whole log.
+    for (const path of segments.length > 1 ? segments : []) {
       const found = afterCrash(crashed);
       found.lose(path);
       try {

@@ -84,3 +84,7 @@ test("seed 1814143779994 of byzantine: a learner asked only its own acceptor, wh
   expect(violation).toBeUndefined();
   expect(reached["storage-corrupt"]).toBe(1);
 });
+
+test("seed 1799105236392 of commit: a fault removed a new segment without records, whose loss no node can notice", () => {
+  expect(simulate({ protocol: "commit", seed: 1799105236392 }).violation).toBeUndefined();
+});

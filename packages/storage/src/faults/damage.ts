@@ -12,6 +12,7 @@ import {
   recordHeaderBytes,
   recordSeed,
   segmentNumber,
+  unfinishedNumber,
 } from "../segment.ts";
 import { blockBytes, blockHeaderBytes, headerBytes as snapshotHeaderBytes, snapshotSlot } from "../snapshot-format.ts";
 import type { FaultyFiles } from "./faulty-files.ts";
@@ -65,15 +66,19 @@ export function damagePlaces(files: FaultyFiles): readonly Place[] {
 
 /**
  * The segments whose loss is always noticed: the segments of all logs that have more than one. If a whole log is lost,
- * the node notices, because it knows that it had one.
+ * the node notices, because it knows that it had one. A crash may leave a new segment without a marker behind it. Its
+ * loss goes unnoticed, but it has no records of its own yet.
  */
 export function losableSegments(files: FaultyFiles): readonly string[] {
-  const folders = [...byFolder(files.durableFiles())].map(([folder, durable]) => {
+  return [...byFolder(files.durableFiles())].flatMap(([folder, durable]) => {
     const names = new Set(files.names(folder));
-    const segments = durable.map(({ path }) => path).filter((path) => segmentNumber(basename(path)) !== undefined);
-    return segments.filter((path) => names.has(basename(path)));
+    const paths = durable.map(({ path }) => path).filter((path) => names.has(basename(path)));
+    const segments = paths.filter((path) => segmentNumber(basename(path)) !== undefined);
+    const highest = Math.max(
+      ...paths.map((path) => basename(path)).map((name) => segmentNumber(name) ?? unfinishedNumber(name) ?? 0),
+    );
+    return segments.length > 1 ? segments.filter((path) => segmentNumber(basename(path)) !== highest) : [];
   });
-  return folders.flatMap((segments) => (segments.length > 1 ? segments : []));
 }
 
 /**
