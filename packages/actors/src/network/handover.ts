@@ -11,7 +11,7 @@ const [successorMs, maxMs] = [500, 2000];
  * Resolves when another node leads, or none can.
  *
  * @param status the status of this node's proposer
- * @param after the members with a higher number are asked first
+ * @param after the members with a higher number are asked first; with 0, those that have chosen the last slot, because they are near
  */
 export async function handOver(
   host: RoleHost,
@@ -21,9 +21,10 @@ export async function handOver(
   after: number,
 ): Promise<void> {
   const listOf = (name: string): readonly number[] => String(status()[name]).split(",").map(Number);
+  const isFirst = (each: number): boolean => (after === 0 ? listOf("lastVoters").includes(each) : each > after);
   const successors = listOf("members")
     .filter((each) => connected.includes(each) && !listOf("witnesses").includes(each))
-    .toSorted((one, other) => Number(one <= after) - Number(other <= after));
+    .toSorted((one, other) => Number(isFirst(other)) - Number(isFirst(one)));
   // Only protocols whose members can change have transfers, and only they report this.
   if (status()["state"] !== "leading" || status()["highestNode"] === undefined) return;
   const proposer = addressOf("proposer", node);

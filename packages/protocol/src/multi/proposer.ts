@@ -196,6 +196,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       ...(leading === undefined && this.#election.missesLeader && { missesLeader: true }),
       commitPoint: leading?.commitPoint ?? this.#commitPoint,
       slotsInFlight: leading?.window.size ?? 0,
+      ...(leading && { lastVoters: leading.window.lastVoters.join(",") }),
       queuedBytes: this.#queue.sizeBytes,
       ...(this.#leases && {
         hasLease: leading?.reads.hasLease === true,
