@@ -60,15 +60,17 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
   const illness = async (query: URLSearchParams): Promise<string | undefined> => {
     const excluded = query.getAll("exclude");
     const isAlone = query.get("serializable") === "true";
+    // Both may need a round trip to the leader, and probes usually wait for only a second.
+    const reading = (isAlone ? readOwn() : read()).then(
+      () => undefined,
+      (failure: unknown) => `RANGE ERROR:${messageOf(failure)}`,
+    );
     const state = await stateOf(backing);
     const alarm = state.alarms.find((each) => !excluded.includes(each.alarm));
     if (alarm !== undefined) return `ALARM ${alarm.alarm}`;
     if (!isAlone && state.leader === 0n) return "RAFT NO LEADER";
     if (!isAlone && state.failedRole !== undefined) return failureOf(state);
-    return (isAlone ? readOwn() : read()).then(
-      () => undefined,
-      (failure: unknown) => `RANGE ERROR:${messageOf(failure)}`,
-    );
+    return reading;
   };
   const live = ["serializable_read"];
   const ready = ["data_corruption", "serializable_read", "linearizable_read", "non_learner"];
