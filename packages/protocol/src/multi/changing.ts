@@ -21,6 +21,8 @@ const silentTimes = 3;
 const patientTimes = 20;
 /** The same for the answers of the new members. */
 const checkTimes = 2;
+/** The same for how far a joining node may stay behind. Under load, a distant one always lacks the slots of a few round trips. */
+const behindTimes = 10;
 
 /** A check of which new members are up. Only answers to heartbeats that were sent after its beginning count. */
 interface MemberCheck {
@@ -44,6 +46,9 @@ export class Changing {
   #joinerKnows: Slot | undefined;
   /** The check of which new members answer; undefined before it begins. */
   #check: MemberCheck | undefined;
+  /** The commit point at each tick of the last `behindTimes`, and the one before these. */
+  readonly #commitPoints: Slot[] = [];
+  #earlierPoint: Slot = Infinity;
 
   constructor(change: Change, next: Membership) {
     this.change = change;
@@ -87,7 +92,7 @@ export class Changing {
 
   /** Whether to check now which new members are up. If a node joins, it must be near the commit point first. */
   isReadyToCheck(commitPoint: Slot, nearSlots: number): boolean {
-    return this.#next !== undefined && this.#check === undefined && this.#isNear(commitPoint - nearSlots);
+    return this.#next !== undefined && this.#check === undefined && this.#keepsUp(commitPoint, nearSlots);
   }
 
   /**
@@ -104,8 +109,12 @@ export class Changing {
    */
   readyAt(commitPoint: Slot, nearSlots: number): Membership | undefined {
     const next = this.#next;
-    if (next === undefined || !this.#isNear(commitPoint - nearSlots)) return undefined;
+    if (next === undefined || !this.#keepsUp(commitPoint, nearSlots)) return undefined;
     return this.#check !== undefined && lackOf(next, this.#check) === undefined ? next : undefined;
+  }
+
+  #keepsUp(commitPoint: Slot, nearSlots: number): boolean {
+    return this.#isNear(Math.min(commitPoint - nearSlots, this.#earlierPoint));
   }
 
   /** Whether the joining node, if there is one, has answered and knows all slots up to this one. */
@@ -122,6 +131,8 @@ export class Changing {
   tick(answerTicks: number, commitPoint: Slot, nearSlots: number): ChangeRefusal | undefined {
     if (this.#next === undefined) return undefined;
     this.#ageTicks += 1;
+    if (this.#commitPoints.push(commitPoint) > behindTimes * answerTicks)
+      this.#earlierPoint = this.#commitPoints.shift() ?? Infinity;
     if (this.#check !== undefined) this.#check.ageTicks += 1;
     const isLate = (this.#check?.ageTicks ?? 0) > checkTimes * answerTicks;
     if (!this.#isNear(commitPoint - nearSlots)) {

@@ -15,11 +15,16 @@ import type { Configuration } from "./configuration.ts";
 import type { Output } from "./delivery.ts";
 import type { HeartbeatAck, Slot } from "./messages.ts";
 
+/** Each of the two steps may take this many round trips to the successor, but at most this many election times. */
+const stepTrips = 3;
+const maxElections = 5;
+
 /** The state of the leader, as far as the transfer needs it. */
 export interface Outgoing {
   readonly commitPoint: Slot;
   readonly answerTicks: number;
   readonly window: { readonly size: number };
+  readonly reads: { readonly lastRound: number };
   readonly members: { readonly mayChange: boolean };
 }
 
@@ -34,6 +39,12 @@ export class Transfer {
   #isTold = false;
   /** Ticks since the transfer began, or since the successor was asked to prepare. */
   #ticks = 0;
+  #ageTicks = 0;
+  /** The last round of heartbeats before the transfer, and the last one that the successor has answered. */
+  #roundBefore = Infinity;
+  #roundAnswered = 0;
+  /** The round trip to the successor. It grows while answers to earlier rounds still arrive. */
+  #tripTicks = 0;
 
   constructor(configuration: Configuration, ballot: Ballot, to: number) {
     this.#configuration = configuration;
@@ -57,13 +68,18 @@ export class Transfer {
   }
 
   /** The acceptor of a node answers a heartbeat. */
-  hears(node: number, { chosenThrough, missingThrough }: HeartbeatAck): void {
-    if (node === this.to && missingThrough === 0) this.#known = Math.max(this.#known, chosenThrough);
+  hears(node: number, { round, chosenThrough, missingThrough }: HeartbeatAck): void {
+    if (node !== this.to) return;
+    if (round > this.#roundAnswered && this.#roundAnswered <= this.#roundBefore) this.#tripTicks = this.#ageTicks;
+    this.#roundAnswered = Math.max(this.#roundAnswered, round);
+    if (missingThrough === 0) this.#known = Math.max(this.#known, chosenThrough);
   }
 
   /** A tick. Returns false when the transfer has failed. The waiting clients are then informed. */
   tick(leader: Outgoing, out: Output): boolean {
-    const { retryTicks } = this.#configuration.timing;
+    const { retryTicks, electionTicks } = this.#configuration.timing;
+    if (this.#ageTicks === 0) this.#roundBefore = leader.reads.lastRound;
+    this.#ageTicks += 1;
     if (!this.#isTold && this.#hasAll(leader)) {
       this.#isTold = true;
       this.#ticks = 0;
@@ -74,7 +90,8 @@ export class Transfer {
     this.#ticks += 1;
     // The acceptors may ignore the successor's Prepare until the leases have ended. The successor then repeats it.
     const leaseTicks = this.isSilent ? (this.#configuration.lease?.ticks ?? 0) + retryTicks : 0;
-    if (this.#ticks <= leader.answerTicks + leaseTicks) return true;
+    const stepTicks = Math.max(leader.answerTicks, Math.min(stepTrips * this.#tripTicks, maxElections * electionTicks));
+    if (this.#ticks <= stepTicks + leaseTicks) return true;
     this.#refuse(this.#isTold ? "the successor has not begun to lead in time" : this.#whyNot(leader), out);
     return false;
   }

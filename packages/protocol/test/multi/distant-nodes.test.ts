@@ -1,6 +1,8 @@
 /** Between distant nodes, a call does not wait for the round trip of an earlier one. */
 import { describe, expect, test } from "vitest";
-import { tickMilliseconds } from "../../src/index.ts";
+import { majority, membershipOf, newOutput, tickMilliseconds } from "../../src/index.ts";
+import { Changing } from "../../src/multi/changing.ts";
+import { Transfer } from "../../src/multi/transfer.ts";
 import { configurationOf, Learner, Proposer, type Read } from "../../src/multi/index.ts";
 import { RoundTimes } from "../../src/multi/round-times.ts";
 import { questions, takesIndex } from "../../src/multi/stale-reads.ts";
@@ -138,4 +140,40 @@ describe("a follower", () => {
     const repeated = Array.from({ length: three.timing.retryTicks }, () => sentKind(tick(role), "Read")).flat();
     expect([repeated.map(takesIndex), repeated.map(answer)]).toEqual([[false], ["1,2,3"]]);
   });
+});
+
+const { electionTicks } = three.timing;
+const ack = { kind: "HeartbeatAck", ballot: 1, missingThrough: 0 } as const;
+
+test.each([
+  [600, true],
+  [3000, false],
+])("under load, a joining node that stays %i ms behind becomes a member: %s", (behindMs, isReady) => {
+  const changing = new Changing({ add: 4, remove: 0 }, membershipOf([1, 2, 3, 4], majority(4)));
+  const [slotsPerTick, nearSlots] = [20, 64];
+  const ready = Array.from({ length: 50 * electionTicks }, (_, round) => {
+    const commitPoint = round * slotsPerTick;
+    if (changing.isReadyToCheck(commitPoint, nearSlots)) changing.beginCheck(round, commitPoint);
+    for (const node of [1, 2, 3]) changing.hears(node, { ...ack, round, chosenThrough: commitPoint });
+    const earlier = Math.max(0, round - behindMs / tickMilliseconds);
+    if (earlier > 0) changing.hears(4, { ...ack, round: earlier, chosenThrough: earlier * slotsPerTick });
+    changing.tick(electionTicks, commitPoint, nearSlots);
+    return changing.readyAt(commitPoint, nearSlots) !== undefined;
+  });
+  expect(ready.includes(true)).toBe(isReady);
+});
+
+test.each([
+  ["is near", 1, electionTicks],
+  ["is 300 ms away", 30, 90],
+  ["is very far away", 1000, 5 * electionTicks],
+  ["does not answer", Infinity, electionTicks],
+])("a transfer waits for a successor that %s", (_, tripTicks, wantedTicks) => {
+  const transfer = new Transfer(three, 1, 2);
+  const leader = { commitPoint: 9, answerTicks: electionTicks, window: { size: 0 }, members: { mayChange: true } };
+  let ticks = 0;
+  for (; transfer.tick({ ...leader, reads: { lastRound: 5000 + ticks } }, newOutput()); ticks++) {
+    if (tripTicks < Infinity) transfer.hears(2, { ...ack, round: 5002 + ticks - tripTicks, chosenThrough: 0 });
+  }
+  expect(ticks).toBe(wantedTicks);
 });
