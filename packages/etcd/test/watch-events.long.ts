@@ -87,7 +87,12 @@ test.for([
   const all = revisions.flatMap((each) => [...each]);
   expect(all).toEqual([...new Set(all)]);
   for (const [index, message] of messages.entries()) {
-    expect([message.watch_id, message.header?.revision, message.fragment]).toEqual([7, mixed.length + 1, false]);
+    expect([message.watch_id, message.fragment]).toEqual([7, false]);
+    // The header covers the events of this message, and none of the next.
+    const next = messages[index + 1]?.events[0]?.kv?.mod_revision;
+    expect(message.header?.revision).toBeGreaterThanOrEqual(message.events.at(-1)?.kv?.mod_revision ?? Infinity);
+    if (next === undefined) expect(message.header?.revision).toBe(mixed.length + 1);
+    else expect(message.header?.revision).toBeLessThan(next);
     if (revisions[index]?.size !== 1) expect(encode(WatchResponse, message).length).toBeLessThan(mebibyte);
   }
 });
