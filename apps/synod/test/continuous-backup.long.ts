@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
 import { patiently } from "./peers.ts";
-import { newFolder, run } from "./program.ts";
+import { newFolder, Program, run } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 const timeout = 300_000;
@@ -110,6 +110,12 @@ test(
     expect(globSync("restored-state*", { cwd: peer }).toSorted()).toEqual([irremovable, "restored-state-of-a-user"]);
     // A restore is meant to go back, so it also replaces old peers that still run.
     expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
+
+    const unread = newFolder();
+    const withoutReader = new Program("backup", "restore", "--data", unread, ...world.words);
+    withoutReader.closeOutput();
+    expect(await withoutReader.end()).toMatchObject({ code: 141 });
+    expect(globSync("restored-state*", { cwd: unread })).toEqual([]);
 
     const lost = filesOf(`log/*/*-r${before + 3}-*.log`)[0] ?? expect.unreachable();
     const expectOffer = async (what: string): Promise<void> => {

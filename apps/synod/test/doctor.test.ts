@@ -175,6 +175,7 @@ test("the remedy for a node that does not answer fits its certificate and its pr
   });
   const fixed = each([1, 2], { all: { membership: undefined as never, connectedNodes: "1,2" } });
   expect(downIn([...fixed, down(3)])?.remedy).toContain("cannot replace a member");
+  expect(diagnose(findings([...fixed, down(3)])).problems.at(-1)?.remedy).toMatch(/^Bring back node 3\./);
 });
 
 test("nodes with refused certificates are not taken for lost, and peers are told of their secret", () => {

@@ -46,6 +46,14 @@ test("without --follow, it asks for the snapshot only after a linearizable read 
   });
   expect(await runHere(["import", "--from-etcd", `127.0.0.1:${etcdPort}`, ...target])).toMatchObject({ code: 0 });
   expect(answered).toContain("/etcdserverpb.KV/Range");
+
+  // The download fails like this when the file cannot be written.
+  stream.mockImplementation(function (this: EtcdConnection, ...given) {
+    if (!given[0].endsWith("/Snapshot")) return Reflect.apply(realStream, this, given);
+    throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+  });
+  const { stderr } = await runHere(["import", "--from-etcd", `127.0.0.1:${etcdPort}`, ...target]);
+  expect(stderr).toMatch(/has no room for the snapshot of .* TMPDIR/);
 });
 
 test("it refuses a file", async () => {

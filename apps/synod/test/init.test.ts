@@ -1,7 +1,7 @@
 /**
  * Tests `synod init` and `synod certificate`.
  */
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { linesOf, newFolder, run, upIn } from "./program.ts";
@@ -94,4 +94,11 @@ test("the next commands can be pasted into a shell, whatever the folder is calle
   const { stdout } = await runHere(["init", "--dir", join(parent, "Ada's nodes"), "--host", "1=[::1]"]);
   expect(stdout).toContain("node 1, at [::1]:4400");
   expect(linesOf(stdout)).toContain(`  npx synod node --config '${parent}/Ada'\\''s nodes/node1/node.yaml'`);
+});
+
+test("the advice for a damaged folder names no flag that synod init lacks", async () => {
+  const from = newFolder();
+  writeFileSync(join(from, "cluster.json"), "{");
+  const { stderr } = await runHere(["init", "--from", from, "--dir", newFolder()]);
+  expect(stderr).toMatch(/restore the folder from a copy, or use another\n$/);
 });
