@@ -88,3 +88,9 @@ test("seed 1814143779994 of byzantine: a learner asked only its own acceptor, wh
 test("seed 1799105236392 of commit: a fault removed a new segment without records, whose loss no node can notice", () => {
   expect(simulate({ protocol: "commit", seed: 1799105236392 }).violation).toBeUndefined();
 });
+
+test("seed 1799108237376 of generalized: an acceptor promised nothing, and its learner did not know that it was behind", () => {
+  const { violation, reached } = simulate({ protocol: "generalized", seed: 1799108237376 });
+  expect(violation).toBeUndefined();
+  expect(reached["lasting-partitions"]).toBe(1);
+});

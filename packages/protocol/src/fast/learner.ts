@@ -184,6 +184,8 @@ export class Learner
    */
   #remind(from: Address, { from: first }: CatchUp, out: Output): void {
     if (from !== this.#ownAcceptor) return;
+    // The acceptor asks only for chosen slots. There may be no leader to mention them until this learner has them.
+    this.#known = Math.max(this.#known, first);
     const learned = this.#learned.from(first) ?? this.#recounts.from(first);
     if (this.#snapshot >= first) out.send.push({ to: from, message: { kind: "Trim", slot: this.#snapshot } });
     else if (learned !== undefined) out.send.push({ to: from, message: learned });

@@ -247,6 +247,8 @@ export class Learner
    */
   #remind(from: Address, { from: first }: CatchUp, out: Output): void {
     if (from !== addressOf("acceptor", this.#node)) return;
+    // The acceptor asks only for chosen slots. There may be no leader to mention them until this learner has them.
+    this.#known = Math.max(this.#known, first);
     if (this.#snapshot >= first) out.send.push({ to: from, message: { kind: "Trim", slot: this.#snapshot } });
     else if (this.#closedThrough >= first) out.deliver.push({ kind: "snapshot" });
   }

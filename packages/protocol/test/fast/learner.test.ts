@@ -148,10 +148,11 @@ describe("a learner that is behind", () => {
     expect(ofKind(step(role, acceptor(2), chosen(1, v, w, v)), "Chosen")).toEqual([]);
   });
 
-  test("requests values when a vote or a heartbeat reports later slots as chosen", () => {
+  test("requests values when a vote, a heartbeat or its own acceptor reports later slots as chosen", () => {
     for (const [from, message] of [
       [acceptor(2), vote(9, v, 5, 3)],
       [proposer(1), { kind: "Heartbeat", ballot: 5, commitPoint: 3 }],
+      [acceptor(1), { kind: "CatchUp", from: 3 }],
     ] as const) {
       const role = newLearner();
       step(role, acceptor(1), { kind: "Chosen", from: 1, values: [], trimmedThrough: 0 });

@@ -131,6 +131,17 @@ describe("a learner that is behind", () => {
     expect(stage.turn([acceptor(1), message])).toEqual(["2: 1", "3: checkpoint settled"]);
   });
 
+  test("requests the slots that its own acceptor asks it for, even without a leader", () => {
+    const stage = new Stage();
+    const asks = () =>
+      stage.ticks(2 * configuration.timing.catchUpTicks).filter(({ message }) => message.kind === "CatchUp");
+    stage.turn([acceptor(1), { kind: "Chosen", from: 1, values: [], trimmedThrough: 0 }]);
+    stage.turn([acceptor(2), { kind: "CatchUp", from: 3 }]);
+    expect(asks()).toEqual([]);
+    stage.turn([acceptor(1), { kind: "CatchUp", from: 3 }]);
+    expect(asks()).toMatchObject([{ to: acceptor(1) }, { to: acceptor(2) }]);
+  });
+
   test("requests lost votes from the acceptors, and the chosen commands from the leader", () => {
     const stage = new Stage();
     stage.turn(begin(1, 1), vote(1, 1, 1, 0, a));
