@@ -25,6 +25,8 @@ describe("an invalid command line gives one line:", () => {
     ["messages one", '(error) NODE: expected the number of a node, from 1, got "one"; see synod messages --help'],
     ["up --signatures z", '(error) --signatures: expected "pool" | "inline", got "z"; see synod up --help'],
     ["up --placement z", '(error) --placement: expected "role" | "node" | "cluster", got "z"; see synod up --help'],
+    ["init --dir=", "(error) --dir: expected the name of a folder, got nothing; see synod init --help"],
+    ["get k --config=", "(error) --config: expected the name of a file, got nothing; see synod get --help"],
     ["up --data=", "(error) --data: expected the name of a folder, got nothing; see synod up --help"],
     // A word after a flag without a value is a key, even if it looks like a value.
     [

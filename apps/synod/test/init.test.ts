@@ -52,6 +52,12 @@ test("synod init --from splits the cluster of synod up into separate nodes", asy
   expect(old.stderr).toContain(`this cluster was split into separate nodes in ${dir}`);
 });
 
+test("an empty item in the list of machines is no module", async () => {
+  const dir = join(newFolder(), "nodes");
+  await runHere(["init", "--dir", dir, "--nodes", "1", "--machines", " ,"]);
+  expect(readFileSync(join(dir, "node1", "node.yaml"), "utf8")).toContain("\nmachines: []\n");
+});
+
 test("a node whose data folder is lost reports the remedy once, and creates no new folder", async () => {
   const dir = join(newFolder(), "nodes");
   await runHere(["init", "--dir", dir, "--nodes", "1"]);

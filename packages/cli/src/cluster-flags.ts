@@ -50,13 +50,7 @@ export function isUsual(flags: Threads): boolean {
   const isPlain = flags.paths === "memory" && flags.signatures === "pool" && !flags.volatile;
   return isPlain && flags.placement === usualPlacement();
 }
-export const folder = pathFlag("data", "directory").pipe(
-  Flag.withMetavar("FOLDER"),
-  Flag.filter(
-    (name) => name !== "",
-    () => "the name of a folder",
-  ),
-);
+export const folder = pathFlag("data", "directory").pipe(Flag.withMetavar("FOLDER"));
 
 /** Loads the definition of a protocol. */
 export const loaded = (name: string) => Effect.promise(() => loadProtocol(name));

@@ -12,14 +12,24 @@ function typedPath(kind: PathKind): Primitive.Primitive<string> {
   return Object.assign(Primitive.Path(kind), { parse: (typed: string) => Effect.succeed(typed) });
 }
 
-export function pathFlag(name: string, kind: PathKind): Param.Param<"flag", string> {
+function anyPathFlag(name: string, kind: PathKind): Flag.Flag<string> {
   return Param.makeSingle({ kind: "flag", name, primitiveType: typedPath(kind) });
 }
 
-/** A flag for a path if `metavar` is FILE or FOLDER, and for text otherwise. */
+/** Refuses an empty path, which an unset variable of a shell gives, because it would mean the working directory. */
+export function pathFlag(name: string, kind: PathKind): Flag.Flag<string> {
+  return anyPathFlag(name, kind).pipe(
+    Flag.filter(
+      (path) => path !== "",
+      () => `the name of a ${kind === "file" ? "file" : "folder"}`,
+    ),
+  );
+}
+
+/** A flag for a path if `metavar` is FILE or FOLDER, and for text otherwise. It may be empty, as a setting may. */
 export function namedFlag(name: string, metavar: string): Flag.Flag<string> {
   const kind = kinds.get(metavar);
-  return (kind === undefined ? Flag.String(name) : pathFlag(name, kind)).pipe(Flag.withMetavar(metavar));
+  return (kind === undefined ? Flag.String(name) : anyPathFlag(name, kind)).pipe(Flag.withMetavar(metavar));
 }
 
 const kinds: ReadonlyMap<string, PathKind> = new Map([

@@ -77,8 +77,9 @@ export const initCommand = Command.make(
         protocol: Option.getOrUndefined(asked.protocol),
         quorums: Option.getOrUndefined(asked.quorums),
         machines: Option.getOrUndefined(asked.machines)
-          ?.trim()
-          .split(/\s*,\s*/),
+          ?.split(",")
+          .map((file) => file.trim())
+          .filter((file) => file !== ""),
         machine: Option.getOrUndefined(Option.all({ module, factory })),
       });
       yield* print(asJson ? JSON.stringify(made) : showCluster(made, Option.getOrUndefined(asked.from)));

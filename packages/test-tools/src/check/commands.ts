@@ -94,10 +94,6 @@ const replayCommand = Command.make(
     ),
     history: pathFlag("history", "file").pipe(
       Flag.withMetavar("FILE"),
-      Flag.filter(
-        (name) => name !== "",
-        () => "the name of a file",
-      ),
       Flag.withDescription("Write the requests and answers of all clients to a file, as JSON lines"),
       Flag.optional,
     ),
