@@ -120,7 +120,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     const key = keyOf(digest);
     if (this.#pool.has(key)) return;
     if (!this.#pool.relayed(node, key)) return;
-    this.#pool.add(key, digest, command, this.#firstRelayTicks(command));
+    // The others may not know yet that it was served. If it were relayed back to them, it would circulate for ever.
+    this.#pool.add(key, digest, command, this.#pool.wasServed(key) ? Infinity : this.#firstRelayTicks(command));
     this.#vouch(digest, out);
   }
 

@@ -16,6 +16,9 @@ const askedTicks = 120;
 /** The number of commands that one other proposer may relay before enough others relay them, too. */
 const relayedKept = 256;
 
+/** The number of served commands that are remembered for certain. Up to twice as many may be remembered. */
+const servedKept = 8192;
+
 export interface Pending {
   readonly key: string;
   readonly digest: Uint8Array;
@@ -23,7 +26,7 @@ export interface Pending {
   ageTicks: number;
   /** Ticks since the client last sent it. */
   idleTicks: number;
-  /** The age at which it is relayed to the other proposers. */
+  /** The age at which it is late, and is relayed to the other proposers. Infinity if it is never late. */
   relayTicks: number;
   /** Whether this proposer has proposed it in a slot. */
   proposed: boolean;
@@ -36,6 +39,8 @@ export class RequestPool {
   #sizeBytes = 0;
   /** The keys of the requests that each proposer relayed, oldest first, by proposer. */
   readonly #relayed = new Map<number, Set<string>>();
+  #served = new Set<string>();
+  #servedBefore: ReadonlySet<string> = new Set();
 
   /** @param enough the number of proposers that must relay a command before it counts like a client's request */
   constructor(limits: Bounds, enough: number) {
@@ -51,14 +56,18 @@ export class RequestPool {
     return this.#sizeBytes;
   }
 
-  /** The request that has waited longest. */
+  /** The request that has waited longest, of those that can be late. */
   get oldest(): Pending | undefined {
-    for (const pending of this.#pending.values()) return pending;
+    for (const pending of this.#pending.values()) if (pending.relayTicks < Infinity) return pending;
     return undefined;
   }
 
   has(key: string): boolean {
     return this.#pending.has(key);
+  }
+
+  wasServed(key: string): boolean {
+    return this.#served.has(key) || this.#servedBefore.has(key);
   }
 
   [Symbol.iterator](): IterableIterator<Pending> {
@@ -73,6 +82,7 @@ export class RequestPool {
     const known = this.#pending.get(key);
     if (known !== undefined) {
       known.idleTicks = 0;
+      if (known.relayTicks === Infinity) known.relayTicks = known.ageTicks + relayTicks;
       return known;
     }
     if (this.#sizeBytes + command.length > this.#limits.queueBytes) return undefined;
@@ -111,6 +121,9 @@ export class RequestPool {
   served(key: string): void {
     this.#drop(key);
     for (const keys of this.#relayed.values()) keys.delete(key);
+    if (this.#served.add(key).size < servedKept) return;
+    this.#servedBefore = this.#served;
+    this.#served = new Set();
   }
 
   /** The next batch, for one slot; undefined when no request waits. */

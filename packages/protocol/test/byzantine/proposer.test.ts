@@ -142,6 +142,20 @@ test("a proposer relays a late request, and doubts the leader if it is still not
   expect(sent("Doubted")).toEqual([]);
 });
 
+test("a served request that others relay is late only if its client repeats it here", () => {
+  const ticks = (): void => {
+    for (let tick = 0; tick < 3 * configuration.timing.electionTicks; tick++) proposer.tick(out);
+  };
+  step(addressOf("acceptor", 2), standing(1));
+  step(addressOf("acceptor", 2), { kind: "Served", through: 1, commands: [{ digest: digest(command) }] });
+  for (const node of [1, 4]) step(addressOf("proposer", node), { kind: "Relayed", command });
+  ticks();
+  expect(out.send.map(({ message }) => message.kind)).toEqual(["Vouched"]);
+  step(client, { kind: "Request", sequence: 1, command });
+  ticks();
+  expect([sent("Relayed"), sent("Doubted")]).not.toContainEqual([]);
+});
+
 test("a large request is repeated rarely, but relayed before the leader is suspected", () => {
   step(addressOf("acceptor", 2), standing(2));
   for (const node of [1, 3, 4]) step(addressOf("acceptor", node), promised(2));
