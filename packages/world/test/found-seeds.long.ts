@@ -94,3 +94,15 @@ test("seed 1799108237376 of generalized: an acceptor promised nothing, and its l
   expect(violation).toBeUndefined();
   expect(reached["lasting-partitions"]).toBe(1);
 });
+
+test("seed 1799120247508 of byzantine: proposers relayed served requests to each other for ever", () => {
+  const { violation, reached } = simulate({ protocol: "byzantine", seed: 1799120247508, only: [0] });
+  expect(violation).toBeUndefined();
+  expect(reached["relayed-requests"]).toBeGreaterThan(0);
+});
+
+test("seed 1799120543870 of peers: the checker blamed a founder for a peer that had begun alone since its answer", () => {
+  const { violation, reached } = simulate({ protocol: "peers", seed: 1799120543870, only: [0, 2, 3, 4] });
+  expect(violation).toBeUndefined();
+  expect(reached["founders"]).toBe(2);
+});

@@ -1,11 +1,25 @@
 /** The rules for peers. They read the true lists, folders and logs, and share no code with the role. */
+import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import type { Report } from "../base/violation.ts";
-import { clusterIn, keptDisk, type Answer, type Machine } from "./machine.ts";
+import { clusterIn, clusterOf, keptDisk, type Answer, type Machine } from "./machine.ts";
 import { hasMajority, type ModelLog } from "./model-log.ts";
 
-/** A new cluster begins. A copy may have been put back after its peer has answered, so copies do not count. */
-export function checkFounding(founder: Machine, listed: readonly Machine[], cluster: string, report: Report): void {
-  const survivor = listed.find(({ folder }) => !folder.isCopy && (clusterIn(folder) ?? cluster) !== cluster);
+/**
+ * A new cluster begins. The founder cannot know what has happened to a peer since it answered as a new one: a copy may have been
+ * put back, or it may have got a list without the founder, and have begun a cluster with that list.
+ */
+export function checkFounding(
+  founder: Machine,
+  listed: readonly Machine[],
+  founders: readonly Founder[],
+  report: Report,
+): void {
+  const cluster = clusterOf(founders);
+  const hasLeft = ({ token, founders: own }: PeerRecord): boolean =>
+    founders.some((each) => each.token === token) && own?.every(({ name }) => name !== founder.name) === true;
+  const survivor = listed.find(
+    ({ folder }) => !folder.isCopy && !hasLeft(folder.record) && (clusterIn(folder) ?? cluster) !== cluster,
+  );
   if (survivor === undefined) return;
   report("one-cluster", `${founder.name} founds a second cluster, although ${survivor.name} has data of the first`);
 }

@@ -149,7 +149,7 @@ export class PeerWorld {
     const cluster = clusterOf(founders);
     const members = firstMembers(founders.length);
     if (this.logs[cluster] === undefined) {
-      checkFounding(machine, this.#all(machine.list), cluster, report);
+      checkFounding(machine, this.#all(machine.list), founders, report);
       this.logs = { ...this.logs, [cluster]: { members, claims: peerNames.initial(), owners: {}, witnesses: {} } };
     }
     const log = this.#log(cluster);
