@@ -23,9 +23,19 @@ async function authoritiesOf(members: EtcdMembers) {
   }
   writeFileSync(
     members.path("config"),
-    "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1\n",
+    "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1\n" +
+      "new_certs_dir=.\nrand_serial=yes\npolicy=any\n[any]\ncommonName=supplied\n",
+  );
+  // An earlier certificate for the key of `team`, which no list names.
+  writeFileSync(members.path("index"), "");
+  writeFileSync(members.path("uses"), "basicConstraints=CA:true");
+  await openssl("req -new -key team.key -subj /CN=team -out request");
+  const dates = "-startdate 200101000000Z -enddate 210101000000Z";
+  await openssl(
+    `ca -batch -notext -config config -keyfile root.key -cert root.crt ${dates} -extfile uses -in request -out expired.crt`,
   );
   return {
+    read,
     keysOf: (name: string) => ({
       authority: read("root.crt"),
       certificate: `${read(`${name}.crt`)}${name === "bob" ? read("team.crt") : ""}`,
@@ -50,7 +60,7 @@ test(
   { timeout: 300_000 },
   async () => {
     const members = new EtcdMembers();
-    const { keysOf, listOf } = await authoritiesOf(members);
+    const { read, keysOf, listOf } = await authoritiesOf(members);
     const { authority: root } = keysOf("ada");
     const crl = members.path("crl");
     const publish = (list: string | Uint8Array): void => {
@@ -90,9 +100,14 @@ test(
     };
     const [ada, bob] = [await open("ada"), await open("bob")];
 
+    // A fault in another file does not delay the list.
     const { der, pem } = await listOf("ada");
+    const ownKey = read("member.key");
+    writeFileSync(members.path("member.key"), read("ada.key"));
+    await eventually(() => expect(members.logs.get("member")).toContain("not the key of"));
     publish(der);
     await eventually(async () => expect(await ada()).toEqual({ etcd: false, native: false }));
+    writeFileSync(members.path("member.key"), ownKey);
     expect(await bob()).toEqual({ etcd: true, native: true });
     publish(der.subarray(0, -1));
     await eventually(() => expect(members.logs.get("member")).toMatch(/incomplete or damaged.* continues with/));
@@ -102,6 +117,9 @@ test(
     publish(Buffer.from(`\ufeff${pem}${(await listOf("team")).pem}`.replaceAll("\n", "\r\n"), "utf16le"));
     await eventually(async () => expect(await bob()).toEqual({ etcd: false, native: false }));
     for (const name of ["ada", "bob"]) await expectRefused(name);
+    const hiding = { certificate: ["bob.crt", "expired.crt", "team.crt"].map(read).join("") };
+    await eventually(() => expect(reach("bob", 300, hiding)).rejects.toThrow("an expired or unknown issuer"));
+    expect(await watchAt(client, { ...keysOf("bob"), ...hiding })).toBeUndefined();
 
     publish((await listOf()).pem);
     await eventually(async () => expect(await ada()).toMatchObject({ native: true }));

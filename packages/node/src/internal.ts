@@ -1,7 +1,8 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { checkCertificateFiles } from "./certificates/certificate-files.ts";
 export { readCrlFile } from "./certificates/crl-file.ts";
-export { watchFiles } from "./certificates/renewable-keys.ts";
+export { renewKeys, watchFiles } from "./certificates/renewable-keys.ts";
+export { followKeys } from "./keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { readEndpoints } from "./init/certificates.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";

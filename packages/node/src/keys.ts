@@ -4,11 +4,11 @@
  */
 import { errorMessage, StorageError } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
-import { secureContextOf } from "@synod/transports/network/internal";
+import { secureContextOf, type RenewableKeys } from "@synod/transports/network/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { checkCertificateFiles, checkNodeFiles, keysIn } from "./certificates/certificate-files.ts";
-import { watchFiles } from "./certificates/renewable-keys.ts";
+import { renewKeys, watchFiles } from "./certificates/renewable-keys.ts";
 import type { CertificateFiles, NodeConfig } from "./config/node-config.ts";
 
 /** A node and its certificate files. */
@@ -37,8 +37,24 @@ export function watchKeys(
   renewed: (keys: TlsKeys) => void,
   onNotice: (notice: string) => void,
 ): Effect.Effect<void, never, Scope.Scope> {
+  return tls === "plain" ? Effect.void : whenChanged(tls, () => renewed(keysOf(tls, holder)), onNotice);
+}
+
+/** Renews `keys` in the same way, but takes a new list of revoked certificates even while another file has a fault. */
+export function followKeys(
+  { tls, ...holder }: KeyHolder,
+  keys: RenewableKeys,
+  onNotice: (notice: string) => void,
+): Effect.Effect<void, never, Scope.Scope> {
   if (tls === "plain") return Effect.void;
-  const read = (): void => renewed(keysOf(tls, holder));
+  return whenChanged(tls, () => renewKeys(keys, tls.crl, () => keysOf({ ...tls, crl: undefined }, holder)), onNotice);
+}
+
+function whenChanged(
+  tls: CertificateFiles,
+  read: () => void,
+  onNotice: (notice: string) => void,
+): Effect.Effect<void, never, Scope.Scope> {
   const failed = (cause: unknown): void =>
     onNotice(`${new KeysError(tls, cause).message}; the node continues with its present certificate`);
   return Effect.acquireRelease(

@@ -21,6 +21,7 @@ import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal"
 import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
 import { nameSaid, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { RenewableKeys } from "@synod/transports/network/internal";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
@@ -33,7 +34,7 @@ import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
 import { RevokedOfNode } from "./certificates/revoked.ts";
 import type { NodeConfig } from "./config/node-config.ts";
-import { readKeys, watchKeys } from "./keys.ts";
+import { followKeys, readKeys } from "./keys.ts";
 import { observe } from "./observe/observe.ts";
 import { Observer, type Observation } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
@@ -200,7 +201,12 @@ export class Node implements AsyncDisposable {
       onNotice("the files of the certificates have changed, and the node uses the new ones", "certificate");
       runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
     };
-    yield* watchKeys(config, renew, (notice) => onNotice(notice, "certificate"));
+    if (keys !== undefined) {
+      const followed = new RenewableKeys(keys);
+      // Threads get a copy, which must not change afterwards.
+      followed.watch(({ authority, certificate, key, crl }) => renew({ authority, certificate, key, crl }));
+      yield* followKeys(config, followed, (notice) => onNotice(notice, "certificate"));
+    }
     const revoked = new RevokedOfNode();
     const supervisor: Supervisor = yield* Supervisor.start({
       plan: own,

@@ -119,7 +119,7 @@ test("a client repeats the reading with which it begins to follow its files", as
   const later = newKeys();
   const read = vi.fn(() => later).mockThrowOnce(new Error("not valid yet"));
   const renewed = vi.fn();
-  onTestFinished(new FileKeys(newKeys(), [], read).watch(renewed));
+  onTestFinished(new FileKeys(newKeys(), {}, read).watch(renewed));
   await vi.waitFor(() => expect(renewed).toHaveBeenCalledWith(expect.objectContaining(later)), soon);
   expect(warn.mock.calls).toEqual([[expect.stringContaining("not valid yet"), "SynodWarning"]]);
 });

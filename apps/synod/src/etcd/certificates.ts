@@ -1,6 +1,6 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
-import { readKeys, readTextFile, watchKeys, type NodeConfig } from "@synod/node";
-import { readCrlFile, watchFiles } from "@synod/node/internal";
+import { readKeys, readTextFile, type NodeConfig } from "@synod/node";
+import { followKeys, readCrlFile, renewKeys, watchFiles } from "@synod/node/internal";
 import { certificatesIn, RenewableKeys } from "@synod/transports/network/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -17,11 +17,7 @@ export const followNodeKeys = Effect.fnUntraced(function* (config: NodeConfig): 
   if (first === undefined) return undefined;
   const keys = new RenewableKeys(first);
   // The node watches the same files, and logs their faults.
-  yield* watchKeys(
-    config,
-    (renewed) => keys.renew(renewed),
-    () => undefined,
-  );
+  yield* followKeys(config, keys, () => undefined);
   return keys;
 });
 
@@ -36,7 +32,8 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
   const keys = new RenewableKeys(
     yield* Effect.try({ try: () => keysOf(files), catch: (cause) => new ProgramError({ message: faultOf(cause) }) }),
   );
-  const read = (): void => void keys.renew(requireUnexpired(keysOf(files), files));
+  const read = (): void =>
+    void renewKeys(keys, files.crl, () => requireUnexpired(keysOf({ ...files, crl: undefined }), files));
   const failed = (cause: unknown): void => tell(`${faultOf(cause)}; the node continues with the present one`);
   yield* Effect.acquireRelease(
     Effect.sync(() => watchFiles(Object.values(files), read, failed)),

@@ -4,6 +4,7 @@ import { RenewableKeys, secureContextOf } from "@synod/transports/network/intern
 import { unwatchFile, watchFile } from "node:fs";
 import { clearTimeout, setTimeout } from "node:timers";
 import { showCause } from "../config/sources.ts";
+import { readCrlFile } from "./crl-file.ts";
 
 /** How often files are checked for changes, in milliseconds. */
 const lookMs = 1000;
@@ -41,15 +42,40 @@ export function watchFiles(
   };
 }
 
+/**
+ * Reads the list of revoked certificates apart from the other files, so that a fault in one does not delay a change of the other.
+ * Returns whether the keys have changed.
+ *
+ * @throws Error for the first fault, after the rest has been renewed
+ */
+export function renewKeys(keys: RenewableKeys, crlFile: string | undefined, readOthers: () => TlsKeys): boolean {
+  const faults: unknown[] = [];
+  const readOr = <Content>(read: () => Content, present: Content): Content => {
+    try {
+      return read();
+    } catch (failure) {
+      faults.push(failure);
+      return present;
+    }
+  };
+  const { authority, certificate, key } = readOr(readOthers, keys);
+  const crl = crlFile === undefined ? undefined : readOr(() => readCrlFile(crlFile), keys.crl);
+  const isChanged = keys.renew({ authority, certificate, key, crl });
+  if (faults.length > 0) throw faults[0];
+  return isChanged;
+}
+
 /** The keys of a client, which follow their files while a connection uses them. */
 export class FileKeys extends RenewableKeys {
   readonly #paths: readonly (string | undefined)[];
+  readonly #crlFile: string | undefined;
   readonly #read: () => TlsKeys;
 
-  /** @param read throws if the files cannot be used */
-  constructor(keys: TlsKeys, paths: readonly (string | undefined)[], read: () => TlsKeys) {
+  /** @param read reads all files but the list, and throws if they cannot be used */
+  constructor(keys: TlsKeys, files: Readonly<Record<string, string | undefined>>, read: () => TlsKeys) {
     super(keys);
-    this.#paths = paths;
+    this.#paths = Object.values(files);
+    this.#crlFile = files["crl"];
     this.#read = read;
   }
 
@@ -60,9 +86,11 @@ export class FileKeys extends RenewableKeys {
   }
 
   #reload(): void {
-    const keys = this.#read();
-    secureContextOf(keys);
-    this.renew(keys);
+    renewKeys(this, this.#crlFile, () => {
+      const keys = this.#read();
+      secureContextOf(keys);
+      return keys;
+    });
   }
 }
 

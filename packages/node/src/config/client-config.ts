@@ -79,7 +79,7 @@ export const loadClientConfig = Effect.fnUntraced(function* (
     endpoints: whole.endpoints.map(showPlace),
     tls:
       files && checked
-        ? new FileKeys(keysIn(checked), Object.values(files), () => keysIn(checkCertificateFiles(files)))
+        ? new FileKeys(keysIn(checked), { ...files }, () => keysIn(checkCertificateFiles({ ...files, crl: undefined })))
         : "plain",
     token: whole.token,
   };
@@ -108,7 +108,7 @@ const withSecret = Effect.fnUntraced(function* (
     return made.keys;
   };
   const tls = yield* Effect.try({
-    try: () => new FileKeys(read(), [file], read),
+    try: () => new FileKeys(read(), { file }, read),
     catch: (cause) => new ConfigurationError({ message: `${file ?? "SYNOD_SECRET"}: ${showCause(cause)}` }),
   });
   return { endpoints: (sound.endpoints ?? []).map(showPlace), tls };

@@ -6,7 +6,7 @@ import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
 import { RenewableKeys } from "@synod/transports/network/internal";
-import { watchFiles } from "../certificates/renewable-keys.ts";
+import { renewKeys, watchFiles } from "../certificates/renewable-keys.ts";
 import { keysFromSecret } from "../certificates/secret.ts";
 import type { CertificateFiles, PeerConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
@@ -55,9 +55,11 @@ export class PeerKeys {
   #read(): boolean {
     const { files, keys } = this;
     if (files === "plain" || keys === undefined) return false;
-    const read = keysIn(checkCertificateFiles(files));
-    secureContextOf(read);
-    return keys.renew(read);
+    return renewKeys(keys, files.crl, () => {
+      const read = keysIn(checkCertificateFiles({ ...files, crl: undefined }));
+      secureContextOf(read);
+      return read;
+    });
   }
 
   #renew(files: CertificateFiles): void {

@@ -20,10 +20,11 @@ export class Trust {
   #tls: TlsKeys;
   /** The present authorities, once one was removed. Until then, the check of TLS is enough. */
   #remaining: readonly X509Certificate[] | undefined;
-  /** Whether a certificate leads to one of them. */
-  #isSigned = new WeakMap<X509Certificate, boolean>();
+  /** The objections to the issuers of each certificate, because checking their signatures is slow. */
+  #toIssuers = new WeakMap<X509Certificate, Objection | undefined>();
   /** Parsed at the first use, so that invalid keys are reported where a connection is opened. */
   #own: readonly X509Certificate[] | undefined;
+  #roots: readonly X509Certificate[] | undefined;
 
   constructor(tls: TlsKeys | undefined) {
     this.#tls = { authority: "", ...tls };
@@ -34,9 +35,9 @@ export class Trust {
     const kept = authorities.map(keyIdOf);
     const isOneRemoved = certificatesIn(this.#tls.authority).some((each) => !kept.includes(keyIdOf(each)));
     if (isOneRemoved || this.#remaining !== undefined) this.#remaining = authorities;
-    this.#isSigned = new WeakMap();
+    this.#toIssuers = new WeakMap();
     this.#tls = { ...tls };
-    this.#own = undefined;
+    this.#own = this.#roots = undefined;
   }
 
   /** @param keys as from `keyIdOf` */
@@ -57,10 +58,26 @@ export class Trust {
     if (this.#revokedKeys.size > 0 && this.#revokedKeys.has(keyIdOf(certificate)))
       return { shown: "a certificate whose key was revoked", isRevoked: true };
     if (this.#isListed(chain)) return { shown: "a certificate that its authority has revoked", isRevoked: true };
-    if (this.#remaining === undefined) return undefined;
-    const isSigned = this.#isSigned.get(certificate) ?? leadsTo(this.#remaining, chain);
-    this.#isSigned.set(certificate, isSigned);
-    return isSigned ? undefined : { shown: "a certificate of an authority that was removed", isRevoked: false };
+    if (!this.#toIssuers.has(certificate)) this.#toIssuers.set(certificate, this.#objectionToIssuers(chain));
+    return this.#toIssuers.get(certificate);
+  }
+
+  #objectionToIssuers(chain: readonly X509Certificate[]): Objection | undefined {
+    if (this.#remaining !== undefined && !leadsTo(this.#remaining, chain))
+      return { shown: "a certificate of an authority that was removed", isRevoked: false };
+    if (this.#tls.crl !== undefined && !this.#isVerified(chain))
+      return { shown: "a certificate with an expired or unknown issuer in its file", isRevoked: false };
+    return undefined;
+  }
+
+  /**
+   * Of several certificates for one issuer, Node shows only the first, while TLS may have used a revoked one after it. So the
+   * issuers that are shown must lead to a root by themselves.
+   */
+  #isVerified(chain: readonly X509Certificate[]): boolean {
+    this.#roots ??= rootsAmong(certificatesIn(this.#tls.authority)).filter((each) => !this.#isListed([each]));
+    const end = chain.findIndex((each, index) => index > 0 && !isValidNow(each));
+    return leadsTo(this.#roots, end === -1 ? chain : chain.slice(0, end));
   }
 
   #isListed(chain: readonly X509Certificate[]): boolean {
@@ -79,6 +96,15 @@ export class Trust {
   get ownIssuer(): string | undefined {
     return certificatesIn(this.#tls.certificate ?? "")[0]?.issuer;
   }
+}
+
+/** An intermediate authority counts as a root if its own issuer is missing. */
+function rootsAmong(authorities: readonly X509Certificate[]): readonly X509Certificate[] {
+  return authorities.filter((each) => each.checkIssued(each) || !authorities.some((other) => each.checkIssued(other)));
+}
+
+function isValidNow({ validFrom, validTo }: X509Certificate): boolean {
+  return Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo);
 }
 
 /** The other end chose the issuers in its chain, so each signature on the way is checked. */
@@ -111,6 +137,6 @@ export function keyIdOf(holder: X509Certificate | KeyObject): string {
 /** All certificates in a text in PEM. @throws Error of OpenSSL for a damaged one */
 export function certificatesIn(text: string): readonly X509Certificate[] {
   // Programs without types pass the Buffer of a file, which TLS accepts as well.
-  const blocks = String(text).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  const blocks = String(text).match(/-----BEGIN (TRUSTED )?CERTIFICATE-----[^-]+-----END \1CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));
 }
