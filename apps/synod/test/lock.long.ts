@@ -3,7 +3,9 @@
  */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
+import { shellWord } from "@synod/cli/output";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -77,6 +79,10 @@ test("the programs that a command has started end before the lock is released, a
   const third = new Program(...lock, "sh", "-c", "echo works; sleep 1000");
   expect(await third.line()).toBe("works");
   expect(await third.signal("SIGQUIT")).toMatchObject({ code: 143 });
+  // This program makes a process group of its own.
+  const fourth = new Program(...lock, "sh", "-c", "timeout 1000 sh -c 'echo works; exec sleep 1000'; true");
+  expect(await fourth.line()).toBe("works");
+  expect(await fourth.signal("SIGHUP")).toMatchObject({ code: 143, stderr: expect.stringContaining("with setsid") });
   expect(await run([...lock, "sh", "-c", "sleep 1000 & kill $$"])).toMatchObject({ code: 143 });
   expect(await run([...lock, "echo", "--ttl", "1", "--", "-x"])).toMatchObject({ code: 0, stdout: "--ttl 1 -- -x\n" });
   expect(await run([...lock, ""])).toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*cannot be run.*\n$/) });
@@ -97,6 +103,24 @@ test("Ctrl-Z pauses the command, which does not continue if the lock was lost me
     code: 137,
     stderr: expect.stringContaining("lost during the pause"),
   });
+});
+
+test("Ctrl-Z at a terminal also pauses a command with its own process group", async () => {
+  const cluster = await beginCluster(newFolder());
+  const lock = [process.execPath, ...program(), "lock", ...cluster, "jobs"].map(shellWord).join(" ");
+  const terminal = spawn("script", ["--quiet", "--command", "sh -i", "/dev/null"]);
+  const lines = createInterface(terminal.stdout);
+  terminal.stdin.write(`${lock} timeout 1000 sh -c 'echo pid $$; exec sleep 1000'\n`);
+  let pid: string | undefined;
+  lines.on("line", (line) => (pid ??= /pid (\d+)/.exec(line)?.[1]));
+  await expect.poll(() => pid, { timeout: 30_000 }).toBeDefined();
+  const isPaused = () => readFileSync(`/proc/${pid}/stat`, "utf8").includes(") T ");
+  terminal.stdin.write("\x1a");
+  await expect.poll(isPaused, { timeout: 10_000 }).toBe(true);
+  terminal.stdin.write("fg; exit\n");
+  await expect.poll(isPaused, { timeout: 10_000 }).toBe(false);
+  process.kill(Number(pid));
+  await once(terminal, "exit");
 });
 
 test("a command ends when its lock is lost, also while nobody reads the errors of synod", async () => {

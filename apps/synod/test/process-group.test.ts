@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
-import { isGroupRunning, signalGroup } from "../src/lock/process-group.ts";
+import { isSessionRunning, signalGroup } from "../src/lock/process-group.ts";
 
 test("a group whose processes have ended does not run, even if their parent never waits for them", async () => {
   // The parent blocks its event loop by reading stdin, so it cannot wait for its child.
@@ -15,8 +15,8 @@ test("a group whose processes have ended does not run, even if their parent neve
   const parent = spawn(process.execPath, ["-e", script], { stdio: ["pipe", "pipe", "inherit"] });
   onTestFinished(() => void parent.stdin.end());
   const group = Number(await once(createInterface(parent.stdout), "line"));
-  expect(isGroupRunning(group)).toBe(true);
+  expect(isSessionRunning(group)).toBe(true);
   expect(signalGroup(group, "SIGKILL")).toBe(true);
-  await expect.poll(() => isGroupRunning(group)).toBe(false);
+  await expect.poll(() => isSessionRunning(group)).toBe(false);
   if (process.platform === "linux") expect(signalGroup(group, 0)).toBe(true);
 });

@@ -1,24 +1,39 @@
-/** The process group of a command: the command and all programs that it has started. */
+/**
+ * The processes of a command: the command and all programs that it has started. They share its session, but a program such as
+ * `timeout` makes a process group of its own. Only Linux shows these groups.
+ */
 import { errorCode } from "@synod/storage";
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Returns false if the group has no process left that this program may signal. */
 export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
+  return signalProcess(-group, signal);
+}
+
+/** Signals a process, or its whole group if it has made one. */
+export function signalChild(pid: number, signal: NodeJS.Signals): void {
+  if (process.platform === "win32" || !signalGroup(pid, signal)) signalProcess(pid, signal);
+}
+
+function signalProcess(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
-    return process.kill(-group, signal);
+    return process.kill(pid, signal);
   } catch (failure) {
     if (errorCode(failure) === "ESRCH" || errorCode(failure) === "EPERM") return false;
     throw failure;
   }
 }
 
+export function signalSession(session: number, signal: NodeJS.Signals): void {
+  for (const group of new Set([session, ...processesOf(session).map((each) => each.group)])) signalGroup(group, signal);
+}
+
 /** A zombie process has ended but still takes signals, and in a container without an init program it stays forever. */
-export function isGroupRunning(group: number): boolean {
-  if (!signalGroup(group, 0)) return false;
-  if (process.platform !== "linux") return true;
-  const members = processes().filter((each) => each.group === group);
+export function isSessionRunning(session: number): boolean {
+  const members = processesOf(session);
   // If /proc shows none of them, nothing says that they are zombies.
-  return members.length === 0 || members.some(({ isZombie }) => !isZombie);
+  if (members.length === 0) return signalGroup(session, 0);
+  return members.some(({ group, isZombie }) => !isZombie && signalGroup(group, 0));
 }
 
 interface Process {
@@ -26,13 +41,15 @@ interface Process {
   readonly isZombie: boolean;
 }
 
-function processes(): Process[] {
+function processesOf(session: number): Process[] {
+  if (process.platform !== "linux") return [];
   const pids = (unlessHidden(() => readdirSync("/proc")) ?? []).filter((name) => /^\d+$/.test(name));
   return pids.flatMap((pid) => {
     const stat = unlessHidden(() => readFileSync(`/proc/${pid}/stat`, "utf8"));
     if (stat === undefined) return [];
     // The fields after the name, see proc_pid_stat(5). State Z says only that the first thread has ended.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    if (Number(fields[3]) !== session) return [];
     return { group: Number(fields[2]), isZombie: fields[0] === "Z" && Number(fields[17]) <= 1 };
   });
 }

@@ -10,11 +10,13 @@ import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as pause } from "node:timers/promises";
 import { ProgramError } from "@synod/cli/failure";
 import { environmentOf } from "./held-lock.ts";
-import { isGroupRunning, signalGroup } from "./process-group.ts";
+import { isSessionRunning, signalChild, signalSession } from "./process-group.ts";
 
 /** Shells add the number of a signal to this to get the exit code. */
 const signalBase = 128;
 const pollMs = 20;
+/** The time for a program at a terminal to react to Ctrl-Z. An editor restores the screen first. */
+const pauseMs = 100;
 
 interface Times {
   /** How long the command may still run after the lock is lost. */
@@ -53,8 +55,13 @@ export function interruptOnFatalSignals(): void {
   let isInterrupted = false;
   for (const signal of ["SIGHUP", "SIGQUIT", "SIGUSR2", "SIGALRM"]) {
     process.on(signal, () => {
-      if (!isInterrupted) process.kill(process.pid, "SIGTERM");
+      if (isInterrupted) return;
       isInterrupted = true;
+      // Node cannot see that `nohup` has asked to ignore SIGHUP.
+      void tell(
+        `ending because of ${signal}${signal === "SIGHUP" ? "; to outlast a logout, start it with setsid" : ""}`,
+      );
+      process.kill(process.pid, "SIGTERM");
     });
   }
 }
@@ -80,17 +87,30 @@ interface Command extends Times {
  * Ctrl-Z, and a read of the terminal from the background, stop only this program's process group. The command must stop too,
  * because nothing confirms its lock meanwhile.
  */
-function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void): Disposable {
+function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void, delayMs: number): Disposable {
+  let stopping: NodeJS.Timeout | undefined;
+  const stopSoon = (): void => void (stopping ??= setTimeout(stop, delayMs));
+  const cancel = (): void => {
+    clearTimeout(stopping);
+    stopping = undefined;
+  };
+  const listen = (): void => void process.on("SIGTSTP", stopSoon).on("SIGTTIN", stopSoon).on("SIGCONT", cancel);
+  const stopListening = (): void => {
+    process.off("SIGTSTP", stopSoon).off("SIGTTIN", stopSoon).off("SIGCONT", cancel);
+    cancel();
+  };
   const stop = (): void => {
     send("SIGSTOP");
-    // This call returns when the program continues.
-    process.kill(process.pid, "SIGSTOP");
+    stopListening();
+    // This call returns when the program continues, or at once if there is no shell that could continue it.
+    process.kill(process.pid, "SIGTSTP");
+    listen();
     if (lock.isHeld) return send("SIGCONT");
     send("SIGKILL");
     process.stderr.write(`synod: the lock ${lock.key} was lost during the pause; killing the command\n`);
   };
-  process.on("SIGTSTP", stop).on("SIGTTIN", stop);
-  return { [Symbol.dispose]: () => void process.off("SIGTSTP", stop).off("SIGTTIN", stop) };
+  listen();
+  return { [Symbol.dispose]: stopListening };
 }
 
 async function run(
@@ -98,15 +118,18 @@ async function run(
   { program, words, graceMs, lingerMs }: Command,
   interrupted: AbortSignal,
 ): Promise<number> {
-  // The command gets its own process group, so that everything it started can be stopped with it. At a terminal it
+  // The command gets its own session, so that everything it started can be stopped with it. At a terminal it
   // must stay in the terminal's group.
-  const detached = process.platform !== "win32" && !process.stdin.isTTY;
+  const hasGroups = process.platform !== "win32";
+  const detached = hasGroups && !process.stdin.isTTY;
   // It listens before the command starts, so that no Ctrl-Z comes in between.
-  using _paused = detached ? pauseTogether(lock, (signal) => send(signal)) : undefined;
+  using _paused = hasGroups ? pauseTogether(lock, (signal) => send(signal), detached ? 0 : pauseMs) : undefined;
   const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environmentOf(lock) }, detached });
-  const group = detached ? child.pid : undefined;
-  const send = (signal: NodeJS.Signals): boolean =>
-    group === undefined ? child.kill(signal) : signalGroup(group, signal);
+  const { pid } = child;
+  const send = (signal: NodeJS.Signals): void => {
+    // For a command of another user, such as sudo, `child.kill` would fail the wait, and so release the lock.
+    if (pid !== undefined) (detached ? signalSession : signalChild)(pid, signal);
+  };
   let killing: NodeJS.Timeout | undefined;
   let told: Promise<void> | undefined;
   using _lost = addAbortListener(lock.signal, () => {
@@ -114,15 +137,15 @@ async function run(
     send("SIGTERM");
     killing = setTimeout(send, graceMs, "SIGKILL");
   });
-  using _interrupted = addAbortListener(interrupted, () => void send("SIGTERM"));
+  using _interrupted = addAbortListener(interrupted, () => send("SIGTERM"));
   try {
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
     const wasAsked = lock.signal.aborted || interrupted.aborted;
-    if (group !== undefined && (wasAsked || signal !== null)) {
+    if (detached && pid !== undefined && (wasAsked || signal !== null)) {
       // A script ends at once, while the programs that it has started may still work.
       if (!wasAsked) send("SIGTERM");
       const until = performance.now() + (lock.signal.aborted ? graceMs : lingerMs);
-      while (performance.now() < until && isGroupRunning(group)) await pause(pollMs);
+      while (performance.now() < until && isSessionRunning(pid)) await pause(pollMs);
       send("SIGKILL");
     }
     return code ?? signalBase + (signal === null ? 0 : constants.signals[signal]);
