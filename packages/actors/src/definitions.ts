@@ -1,7 +1,8 @@
 /** Imports the modules with defined machines into a worker thread. */
 import { setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage } from "@synod/storage";
-import { basename } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
 import { importMachine } from "./machine-module.ts";
@@ -43,7 +44,7 @@ function newestOf(found: readonly MachineDefinition[]): readonly MachineDefiniti
 }
 
 async function importModule({ url, machines, isProgram }: DefinitionsModule): Promise<readonly MachineDefinition[]> {
-  // The folders may differ by symbolic links, and a CommonJS bundle has no URL.
+  // A CommonJS bundle has no URL.
   const isOfModule = (each: MachineDefinition): boolean => fileOf(each.url ?? url) === fileOf(url);
   const wanted = (isExact = true): readonly MachineDefinition[] | undefined => {
     const all = machines?.flatMap(({ name, version, variant = 0 }) => {
@@ -84,8 +85,10 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
   );
 }
 
+/** Two URLs of a file may differ by symbolic links, or by a query. */
 function fileOf(url: string): string {
-  return basename(url.replace(/[?#].*/, ""));
+  const path = url.startsWith("file:") ? fileURLToPath(url) : url;
+  return existsSync(path) ? realpathSync(path) : path;
 }
 
 function notImported(url: string, cause: unknown): unknown {

@@ -1,10 +1,12 @@
 /** The cluster keeps running when the code of its user fails. */
+import { defineMachine } from "@synod/machines";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { modulesOf } from "../src/defined-machines.ts";
+import { dear } from "./dear/mistaken-machines.ts";
 import { newFolder } from "./folders.ts";
 import { patient, soon } from "./load.ts";
 import { unawaited } from "./unawaited.ts";
@@ -56,6 +58,19 @@ test.each([
 test("the replicas run the given definition, although its module has made another with the same name and version", async () => {
   await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [paid] });
   expect(await cluster.clientOf(paid).price(100, patient)).toBe(105);
+});
+
+test("the replicas run the given definition, although its module imports another one from a file with the same name", async () => {
+  await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [dear] });
+  expect(await cluster.clientOf(dear).price(100, patient)).toBe(109);
+});
+
+test("the definitions of a CommonJS bundle are told apart, although each has its own empty import.meta", () => {
+  const define = () => defineMachine({}, { name: "bundled", version: 1, initial: () => ({}), commands: {} });
+  const variants = modulesOf([define(), define()]).flatMap(({ machines = [] }) =>
+    machines.map(({ variant }) => variant),
+  );
+  expect(variants).toEqual([0, 1]);
 });
 
 /** The definition `free`, as if it came from a file with this text. */

@@ -22,15 +22,18 @@ function loader(): DefinitionLoader | undefined {
 const variantKey = Symbol.for("synod.definitionVariant");
 /** By `import.meta`, which is a new object whenever its module runs again: how often each name and version was defined. */
 const counts = new WeakMap<object, Map<string, number>>();
+/** A CommonJS bundle is one module, but has an empty `import.meta` for each of its source files. */
+const bundle = {};
 
 export function registerDefinition(
   definition: { readonly name: string; readonly version: number },
-  meta: object,
+  meta: { readonly url?: string | undefined },
 ): void {
-  const ofModule = counts.get(meta) ?? new Map<string, number>();
+  const module = meta.url === undefined ? bundle : meta;
+  const ofModule = counts.get(module) ?? new Map<string, number>();
   const key = `${definition.name} ${definition.version}`;
   const variant = ofModule.get(key) ?? 0;
-  counts.set(meta, ofModule.set(key, variant + 1));
+  counts.set(module, ofModule.set(key, variant + 1));
   Object.defineProperty(definition, variantKey, { value: variant });
   loader()?.defined(definition);
 }
