@@ -16,11 +16,10 @@ import { WaitingClients } from "./waiting-clients.ts";
 import type { Output } from "./delivery.ts";
 import type { ChangeRefused, HeartbeatAck, Slot } from "./messages.ts";
 
-/** In multiples of the leader's `answerTicks`: how long a joining node may be silent, and may take for each step of catching up. */
-const silentTimes = 3;
+/** In multiples of the leader's `answerTicks`: how long a new member may take to answer. It may be more distant than the leader's quorum. */
+const silentTimes = 5;
+/** The same for each step of catching up. */
 const patientTimes = 20;
-/** The same for the answers of the new members. */
-const checkTimes = 2;
 /** The same for how far a joining node may stay behind. Under load, a distant one always lacks the slots of a few round trips. */
 const behindTimes = 10;
 
@@ -134,7 +133,7 @@ export class Changing {
     if (this.#commitPoints.push(commitPoint) > behindTimes * answerTicks)
       this.#earlierPoint = this.#commitPoints.shift() ?? Infinity;
     if (this.#check !== undefined) this.#check.ageTicks += 1;
-    const isLate = (this.#check?.ageTicks ?? 0) > checkTimes * answerTicks;
+    const isLate = (this.#check?.ageTicks ?? 0) > silentTimes * answerTicks;
     if (!this.#isNear(commitPoint - nearSlots)) {
       // Under load, the joining node is near the commit point only at times. By then, members that answered long ago
       // may have failed.

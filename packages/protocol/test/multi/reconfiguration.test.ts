@@ -95,7 +95,7 @@ test("a change is refused if too few of the new members answer now, even if they
     acknowledge(role, 3, 0, 1);
     refusals.push(...sentKind(tick(role), "ChangeRefused"));
   }
-  expect(ticks).toBe(2 * configuration.timing.electionTicks + 1);
+  expect(ticks).toBe(5 * configuration.timing.electionTicks + 1);
   expect(refusals).toMatchObject([{ reachable: 1, needed: 2 }]);
   const [refused] = refusals;
   expect(refused?.kind === "ChangeRefused" && changeRefusals[refused.reason]).toBe("too few of the new members answer");

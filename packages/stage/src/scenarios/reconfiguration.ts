@@ -12,7 +12,7 @@ const administrator = 2;
 const oneChange = 20;
 const leaving = 200;
 /** Longer than the new members have to answer. */
-const rollCall = 120;
+const rollCall = 260;
 
 /** The last answer to the administrator. */
 function answer({ stage }: MultiPlay): string {
