@@ -99,6 +99,22 @@ test("any frame shows that a client still exists, because the ping may wait behi
   expect([connection.ping(), connection.ping()]).toEqual([true, false]);
 });
 
+test("a client that reads its answers still exists, although it sends nothing", () => {
+  const { connection, socket } = fedConnection(() => undefined);
+  connection.ping();
+  socket.emit("drain");
+  expect([connection.ping(), connection.ping()]).toEqual([true, false]);
+});
+
+test("a ping is answered at once, unless Go's client measures its window with it", async () => {
+  const pongsFor = async (content: Buffer) => {
+    const { feed, frames } = fedConnection(() => undefined);
+    feed(preface, settingsFrame([]), frame(frameTypes.ping, 0, 0, content));
+    return (await frames()).filter(({ type }) => type === frameTypes.ping).length;
+  };
+  expect([await pongsFor(Buffer.alloc(8, 9)), await pongsFor(Buffer.of(2, 4, 16, 16, 9, 14, 7, 7))]).toEqual([1, 0]);
+});
+
 test("a connection that announces its end takes calls until the client has answered a ping", async () => {
   const { connection, feed, frames, opened } = withStreams(0);
   const announced = vi.fn();

@@ -66,7 +66,18 @@ function clientWith(count: number, headers = post("/put"), leader = leaderThat((
     (await frames()).filter(({ type, stream }) => type === frameTypes.window && stream > 0).map(({ stream }) => stream);
   const answered = async () =>
     (await frames()).filter(({ type }) => type === frameTypes.headers).map(({ stream }) => stream);
-  return { ids, answered, calls, streams, frames, complete, cancel, admitted, close };
+  /** Lets time pass, in which the client answers each ping. */
+  const answerPings = async (timeMs: number, meanwhile = (): void => undefined) => {
+    for (let passedMs = 0; passedMs < timeMs; passedMs += 500) {
+      vi.advanceTimersByTime(500);
+      const ping = (await frames()).findLast(({ type }) => type === frameTypes.ping);
+      if (ping !== undefined) feed(frame(frameTypes.ping, flags.acknowledged, 0, ping.content));
+      meanwhile();
+    }
+  };
+  const begin = (id: number) => feed(frame(frameTypes.headers, flags.endHeaders, id, headers), part(id), part(id));
+  const proceed = (id: number) => feed(part(id));
+  return { ids, answerPings, begin, proceed, answered, calls, streams, frames, complete, cancel, admitted, close };
 }
 
 test("streams begin with a window of 32 KiB", async () => {
@@ -278,4 +289,22 @@ test.each([
   expect(socket.writableLength).toBe(0);
   expect(await sent).toBeFalsy();
   expect((await socket.toArray()).join("")).toContain(`HTTP/1.1 ${status}`);
+});
+
+test("if admitted requests do not arrive although the client answers pings, as behind a proxy, none waits for a minute", async () => {
+  const client = clientWith(20);
+  await client.answerPings(1500);
+  expect(await client.admitted()).toHaveLength(16);
+  await client.answerPings(500);
+  client.begin(41);
+  expect(await client.admitted()).toEqual([...client.ids, 41]);
+  await client.answerPings(60_000);
+  client.begin(43);
+  expect(await client.admitted()).toHaveLength(21);
+});
+
+test("the requests of a frozen client, and of one that sends slowly, keep waiting", async () => {
+  const [frozen, slow] = [clientWith(20), clientWith(20)];
+  await slow.answerPings(10_000, () => slow.ids.slice(0, 16).forEach(slow.proceed));
+  expect([(await frozen.admitted()).length, (await slow.admitted()).length]).toEqual([16, 16]);
 });

@@ -61,6 +61,10 @@ const maxUnsentBytes = 512 * 1024 * 1024;
  * window. If pings were answered immediately, they would be half of all messages.
  */
 const pongMs = 500;
+/** The content of these pings. Others check whether the server is alive, and are answered at once. */
+const pingOfGo = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+/** The content of the pings that `RequestWindows` sends. */
+const pingOfWindows = Buffer.alloc(8, 1);
 /**
  * How many bytes are given to the socket at once. Parts of large answers wait until it has sent them, so that small
  * answers of other streams come between them.
@@ -88,7 +92,7 @@ export class Http2Connection implements StreamConnection {
   readonly #open: (stream: Http2Stream) => void;
   readonly #streams = new Map<number, Http2Stream>();
   readonly #blocked = new BlockedStreams(this);
-  readonly #windows = new RequestWindows();
+  readonly #windows = new RequestWindows(() => this.write(frameTypes.ping, 0, 0, pingOfWindows));
   readonly #reader = new HeaderReader();
   /** The last valid headers without a length. The reader returns the same list for a repeated request. */
   #checked: readonly Header[] | undefined;
@@ -112,7 +116,7 @@ export class Http2Connection implements StreamConnection {
   #isSending = false;
   /** The number of frames that were written although the client does not read. */
   #unread = 0;
-  /** Whether nothing has arrived since the last ping. */
+  /** Whether the client has shown no sign of life since the last ping. */
   #isPinged = false;
   #pingAnswered: (() => void) | undefined;
   #isLeaving = false;
@@ -131,6 +135,8 @@ export class Http2Connection implements StreamConnection {
     });
     socket.on("drain", () => {
       this.#isSending = false;
+      // The ping may wait behind answers, but the client reads.
+      this.#isPinged = false;
       this.#unread = 0;
       this.#blocked.proceed();
     });
@@ -298,8 +304,9 @@ export class Http2Connection implements StreamConnection {
       case frameTypes.settings:
         return this.#takeSettings(flag, content);
       case frameTypes.ping:
-        if ((flag & flags.acknowledged) !== 0) this.#pingAnswered?.();
-        else this.#takePing(content);
+        if ((flag & flags.acknowledged) === 0) this.#takePing(content);
+        else if (content.equals(pingOfWindows)) this.#windows.pingAnswered();
+        else this.#pingAnswered?.();
         return;
       case frameTypes.window:
         return this.#takeWindow(stream, uint32At(content, 0) & mostWindowBytes);
@@ -317,7 +324,7 @@ export class Http2Connection implements StreamConnection {
 
   #takePing(content: Buffer): void {
     this.#pongs.push(Buffer.from(content));
-    if (this.#blocked.all.size > 0 || this.#pongs.length > 1) this.#pong();
+    if (this.#blocked.all.size > 0 || this.#pongs.length > 1 || !content.equals(pingOfGo)) this.#pong();
     else this.#ponging ??= setTimeout(() => this.#pong(), pongMs).unref();
   }
 
