@@ -64,6 +64,18 @@ test("each name has its own decree, which keeps its first value", () => {
   expect(town.answers.filter((answer) => answer === "color: red").length).toBeGreaterThanOrEqual(2);
 });
 
+test("a learner asks each proposer once for a decree that nobody proposes, and again only if a client asks again", () => {
+  const learner = new Town().role(addressOf("learner", 1));
+  const askedProposers = (): readonly number[] => {
+    const out = newOutput<NamedMessage, NamedEntry, never>();
+    learner.step(client, { kind: "Inquire", name: bytes("color") }, out);
+    for (let tick = 0; tick < 1000; tick++) learner.tick(out);
+    return out.send.flatMap(({ to }) => (roleOf(to) === "proposer" ? [nodeOf(to)] : []));
+  };
+  expect([...askedProposers(), ...askedProposers()]).toEqual([1, 2, 3, 1, 2, 3]);
+  expect(learner.status()).toMatchObject({ awake: 0 });
+});
+
 test("a role has all its decrees after a restart from its log or a checkpoint", () => {
   const town = new Town();
   town.propose(1, "color", "red");

@@ -24,6 +24,8 @@ export interface LearnerOptions {
   readonly clients: readonly Address[];
   /** The number of ticks after which it repeats an unanswered question. */
   readonly retryTicks: number;
+  /** How many questions follow the last one that it was asked itself. By default it asks until it knows the value. */
+  readonly maxInquiries?: number;
 }
 
 export class Learner implements RoleMachine<Message, Entry, Delivery> {
@@ -32,8 +34,8 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
   /** The vote with the highest ballot of each acceptor. */
   readonly #votes = new Map<Address, Proposal>();
   #chosen: Proposal | undefined;
-  /** A client or learner has asked for the chosen value, and this learner does not know it yet. */
-  #needed = false;
+  /** Above 0 if a client or learner has asked for the chosen value, and this learner does not know it yet. */
+  #inquiriesLeft = 0;
   /** How often it has asked other roles for the value. */
   #inquiries = 0;
   /** The number of ticks until it asks again. */
@@ -66,7 +68,7 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
   }
 
   tick(out: Output): void {
-    if (!this.#needed) return;
+    if (this.#inquiriesLeft <= 0) return;
     this.#ticksLeft -= 1;
     if (this.#ticksLeft <= 0) this.#inquire(out);
   }
@@ -86,7 +88,12 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
 
   status(): RoleStatus {
     const ballot = this.#chosen?.ballot ?? noBallot;
-    return { chosen: this.#chosen !== undefined, ballot, inquiries: this.#inquiries };
+    return {
+      chosen: this.#chosen !== undefined,
+      ballot,
+      inquiries: this.#inquiries,
+      ...(this.#inquiriesLeft > 0 && { isAsking: true }),
+    };
   }
 
   /**
@@ -114,7 +121,7 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
       return;
     }
     this.#chosen = proposal;
-    this.#needed = false;
+    this.#inquiriesLeft = 0;
     this.#votes.clear();
     out.deliver.push({ kind: "chosen", ...proposal });
     for (const learner of this.#options.tells) this.#tell(learner, proposal, out);
@@ -122,12 +129,10 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
   }
 
   #inquired(from: Address, out: Output): void {
-    if (this.#chosen !== undefined) {
-      this.#tell(from, this.#chosen, out);
-    } else if (!this.#needed) {
-      this.#needed = true;
-      this.#inquire(out);
-    }
+    if (this.#chosen !== undefined) return this.#tell(from, this.#chosen, out);
+    const wasAsking = this.#inquiriesLeft > 0;
+    this.#inquiriesLeft = this.#options.maxInquiries ?? Infinity;
+    if (!wasAsking) this.#inquire(out);
   }
 
   /**
@@ -138,6 +143,7 @@ export class Learner implements RoleMachine<Message, Entry, Delivery> {
   #inquire(out: Output): void {
     const round = this.#inquiries;
     this.#inquiries += 1;
+    this.#inquiriesLeft -= 1;
     this.#ticksLeft = this.#options.retryTicks;
     const proposer = (((round - 1) / 2) % this.#options.proposers) + 1;
     const asked = round % 2 === 0 ? this.#acceptors : [addressOf("proposer", proposer)];

@@ -54,15 +54,16 @@ function newRole(
       return new Acceptor({ proposers, learners });
     }
     case "learner":
-      return new Learner({ quorums, proposers, tells: [], clients, retryTicks });
+      // Each question to a proposer costs a ballot. If the client has given up, no value may ever be chosen.
+      return new Learner({ quorums, proposers, tells: [], clients, retryTicks, maxInquiries: 2 * proposers });
     default:
       return noSuchRole(role);
   }
 }
 
 /** Whether a role does nothing more until it receives a message. */
-function isSettled({ phase, chosen }: RoleStatus): boolean {
-  return phase === undefined ? chosen !== false : phase === "idle" || phase === "chosen";
+function isSettled({ phase, isAsking }: RoleStatus): boolean {
+  return phase === undefined ? isAsking !== true : phase === "idle" || phase === "chosen";
 }
 
 function valueBytesOf(message: Message): number {
