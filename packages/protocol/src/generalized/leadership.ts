@@ -22,6 +22,8 @@ import type { WaitingCommands } from "./waiting-commands.ts";
 
 /** An instance is closed this many election times after its first command, because only then can a snapshot follow. */
 const openElections = 5;
+/** The longest that votes may take, in election times, however long phase 1 took. */
+const maxVoteElections = 10;
 
 export interface LeadershipOptions {
   readonly configuration: Configuration;
@@ -47,6 +49,8 @@ export class Leadership {
   /** The other proposers, which also get heartbeats. */
   readonly #others: readonly Address[];
   readonly #attendance: Attendance;
+  /** How long votes may take before they count as lost. On slow links, phase 1 shows the round trip. */
+  readonly #voteTicks: number;
   #instance: Instance;
   /**
    * The Accept that began the ballot in this instance; undefined when the reports of phase 1 contradicted each other.
@@ -99,6 +103,7 @@ export class Leadership {
     const { quorum, chosenThrough, ageTicks } = preparation;
     const answered = nodes.filter((each) => hasAcceptor(quorum, each));
     this.#attendance = new Attendance(timing, nodes, answered, chosenThrough, ageTicks);
+    this.#voteTicks = Math.max(timing.retryTicks, Math.min(2 * ageTicks, maxVoteElections * timing.electionTicks));
     this.#instance = new Instance(chosenThrough + 1, quorums, interference);
     this.#begunWith = this.#instance.empty;
     this.#proposed = this.#begunWith;
@@ -131,14 +136,14 @@ export class Leadership {
 
   /** The reason why a higher ballot is needed; undefined if none is needed. */
   get needsBallot(): "collision" | "full" | "stuck" | undefined {
-    const { quorums, timing } = this.#configuration;
+    const { quorums } = this.#configuration;
     if (this.isClassic || this.#accept === undefined || this.#begunWith.isClosed) return undefined;
     const closing = this.#closing;
     if (closing !== undefined && this.#instance.opposedTo(closing) > quorums.acceptors - quorums.phase2) return "full";
     if (this.#instance.hasCollided) return "collision";
     if (!this.hasGotOn) return undefined;
     if (closing === undefined && (this.#isWornOut || this.#isOutgrown)) return "full";
-    if (this.#unsettledTicks < timing.retryTicks) return undefined;
+    if (this.#unsettledTicks < this.#voteTicks) return undefined;
     return closing !== undefined || this.#filled > 0 ? "full" : "stuck";
   }
 
@@ -284,11 +289,11 @@ export class Leadership {
   }
 
   tick(out: Output): void {
-    const { heartbeatTicks, retryTicks } = this.#configuration.timing;
+    const { heartbeatTicks } = this.#configuration.timing;
     this.#heartbeatTicks += 1;
     if (this.#heartbeatTicks >= heartbeatTicks) this.#announce(out);
     this.#acceptTicks += 1;
-    if (this.#acceptTicks % retryTicks === 0) this.#sendToSilent(out);
+    if (this.#acceptTicks % this.#voteTicks === 0) this.#sendToSilent(out);
     if (this.#instance.isUnsettled) this.#unsettledTicks += 1;
     this.#quietTicks += 1;
     if (this.chosen > 0) this.#openTicks += 1;

@@ -387,3 +387,15 @@ test("a leader waits for the first answers as long as its election took", () => 
   for (let tick = 0; tick < tripTicks; tick++) stage.tick();
   expect(stage.proposer.status().state).toBe("leading");
 });
+
+test("a leader waits for missing votes twice as long as its phase 1 took", () => {
+  const stage = new Stage().prepares();
+  const tripTicks = usual.timing.retryTicks;
+  for (let tick = 0; tick < tripTicks; tick++) stage.tick();
+  stage.promised(1);
+  stage.votes(1, { 1: [0, a], 2: [0, a] });
+  const sent = Array.from({ length: 2 * tripTicks }, () =>
+    stage.tick().filter(({ message }) => message.kind !== "Heartbeat"),
+  );
+  expect(sent.findIndex((each) => each.length > 0)).toBe(2 * tripTicks - 1);
+});
