@@ -2,7 +2,10 @@
  * Tests connections to a node in another process, which the test simulates.
  */
 import { leaderAccess } from "@synod/protocol";
-import { endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/network";
+import { endpointOfNode, freePorts, NetworkTransport, parsePlace } from "@synod/transports/network";
+import { once } from "node:events";
+import { createConnection, createServer, type AddressInfo } from "node:net";
+import { pipeline } from "node:stream";
 import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Closed, connect, Unreachable } from "../src/index.ts";
@@ -48,6 +51,24 @@ test("clients ask no witness, even if it is the only node that they reach", asyn
   onTestFinished(() => network.close());
   expect(network.nodes.all).toEqual([1, 2]);
   expect(network.access).toMatchObject({ nodes: [2], reachable: [2] });
+});
+
+test("a question waits for a distant node whose first connection is still being opened", async () => {
+  const distant = await newNode("multi", {}, 2);
+  const relay = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void relay.close());
+  await once(relay, "listening");
+  const called = once(relay, "connection");
+  const { endpoints } = await newNode("multi", { nodes: { 2: `127.0.0.1:${(relay.address() as AddressInfo).port}` } });
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
+  onTestFinished(() => network.close());
+  const ask = vi.spyOn(network.questions, "ask").mockImplementation(async () => network.nodes.isConnected(2));
+  const answer = network.ask(2, "status");
+  expect(ask).not.toHaveBeenCalled();
+  const [socket] = await called;
+  const onward = createConnection(parsePlace(distant.endpoints[0] ?? ""));
+  pipeline(socket, onward, socket, () => undefined);
+  expect(await answer).toBe(true);
 });
 
 test("a user's client changes to the recovered cluster, and that of a peer stays with its own", async () => {

@@ -245,7 +245,7 @@ export class RemoteCluster implements AsyncDisposable {
 
   /** Asks a node something that is not part of the protocol. Rejects with NotAnswered. */
   ask(node: number, question: string, about?: object): Promise<unknown> {
-    return this.#network.questions.ask(node, question, about);
+    return this.#network.ask(node, question, about);
   }
 
   /**

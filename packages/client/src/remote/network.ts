@@ -48,11 +48,10 @@ export interface NetworkSettings {
   readonly generation?: number | undefined;
 }
 
-/**
- * After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is
- * the leader, and the status contains all of them.
- */
+/** After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is the leader. */
 const othersMs = 500;
+/** A question waits this long for them, so that a distant node does not count as down. Connecting takes three round trips. */
+const distantMs = 2500;
 /** The longest delay of a timer. Node treats a longer one as 0. */
 const longestMs = 2 ** 31 - 1;
 /**
@@ -79,17 +78,21 @@ export class ClientNetwork {
   #latest = 0;
   #changed: () => void = () => undefined;
   #taken = false;
+  /** Set while some node has neither answered nor failed since the client began. */
+  #connecting: Promise<unknown> | undefined;
+  #isClosed = false;
+  readonly #isOfUser: boolean;
   /** Called when a node is connected or disconnected. */
   #pathChanged: (endpoint: Endpoint, isOpen: boolean) => void = () => undefined;
 
   private constructor(settings: NetworkSettings) {
     this.#settings = settings;
-    const isOfUser = settings.local === undefined && settings.generation === undefined;
+    this.#isOfUser = settings.local === undefined && settings.generation === undefined;
     this.#gate = new ClientGate({
       tls: settings.tls,
       token: settings.token,
       generation: settings.generation,
-      keepsGeneration: !isOfUser,
+      keepsGeneration: !this.#isOfUser,
       disconnectAll: (why) => {
         for (const endpoint of this.endpoints) this.#transport.disconnect(endpoint, why);
       },
@@ -124,7 +127,7 @@ export class ClientNetwork {
           const isShutOut =
             this.#gate.known !== undefined && why instanceof Refused && this.#transport.connected.size === 0;
           // The clients of a node or a peer have a log of their own.
-          if (isShutOut && isOfUser) this.#refusal.refused(place, why.message);
+          if (isShutOut && this.#isOfUser) this.#refusal.refused(place, why.message);
           if (why instanceof EndpointTaken) this.#taken = true;
           this.#changed();
         },
@@ -236,7 +239,15 @@ export class ClientNetwork {
     withKeys(() => this.#transport.renew(tls));
   }
 
+  /** Asks a node something that is not part of the protocol. Rejects with NotAnswered. */
+  async ask(node: number, question: string, about?: object): Promise<unknown> {
+    if (this.#connecting !== undefined && !this.#isSettled(node)) await this.#connecting;
+    return this.questions.ask(node, question, about);
+  }
+
   close(): void {
+    this.#isClosed = true;
+    this.#changed();
     this.questions.close();
     this.#transport.close();
   }
@@ -264,10 +275,14 @@ export class ClientNetwork {
     });
     const { local } = this.#settings;
     this.#host = local === undefined ? host : hostBeside(local, host);
-    const isSettled = ([node, place]: readonly [number, string]): boolean =>
-      this.nodes.isConnected(node) || this.#failures.has(place);
-    await this.#until(() => [...this.nodes.addresses].every(isSettled), othersMs);
+    const areSettled = (): boolean => this.#isClosed || this.nodes.all.every((node) => this.#isSettled(node));
+    if (!(await this.#until(areSettled, othersMs)) && this.#isOfUser)
+      this.#connecting = this.#until(areSettled, distantMs - othersMs).then(() => (this.#connecting = undefined));
     return !this.#taken;
+  }
+
+  #isSettled(node: number): boolean {
+    return this.nodes.isConnected(node) || this.#failures.has(this.nodes.addresses.get(node) ?? "");
   }
 
   #dialFirst(): void {
