@@ -22,8 +22,8 @@ export interface AnnouncedSettings {
   readonly clusterToken?: string | undefined;
 }
 
-/** A cluster without a majority must not delay a round for longer, because a wiped member waits for a call. */
-const deadlineMs = 1500;
+/** A cluster without a majority delays each round this long. A distant leader needs about five round trips for a new client. */
+const deadlineMs = 3500;
 /** Room for an old and a new address of each member. */
 const maxTold = 2 * maxAcceptors;
 
@@ -94,7 +94,7 @@ export class Announcements {
     const own = members.find(({ nodes }) => nodes.at(-1) === node);
     const { clientUrls } = this.settings;
     if (own !== undefined && (own.name !== name || own.clientUrls.join() !== clientUrls.join()))
-      await client.update({ ...ofCluster, id: own.id, name, clientUrls }, { signal, deadlineMs });
+      await client.update({ ...ofCluster, id: own.id, name, clientUrls }, { signal });
     return members;
   }
 }

@@ -18,8 +18,8 @@ import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { answerOf, readJson, type PeerAnswer } from "./peer-state.ts";
 
-/** How long the DNS, and then an address, may take to answer, in milliseconds. */
-const answerMs = 2000;
+/** How long each step may take, in milliseconds: the DNS, the three round trips that open a connection, and the answer. */
+const answerMs = 2500;
 
 /** The answer at one address of an entry in the list, or why there is none. */
 export interface Asked {
@@ -84,7 +84,10 @@ async function ask(
     tls,
     gate: { introduce: () => ({ isPeer: true }), admit: refuse, recognise: (_, peer) => requirePeer(peer, tls) },
     events: {
-      opened: (endpoint) => transport.say(endpoint, JSON.stringify({ id: 1, ask: "peer", ...question })),
+      opened(endpoint) {
+        timer.refresh();
+        transport.say(endpoint, JSON.stringify({ id: 1, ask: "peer", ...question }));
+      },
       said(_, text) {
         const { id, answer, refused } = Object(readJson(text));
         if (id === 1)
