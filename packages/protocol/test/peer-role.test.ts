@@ -214,6 +214,14 @@ describe("after a restart of all nodes, whose views begin with the founders", ()
     expect(newRole().step(grown)).toEqual(waits("does not answer"));
   });
 
+  test("a peer that lists only itself removes no member before it knows a leader, because it may be none itself", () => {
+    const alone = (more: Partial<PeerState>) => {
+      const own = member("a0", 1, { size: 1, ...listing("a0"), ...more });
+      return newRole().step(roundOf(own, []));
+    };
+    expect([alone({}), alone(restarted)]).toEqual([change(0, 3), waits("does not answer")]);
+  });
+
   test("an announced member keeps one vote, that of its newest node which is a member", () => {
     expect(stepOf(member("a0", 1, later(1, 2, 4, 5)), [])).toEqual(change(0, 4));
     expect(stepOf(member("a0", 1, later(1, 2, 4)), [])).toEqual(rest);

@@ -106,3 +106,9 @@ test("seed 1799120543870 of peers: the checker blamed a founder for a peer that 
   expect(violation).toBeUndefined();
   expect(reached["founders"]).toBe(2);
 });
+
+test("seed 1799122574958 of peers: a peer that did not know of its own removal asked to remove a member", () => {
+  const { violation, reached } = simulate({ protocol: "peers", seed: 1799122574958, only: [2, 4, 6, 7] });
+  expect(violation).toBeUndefined();
+  expect(reached["members-removed"]).toBeGreaterThan(0);
+});

@@ -236,7 +236,7 @@ function enter(round: Round, cluster: Seen, add: number): PeerStep {
 }
 
 /** Removes a member, if all that remain run, have the same list without it, and want no more members than that. */
-function shrink(round: Round, { view, members }: Seen): PeerStep {
+function shrink(round: Round, { view, members, isCurrent }: Seen): PeerStep {
   const { own, answers } = round;
   const peers = identitiesOf(answers);
   const agree = answers.every(({ name, size, listed }) => {
@@ -246,7 +246,9 @@ function shrink(round: Round, { view, members }: Seen): PeerStep {
   // One peer is enough to ask for it.
   if (!agree || lackOf(round) !== undefined || placeOf(own, peers) !== 1) return rest;
   const remove = view.members.findLast((node) => !answers.some((each) => each.node === node));
-  return remove === undefined ? rest : { kind: "change", add: 0, remove };
+  if (remove === undefined) return rest;
+  // Without a leader, this peer may not know that it was removed itself.
+  return isCurrent ? { kind: "change", add: 0, remove } : wait("the cluster does not answer");
 }
 
 /** Adds this peer's node if it was announced. Removes a node whose member was withdrawn, or votes with a later node. */

@@ -107,7 +107,15 @@ export class PeerWorld {
     if (process === undefined) return undefined;
     const { listed = [], proposal } = process.memory;
     const trueList = list.map((each) => this.at(each).name);
-    return { ...folder.record, name, size: list.length, listed, proposal, view: runningDisk(machine)?.view, trueList };
+    return { ...folder.record, name, size: list.length, listed, proposal, view: this.#viewOf(machine), trueList };
+  }
+
+  /** No leader talks to a node that was removed. */
+  #viewOf(machine: Machine): Answer["view"] {
+    const disk = runningDisk(machine);
+    if (disk === undefined) return undefined;
+    const { members, highest } = this.#log(disk.cluster).members;
+    return disk.node <= highest && !members.includes(disk.node) ? { ...disk.view, lacksLeader: true } : disk.view;
   }
 
   /** Ends a round: starts the recorded node if it does not run yet, and lets the role decide. */
