@@ -20,7 +20,7 @@ export function reportRejectionsOf(url: string, report = warn): void {
     if (process.listenerCount("unhandledRejection") > 1) return;
     const stack = reason instanceof Error ? unescape(String(reason.stack)) : undefined;
     if (stack !== undefined && isOwn(stack)) {
-      process.off("unhandledRejection", rejected);
+      process.off("unhandledRejection", rejected).off("uncaughtExceptionMonitor", surviveStrictMode);
       return void Promise.reject(reason);
     }
     const what = stack?.split("\n", 2).join(",").replaceAll(/\s+/g, " ") ?? `a value of type ${typeof reason}`;
@@ -30,8 +30,13 @@ export function reportRejectionsOf(url: string, report = warn): void {
       `a machine started a promise, which was rejected with ${what}; the command did not fail, so make that code synchronous`,
     );
   };
-  if (modules.size === 0) process.on("unhandledRejection", rejected);
+  if (modules.size === 0) process.on("unhandledRejection", rejected).on("uncaughtExceptionMonitor", surviveStrictMode);
   modules.add(pathOf(new URL(url)).replace(/[cm]?[jt]sx?$/, ""));
+}
+
+/** With `--unhandled-rejections=strict`, a rejection is first an uncaught exception, and is only reported if a listener takes that. */
+function surviveStrictMode(_: Error, origin: NodeJS.UncaughtExceptionOrigin): void {
+  if (origin === "unhandledRejection") process.once("uncaughtException", () => undefined);
 }
 
 /** Whether a stack has functions of Synod, and none of the user. Those of Node and of libraries may belong to either. */

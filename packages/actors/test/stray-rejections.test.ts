@@ -1,0 +1,22 @@
+import { spawnSync } from "node:child_process";
+import { expect, test } from "vitest";
+
+/** Runs code in a program that reports the rejections of a machine. */
+function runStrictly(code: string) {
+  const script = `
+    import { reportRejectionsOf } from ${JSON.stringify(new URL("../src/stray-rejections.ts", import.meta.url))};
+    reportRejectionsOf("file:///shop.mjs", console.log);
+    setImmediate(() => { ${code} });`;
+  const flags = ["--unhandled-rejections=strict", "--input-type=module"];
+  return spawnSync(process.execPath, [...flags, "--eval", script], { encoding: "utf8" });
+}
+
+test("a machine's rejection is only reported, also if Node is told to raise all rejections", () => {
+  const { status, stdout } = runStrictly("Promise.reject(1);");
+  expect([status, stdout]).toEqual([0, expect.stringContaining("a machine started a promise")]);
+});
+
+test("an exception after such a rejection still ends the program", () => {
+  const { status, stderr } = runStrictly("Promise.reject(1); setImmediate(() => { throw new Error('thrown'); });");
+  expect([status, stderr]).toEqual([1, expect.stringContaining("Error: thrown")]);
+});
