@@ -58,10 +58,14 @@ export function parsePlace(text: string): Place {
 
 /**
  * The options for a server of Node. "::" includes IPv4 and is Node's default; on systems without IPv6, Node then uses
- * 0.0.0.0.
+ * 0.0.0.0. Without `exclusive`, the primary of `node:cluster` would own the port, and free it too late for the next listener.
  */
-export function listeningOptions({ host, port }: Place): { readonly host?: string; readonly port: number } {
-  return host === "::" ? { port } : { host, port };
+export function listeningOptions({ host, port }: Place): {
+  readonly host?: string;
+  readonly port: number;
+  readonly exclusive: true;
+} {
+  return host === "::" ? { port, exclusive: true } : { host, port, exclusive: true };
 }
 
 /** The context for connections with TLS. @throws Error for invalid keys or lists */
