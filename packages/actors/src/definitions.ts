@@ -1,7 +1,7 @@
 /** Imports the modules with defined machines into a worker thread. */
 import { setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
-import { errorMessage } from "@synod/storage";
-import { existsSync, realpathSync } from "node:fs";
+import { errorMessage, isThere } from "@synod/storage";
+import { realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
@@ -81,14 +81,14 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
   throw new TypeError(
     names === undefined
       ? `${url} exports no machine: export the result of defineMachine`
-      : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started; if the file has changed, restart the program`,
+      : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started, and not in a module that is preloaded; if the file has changed, restart the program`,
   );
 }
 
 /** Two URLs of a file may differ by symbolic links, or by a query. */
 function fileOf(url: string): string {
   const path = url.startsWith("file:") ? fileURLToPath(url) : url;
-  return existsSync(path) ? realpathSync(path) : path;
+  return isThere(path) ? realpathSync(path) : path;
 }
 
 function notImported(url: string, cause: unknown): unknown {

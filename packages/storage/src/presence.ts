@@ -17,6 +17,14 @@ export function readIfThere(path: string): string | undefined {
   return ifThere(() => readFileSync(path, "utf8"));
 }
 
+/** The text of the nearest package.json above a module. Node's `findPackageJSON` cannot look into the archives of Yarn. */
+export function readManifestOf(module: string | URL): string | undefined {
+  const file = new URL("package.json", module);
+  const text = ifThere(() => readFileSync(file, "utf8"));
+  const above = new URL("../package.json", file);
+  return text ?? (above.href === file.href ? undefined : readManifestOf(above));
+}
+
 /** Calls `read`, and returns undefined when the file does not exist. */
 export function ifThere<Result>(read: () => Result): Result | undefined {
   try {

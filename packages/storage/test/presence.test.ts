@@ -1,6 +1,8 @@
 import { isThere, readIfThere } from "@synod/storage";
+import { readManifestOf } from "@synod/storage/internal";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "./places.ts";
 
@@ -16,4 +18,13 @@ test("a file counts as missing only if the system says so", () => {
   expect(() => readIfThere(loop)).toThrow("ELOOP");
   mkdirSync(missing);
   expect(isThere(missing)).toBe(true);
+});
+
+test("the manifest of a module is the nearest package.json above it", () => {
+  const folder = temporaryFolder();
+  mkdirSync(join(folder, "a #1", "dist"), { recursive: true });
+  writeFileSync(join(folder, "package.json"), "outer");
+  writeFileSync(join(folder, "a #1", "package.json"), "inner");
+  const manifestOf = (...path: string[]) => readManifestOf(pathToFileURL(join(folder, ...path)));
+  expect([manifestOf("a #1", "dist", "main.js"), manifestOf("main.js")]).toEqual(["inner", "outer"]);
 });

@@ -1,6 +1,5 @@
 /** The version of Synod that this process runs. */
-import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
+import { readManifestOf } from "@synod/storage/internal";
 
 let release: string | undefined;
 
@@ -8,7 +7,7 @@ let release: string | undefined;
 export function ownRelease(): string {
   if (release !== undefined) return release;
   try {
-    const { name, version } = JSON.parse(readFileSync(findPackageJSON("..", import.meta.url) ?? "", "utf8"));
+    const { name, version } = JSON.parse(readManifestOf(import.meta.url) ?? "");
     return (release = name === "synod" || name === "@synod/node" ? String(version) : "bundled");
   } catch {
     // A bundle may have no package.json at all. The answer is not kept, because the error may also be one that passes.
