@@ -112,3 +112,9 @@ test("seed 1799122574958 of peers: a peer that did not know of its own removal a
   expect(violation).toBeUndefined();
   expect(reached["members-removed"]).toBeGreaterThan(0);
 });
+
+test("seed 1799123303143 of peers: the only founder began its node again, on a copy from before its start", () => {
+  const { violation, reached } = simulate({ protocol: "peers", seed: 1799123303143, only: [2, 5, 6] });
+  expect(violation).toBeUndefined();
+  expect(reached["founders"]).toBe(1);
+});

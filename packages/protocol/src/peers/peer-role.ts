@@ -179,11 +179,13 @@ function isListedIn({ members, view }: Seen, peer: PeerIdentity): boolean {
 
 /**
  * Whether the others have begun a cluster with this peer before its restart. Its folder could also be an old copy from
- * that time, so all other founders must say that they have never met the node.
+ * that time, so all other founders must say that they have never met the node, and no joining peer may have met it.
  */
 function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boolean {
   const node = placeOf(own, founders);
-  if (node === 0 || view.membership > 0) return false;
+  // Without its only founder, a cluster cannot have begun.
+  if (node === 0 || founders.length === 1 || view.membership > 0) return false;
+  if (answers.some((each) => isSameCluster(each.founders, founders) && each.view?.met.includes(node))) return false;
   return founders.every(({ name, token }) => {
     // Folders from one machine image have the same token.
     const other = answers.find((each) => each.name === name && each.token === token);
