@@ -305,6 +305,6 @@ test("if admitted requests do not arrive although the client answers pings, as b
 
 test("the requests of a frozen client, and of one that sends slowly, keep waiting", async () => {
   const [frozen, slow] = [clientWith(20), clientWith(20)];
-  await slow.answerPings(10_000, () => slow.ids.slice(0, 16).forEach(slow.proceed));
+  await slow.answerPings(10_000, () => slow.proceed(1));
   expect([(await frozen.admitted()).length, (await slow.admitted()).length]).toEqual([16, 16]);
 });

@@ -15,7 +15,7 @@ export const streamWindowBytes = 4 * 1024 * 1024;
 
 /** While requests wait, the client is pinged this often. */
 const checkMs = 500;
-/** An admitted request is stuck if nothing of it has arrived during this many answered pings. */
+/** The admitted requests are stuck if no part of any long request has arrived during this many answered pings. */
 const stuckChecks = 3;
 /** For this many checks afterwards, no request of the connection waits. */
 const openChecks = 60_000 / checkMs;
@@ -25,8 +25,8 @@ export class RequestWindows {
   /** The streams that have their full window or wait for it, with the functions that end their turns. */
   readonly #large = new WeakMap<Http2Stream, (() => void) | undefined>();
   readonly #waiting = new Set<Http2Stream>();
-  /** The admitted streams, with the number of checks since their last data. */
-  readonly #silentChecks = new Map<Http2Stream, number>();
+  readonly #admitted = new Set<Http2Stream>();
+  #silentChecks = 0;
   readonly #ping: () => void;
   #isPinged = false;
   #openChecks = 0;
@@ -39,11 +39,13 @@ export class RequestWindows {
 
   /** A part of a request has arrived, and more will follow. */
   received(stream: Http2Stream): void {
-    if (this.#silentChecks.has(stream)) this.#silentChecks.set(stream, 0);
+    const missingBytes = stream.reader.missingBytes ?? stream.missingBytes;
+    // A client on a slow link serves its streams in turns, so one of them may be silent for seconds.
+    if (missingBytes !== undefined && missingBytes > 0) this.#silentChecks = 0;
     const receivedBytes = streamWindowBytes - stream.receiveWindow;
     // A client need not use the last bytes of its window.
     if (receivedBytes <= smallRequestBytes / 2 || this.#large.has(stream)) return;
-    this.#large.set(stream, this.#admit(stream, receivedBytes));
+    this.#large.set(stream, this.#admit(stream, receivedBytes, missingBytes));
   }
 
   /** A request was answered or cancelled. */
@@ -51,7 +53,7 @@ export class RequestWindows {
     const release = this.#large.get(stream);
     if (release === undefined) return;
     this.#waiting.delete(stream);
-    this.#silentChecks.delete(stream);
+    this.#admitted.delete(stream);
     release();
     this.#stopIfIdle();
   }
@@ -60,8 +62,7 @@ export class RequestWindows {
     this.#isPinged = false;
   }
 
-  #admit(stream: Http2Stream, receivedBytes: number): (() => void) | undefined {
-    const missingBytes = stream.reader.missingBytes ?? stream.missingBytes;
+  #admit(stream: Http2Stream, receivedBytes: number, missingBytes: number | undefined): (() => void) | undefined {
     // A request without a length, such as a stream of renewals, may never end.
     if (missingBytes === undefined) return void widen(stream);
     if (this.#openChecks > 0) widen(stream);
@@ -69,7 +70,8 @@ export class RequestWindows {
     const release = this.#requests.admit({
       sizeBytes: receivedBytes + missingBytes,
       receive: () => {
-        if (this.#waiting.delete(stream)) this.#silentChecks.set(stream, 0);
+        if (this.#waiting.delete(stream)) this.#admitted.add(stream);
+        this.#silentChecks = 0;
         widen(stream);
       },
       hasArrived: () => stream.hasRequest,
@@ -91,11 +93,8 @@ export class RequestWindows {
   }
 
   #countSilence(): void {
-    for (const [stream, checks] of this.#silentChecks) {
-      if (stream.hasRequest) this.#silentChecks.delete(stream);
-      else if (checks < stuckChecks) this.#silentChecks.set(stream, checks + 1);
-      else return this.#open();
-    }
+    if ([...this.#admitted].every(({ hasRequest }) => hasRequest)) return;
+    if (++this.#silentChecks > stuckChecks) return this.#open();
     this.#isPinged = true;
     this.#ping();
   }
@@ -104,7 +103,6 @@ export class RequestWindows {
     this.#openChecks = openChecks;
     for (const stream of this.#waiting) widen(stream);
     this.#waiting.clear();
-    this.#silentChecks.clear();
   }
 }
 
