@@ -131,6 +131,9 @@ test(
       const before = changes();
       writeFileSync(members.path("root.crt"), trusted);
       await eventually(() => expect(changes()).not.toBe(before));
+      // An expired copy does no harm if the node itself has the valid one.
+      const outdated = { ...keysOf("bob"), certificate: ["bob.crt", "expired.crt"].map(read).join("") };
+      if (trusted !== root) await eventually(async () => expect(await watchAt(client, outdated)).toBeDefined());
     }
     expect(await (await open("bob"))()).toEqual({ etcd: true, native: true });
 

@@ -24,7 +24,7 @@ export class Trust {
   #toIssuers = new WeakMap<X509Certificate, Objection | undefined>();
   /** Parsed at the first use, so that invalid keys are reported where a connection is opened. */
   #own: readonly X509Certificate[] | undefined;
-  #roots: readonly X509Certificate[] | undefined;
+  #sound: readonly X509Certificate[] | undefined;
 
   constructor(tls: TlsKeys | undefined) {
     this.#tls = { authority: "", ...tls };
@@ -37,7 +37,7 @@ export class Trust {
     if (isOneRemoved || this.#remaining !== undefined) this.#remaining = authorities;
     this.#toIssuers = new WeakMap();
     this.#tls = { ...tls };
-    this.#own = this.#roots = undefined;
+    this.#own = this.#sound = undefined;
   }
 
   /** @param keys as from `keyIdOf` */
@@ -66,18 +66,21 @@ export class Trust {
     if (this.#remaining !== undefined && !leadsTo(this.#remaining, chain))
       return { shown: "a certificate of an authority that was removed", isRevoked: false };
     if (this.#tls.crl !== undefined && !this.#isVerified(chain))
-      return { shown: "a certificate with an expired or unknown issuer in its file", isRevoked: false };
+      return {
+        shown: "a certificate whose file has an expired or unknown issuer, or the issuers in another order",
+        isRevoked: false,
+      };
     return undefined;
   }
 
   /**
    * Of several certificates for one issuer, Node shows only the first, while TLS may have used a revoked one after it. So the
-   * issuers that are shown must lead to a root by themselves.
+   * issuers that are shown must lead to a sound authority by themselves.
    */
   #isVerified(chain: readonly X509Certificate[]): boolean {
-    this.#roots ??= rootsAmong(certificatesIn(this.#tls.authority)).filter((each) => !this.#isListed([each]));
+    this.#sound ??= soundAmong(certificatesIn(this.#tls.authority), (each) => this.#isListed([each]));
     const end = chain.findIndex((each, index) => index > 0 && !isValidNow(each));
-    return leadsTo(this.#roots, end === -1 ? chain : chain.slice(0, end));
+    return leadsTo(this.#sound, end === -1 ? chain : chain.slice(0, end));
   }
 
   #isListed(chain: readonly X509Certificate[]): boolean {
@@ -98,9 +101,18 @@ export class Trust {
   }
 }
 
-/** An intermediate authority counts as a root if its own issuer is missing. */
-function rootsAmong(authorities: readonly X509Certificate[]): readonly X509Certificate[] {
-  return authorities.filter((each) => each.checkIssued(each) || !authorities.some((other) => each.checkIssued(other)));
+/** The authorities that lead to a root through valid ones that are not revoked. One whose issuer is missing counts as a root. */
+function soundAmong(
+  authorities: readonly X509Certificate[],
+  isRevoked: (authority: X509Certificate) => boolean,
+): readonly X509Certificate[] {
+  const isRoot = (each: X509Certificate): boolean =>
+    each.checkIssued(each) || !authorities.some((other) => each.checkIssued(other));
+  const usable = authorities.filter((each) => isValidNow(each) && !isRevoked(each));
+  const sound = new Set(usable.filter(isRoot));
+  // The loop also visits those that it adds.
+  for (const issuer of sound) for (const each of usable) if (each.checkIssued(issuer)) sound.add(each);
+  return [...sound];
 }
 
 function isValidNow({ validFrom, validTo }: X509Certificate): boolean {
