@@ -44,14 +44,22 @@ interface Process {
 function processesOf(session: number): Process[] {
   if (process.platform !== "linux") return [];
   const pids = (unlessHidden(() => readdirSync("/proc")) ?? []).filter((name) => /^\d+$/.test(name));
-  return pids.flatMap((pid) => {
-    const stat = unlessHidden(() => readFileSync(`/proc/${pid}/stat`, "utf8"));
-    if (stat === undefined) return [];
-    // The fields after the name, see proc_pid_stat(5). State Z says only that the first thread has ended.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return pids.map(fieldsOf).flatMap((fields) => {
     if (Number(fields[3]) !== session) return [];
+    // State Z says only that the first thread has ended.
     return { group: Number(fields[2]), isZombie: fields[0] === "Z" && Number(fields[17]) <= 1 };
   });
+}
+
+/** Always false outside Linux. */
+export function isStopped(pid: number): boolean {
+  return fieldsOf(pid)[0] === "T";
+}
+
+/** The fields after the name, see proc_pid_stat(5); none if the process is hidden. */
+function fieldsOf(pid: number | string): readonly string[] {
+  const stat = unlessHidden(() => readFileSync(`/proc/${pid}/stat`, "utf8"));
+  return stat?.slice(stat.lastIndexOf(")") + 2).split(" ") ?? [];
 }
 
 /** Returns undefined for a process that has just ended, or that this user may not see. */

@@ -10,13 +10,13 @@ import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as pause } from "node:timers/promises";
 import { ProgramError } from "@synod/cli/failure";
 import { environmentOf } from "./held-lock.ts";
-import { isSessionRunning, signalChild, signalSession } from "./process-group.ts";
+import { isSessionRunning, isStopped, signalChild, signalSession } from "./process-group.ts";
 
 /** Shells add the number of a signal to this to get the exit code. */
 const signalBase = 128;
 const pollMs = 20;
-/** The time for a program at a terminal to react to Ctrl-Z. An editor restores the screen first. */
-const pauseMs = 100;
+/** How long a program at a terminal may take to stop by itself at Ctrl-Z. An editor restores the screen first. */
+const stoppingMs = 1000;
 
 interface Times {
   /** How long the command may still run after the lock is lost. */
@@ -86,10 +86,16 @@ interface Command extends Times {
 /**
  * Ctrl-Z, and a read of the terminal from the background, stop only this program's process group. The command must stop too,
  * because nothing confirms its lock meanwhile.
+ *
+ * @param mayStopItself whether the command is at the terminal, and has not stopped yet
  */
-function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void, delayMs: number): Disposable {
+function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void, mayStopItself: () => boolean): Disposable {
   let stopping: NodeJS.Timeout | undefined;
-  const stopSoon = (): void => void (stopping ??= setTimeout(stop, delayMs));
+  const stopWithin = (timeMs: number): void => {
+    if (timeMs > 0 && mayStopItself()) stopping = setTimeout(stopWithin, pollMs, timeMs - pollMs);
+    else stop();
+  };
+  const stopSoon = (): void => void (stopping ?? stopWithin(stoppingMs));
   const cancel = (): void => {
     clearTimeout(stopping);
     stopping = undefined;
@@ -122,8 +128,9 @@ async function run(
   // must stay in the terminal's group.
   const hasGroups = process.platform !== "win32";
   const detached = hasGroups && !process.stdin.isTTY;
+  const mayStopItself = (): boolean => !detached && pid !== undefined && !isStopped(pid);
   // It listens before the command starts, so that no Ctrl-Z comes in between.
-  using _paused = hasGroups ? pauseTogether(lock, (signal) => send(signal), detached ? 0 : pauseMs) : undefined;
+  using _paused = hasGroups ? pauseTogether(lock, (signal) => send(signal), mayStopItself) : undefined;
   const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environmentOf(lock) }, detached });
   const { pid } = child;
   const send = (signal: NodeJS.Signals): void => {
