@@ -74,6 +74,10 @@ describe("a founder that the others have not waited for", () => {
       roundOf(fresh("c0"), [member("a0", 1, unmet), fresh("b0"), member("d0", 4, { view: { ...view, met: [3] } })]),
       waits("only 1 of its 3"),
     ],
+    "does not found if another founder has lost its first node": [
+      roundOf(fresh("c0"), [member("a0", 4, unmet), fresh("b0")]),
+      waits("only 0 of its 3"),
+    ],
     "does not found again if it was the only founder": [
       roundOf(fresh("c0"), [member("d0", 2, { founders: list("c0"), view: { ...unmet.view, members: [1] } })]),
       { kind: "wait", reason: expect.any(String) },

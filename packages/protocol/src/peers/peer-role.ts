@@ -186,10 +186,12 @@ function isLateFounder({ own, answers }: Round, { founders, view }: Seen): boole
   // Without its only founder, a cluster cannot have begun.
   if (node === 0 || founders.length === 1 || view.membership > 0) return false;
   if (answers.some((each) => isSameCluster(each.founders, founders) && each.view?.met.includes(node))) return false;
-  return founders.every(({ name, token }) => {
+  return founders.every(({ name, token }, index) => {
     // Folders from one machine image have the same token.
     const other = answers.find((each) => each.name === name && each.token === token);
-    return other !== undefined && (other.founders === undefined || other.view?.met.includes(node) === false);
+    if (other?.founders === undefined) return other !== undefined;
+    // A later node of that peer does not know whom its first one has met.
+    return other.node === index + 1 && other.view?.met.includes(node) === false;
   });
 }
 
