@@ -4,7 +4,7 @@
  * next leader only proposals that are proved to be safe.
  */
 import { addressOf, nodeOf, type Address } from "../address.ts";
-import { ballotOwner, type Ballot } from "../ballot.ts";
+import { ballotOwner, noBallot, type Ballot } from "../ballot.ts";
 import { commandsOf } from "../commands.ts";
 import { keyOf } from "../digest.ts";
 import { HeldProposals, Proposal } from "../held-proposals.ts";
@@ -39,6 +39,11 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   #ballot: Ballot = firstBallot;
   /** What was decided when the ballot began; undefined until the leader has proved it. */
   #view: View | undefined = firstView;
+  /**
+   * The last of its ballots that a quorum has asked for. Only then does the time for the leader begin (*Practical Byzantine Fault
+   * Tolerance* 1999, §4.5.2). Otherwise a liar could keep this acceptor one ballot ahead of the others for ever.
+   */
+  #joined: Ballot = firstBallot;
   readonly #voting: Voting;
   /** Proposals of this ballot that wait for the view or for a client's command. */
   readonly #held = new HeldProposals<Accept>();
@@ -114,7 +119,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     switch (entry.kind) {
       case "Entered":
         this.#ballot = Math.max(this.#ballot, entry.ballot);
-        if (this.#ballot > firstBallot) this.#view = undefined;
+        if (this.#ballot > firstBallot) [this.#view, this.#joined] = [undefined, noBallot];
         return;
       case "Accept": {
         const { ballot, slot, value } = entry;
@@ -255,7 +260,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
   }
 
   #doubted({ ballot }: Doubted, out: Output): void {
-    if (ballot !== this.#ballot) return this.#announce(out);
+    if (ballot !== this.#ballot || ballot !== this.#joined) return this.#announce(out);
     this.#suspect(ballot + 1, out);
     this.#moveOn(out);
   }
@@ -274,11 +279,15 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
 
   #moveOn(out: Output): void {
     const { wanted } = this.#suspicions;
-    if (wanted <= this.#ballot) return;
-    this.#enter(wanted, out);
-    this.#view = undefined;
-    this.#suspect(wanted, out);
-    this.#promise(out);
+    if (wanted > this.#ballot) {
+      this.#enter(wanted, out);
+      this.#view = undefined;
+      this.#suspect(wanted, out);
+      this.#promise(out);
+    }
+    if (this.#joined === this.#ballot) return;
+    if (this.#suspicions.askingFor(this.#ballot) < this.#configuration.quorums.quorum) return;
+    this.#joined = this.#ballot;
     this.#announce(out);
   }
 
@@ -319,6 +328,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     if (view === undefined) return;
     if (ballot > this.#ballot) this.#enter(ballot, out);
     this.#view = view;
+    this.#joined = ballot;
     if (this.#checkpoints.prove(view.base, view.checkpoints)) this.#stabilised(out);
     this.#announce(out);
     this.#permits.begin(view);
@@ -365,7 +375,7 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     this.#announced = true;
     const { stable } = this.#checkpoints;
     const { chosenThrough } = this.#keeper;
-    const message: Message = { kind: "Standing", ballot: this.#ballot, stable, chosenThrough };
+    const message: Message = { kind: "Standing", ballot: this.#joined, stable, chosenThrough };
     // The message waits for the log, because a restart must not make this acceptor forget a ballot that its proposer
     // may doubt.
     out.sendAfterPersist.push({ to: this.#ownProposer, message });

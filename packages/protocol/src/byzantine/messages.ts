@@ -98,6 +98,7 @@ export interface Doubted {
 /** An acceptor informs its own proposer of its ballot and slots. */
 export interface Standing {
   readonly kind: "Standing";
+  /** Its last ballot that a quorum has asked for; 0 if it has not heard of one since a restart. */
   readonly ballot: Ballot;
   /** The last slot of the stable checkpoint. */
   readonly stable: Slot;

@@ -24,4 +24,9 @@ export class Suspicions {
     const descending = [...this.#asked.values()].sort((one, other) => other - one);
     return descending[this.#enough - 1] ?? 0;
   }
+
+  /** The number of acceptors that ask for this ballot or a higher one. */
+  askingFor(ballot: Ballot): number {
+    return [...this.#asked.values()].filter((asked) => asked >= ballot).length;
+  }
 }

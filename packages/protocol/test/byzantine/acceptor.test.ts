@@ -227,3 +227,23 @@ describe("an acceptor leaves a ballot", () => {
     expect(out.persist[0]).toMatchObject({ ballot: 2, slot: 1, value: a });
   });
 });
+
+test("an acceptor asks for a further ballot only after a quorum has asked for its own", () => {
+  const doubt = (ballot: number): void => step(addressOf("proposer", 2), { kind: "Doubted", ballot });
+  const ballotsOf = (kind: string): readonly number[] => [
+    ...new Set(
+      [...out.send, ...out.sendAfterPersist].flatMap(({ message }) =>
+        message.kind === kind && "ballot" in message ? [message.ballot] : [],
+      ),
+    ),
+  ];
+  doubt(1);
+  for (const ballot of [2, 3]) step(at(4), { kind: "Suspected", ballot, signature });
+  doubt(2);
+  expect(acceptor.status()).toMatchObject({ ballot: 2 });
+  expect([ballotsOf("Suspected"), ballotsOf("Standing")]).toEqual([[2], [1]]);
+  step(at(1), { kind: "Suspected", ballot: 2, signature });
+  expect(ballotsOf("Standing")).toEqual([1, 2]);
+  doubt(2);
+  expect(ballotsOf("Suspected")).toEqual([2, 3]);
+});
