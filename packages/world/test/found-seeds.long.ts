@@ -118,3 +118,16 @@ test("seed 1799123303143 of peers: the only founder began its node again, on a c
   expect(violation).toBeUndefined();
   expect(reached["founders"]).toBe(1);
 });
+
+test("seed 1799124187347 of peers: the checker blamed a founder on an old copy, whose list led to no survivor", () => {
+  const { violation, reached } = simulate({ protocol: "peers", seed: 1799124187347, only: [1, 7, 8] });
+  expect(violation).toBeUndefined();
+  expect(reached["founders"]).toBe(2);
+});
+
+test("seed 1799124197000 of byzantine: a liar kept an acceptor one ballot ahead of the others", () => {
+  const run = { protocol: "byzantine", seed: 1799124197000, nodes: 4, only: [0, 1, 3, 4, 7, 12], people: 5 };
+  const { violation, reached } = simulate(run);
+  expect(violation).toBeUndefined();
+  expect(reached["new-views"]).toBeGreaterThan(0);
+});

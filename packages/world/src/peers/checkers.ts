@@ -24,10 +24,17 @@ export function checkFounding(
   report("one-cluster", `${founder.name} founds a second cluster, although ${survivor.name} has data of the first`);
 }
 
-/** A node gets a disk. A founder may begin again only if no other node can have relied on its earlier disk. */
-export function checkNewDisk(log: ModelLog, name: string, node: number, isFounder: boolean, report: Report): void {
+/** A node gets a disk. A founder may begin again only if no node in its list can have relied on its earlier disk. */
+export function checkNewDisk(
+  log: ModelLog,
+  { name, list }: Machine,
+  node: number,
+  isFounder: boolean,
+  report: Report,
+): void {
   const owner = log.owners[node];
-  if (owner === undefined || (isFounder && owner === name && (log.witnesses[node] ?? []).length === 0)) return;
+  const isKnown = log.witnesses[node]?.some((witness) => list.includes(witness)) === true;
+  if (owner === undefined || (isFounder && owner === name && !isKnown)) return;
   report("node-numbers", `${name} starts node ${node} with an empty disk, but ${owner} has run it with another disk`);
 }
 

@@ -161,9 +161,10 @@ export class PeerWorld {
       this.logs = { ...this.logs, [cluster]: { members, claims: peerNames.initial(), owners: {}, witnesses: {} } };
     }
     const log = this.#log(cluster);
-    checkNewDisk(log, machine.name, node, node <= founders.length, report);
+    checkNewDisk(log, machine, node, node <= founders.length, report);
     this.#record(cluster, { owners: { ...log.owners, [node]: machine.name } });
-    const disk: Disk = { cluster, node, view: { ...members, met: [] }, condition: "whole" };
+    const condition = log.witnesses[node]?.length ? "outdated" : "whole";
+    const disk: Disk = { cluster, node, view: { ...members, met: [] }, condition };
     this.#update(number, { folder: { record: { token: machine.folder.record.token, founders, node }, disk } });
     this.#updateProcess(number, { node: "running" });
   }
