@@ -1,6 +1,8 @@
 /** Moves from a real etcd to Synod. What etcd answers is what Synod must answer afterwards. */
 import { internalsOf } from "@synod/client/internal";
 import { rmSync } from "node:fs";
+import { once } from "node:events";
+import { createConnection, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { downloadSnapshot, EtcdConnection, importFromEtcd, type EtcdAddress } from "../src/index.ts";
@@ -131,6 +133,28 @@ test("following copies changes, deletions and leases, also across a restart of e
   expect(await stateOf(synod)).toEqual(await stateOf(etcd));
   expect(await stateOf(synod, 4)).toEqual(await stateOf(etcd, 4));
   expect((await synod.store.lease(1n, { keys: true })).keys).toHaveLength(1);
+});
+
+test("following gets the last write from another endpoint if its own goes silent at the switch-over", async () => {
+  const { etcd, synod } = await start();
+  const sockets: Socket[] = [];
+  const relay = createServer((socket) => {
+    const onward = createConnection(Number(etcd.endpoint.split(":").at(-1)), "127.0.0.1");
+    sockets.push(socket, onward);
+    for (const each of sockets) each.on("error", () => undefined);
+    socket.pipe(onward).pipe(socket);
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    relay.close();
+    for (const each of sockets) each.destroy();
+  });
+  await once(relay, "listening");
+  const endpoints = [`127.0.0.1:${(relay.address() as AddressInfo).port}`, etcd.endpoint];
+  const { seen, stop } = follow({ endpoints }, synod);
+  await expect.poll(() => seen.behind, { timeout: 30_000 }).toBe(0);
+  for (const each of sockets) each.unpipe();
+  await put(etcd, "last", "write");
+  expect(await stop()).toEqual({ revision: 2, behind: 0 });
 });
 
 test("following copies the changes that arrive during a slow write together", async () => {

@@ -16,6 +16,7 @@ import {
   followEtcd,
   ImportRefused,
   importSnapshot,
+  isTemporary,
   type Followed,
   type FollowProgress,
 } from "@synod/etcd/internal";
@@ -259,7 +260,7 @@ function attemptCopy<Done>(place: string, run: () => Promise<Done>): Effect.Effe
         const message = `${tmpdir()} has no room for the snapshot of ${place}: make room, or name another folder in TMPDIR`;
         throw new Error(message, { cause: failure });
       }
-      const isFile = failure instanceof NoBoltFile || errorCode(failure) !== undefined;
+      const isFile = failure instanceof NoBoltFile || (errorCode(failure) !== undefined && !isTemporary(failure));
       const isFinal = isFile || [LimitError, CommandRefused, ImportRefused].some((final) => failure instanceof final);
       const advice = isFinal ? "" : "; run the command again to continue";
       throw new Error(`${place}: ${errorMessage(failure)}${advice}`, { cause: failure });

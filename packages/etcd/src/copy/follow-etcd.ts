@@ -42,6 +42,8 @@ export interface FollowOptions {
 /** In milliseconds: how often etcd is asked for its revision and leases, and how long it has to answer. */
 const pollMs = 500;
 const answerMs = 10_000;
+/** The same for its revision. If a member goes silent at the switch-over, another one must be asked within `stopMs`. */
+const revisionMs = 4000;
 const reconnectMs = 500;
 const stopMs = 10_000;
 /** While it stops, it asks more often. */
@@ -94,6 +96,7 @@ class Follower {
   /** Resolves after the signal has fired, with whether everything is copied. */
   async run(address: EtcdAddress): Promise<boolean> {
     let { endpoints } = address;
+    let lastAttempts = endpoints.length;
     for (;;) {
       try {
         using etcd = await EtcdConnection.open({ ...address, endpoints });
@@ -103,7 +106,7 @@ class Follower {
       } catch (failure) {
         // If etcd has never answered, the address is probably wrong.
         if (!isTemporary(failure) || this.#clusterId === undefined) throw failure;
-        if (this.#options.signal.aborted) return false;
+        if (this.#ended.aborted || (this.#options.signal.aborted && --lastAttempts === 0)) return false;
         if (!this.#isLost) this.#options.onNotice?.(`lost etcd, trying again: ${failure.message}`);
         this.#isLost = true;
         this.#options.onProgress?.({ phase: "following", revision: this.#importer.through, behind: undefined });
@@ -213,7 +216,7 @@ class Follower {
   /** Reads etcd's revision linearizably, which also shows that the member has a leader. */
   async #revisionOf(etcd: EtcdConnection): Promise<number> {
     const { through } = this.#importer;
-    const header = await presentHeader(etcd, answerMs);
+    const header = await presentHeader(etcd, revisionMs);
     const { revision = 0, cluster_id: clusterId = 0n } = header ?? {};
     this.#clusterId ??= clusterId;
     if (clusterId === this.#clusterId && revision >= through) return revision;
@@ -247,7 +250,7 @@ function anotherEtcd(evidence: string): ImportRefused {
 }
 
 /** Whether a new connection may help. It also gets a new token. */
-function isTemporary(failure: unknown): failure is Error {
+export function isTemporary(failure: unknown): failure is Error {
   if (!(failure instanceof GrpcError)) return failure instanceof EtcdUnreachable;
   const final: readonly number[] = [
     codes.invalidArgument,

@@ -107,7 +107,7 @@ export class EtcdConnection implements Disposable {
       const over = endOf(opened);
       // The error is reported after everything that came before it was read.
       over.catch(() => undefined);
-      opened.setTimeout(idleMs, () => opened.destroy(new Error(`no answer in ${idleMs} ms`)));
+      opened.setTimeout(idleMs, () => opened.destroy(new Error(`no answer from ${this.endpoint} in ${idleMs} ms`)));
       opened.end(encodeFrame(requestType, request));
       for await (const messages of messagesOf(opened)) yield messages.map((message) => decode(answerType, message));
       await over;
