@@ -69,7 +69,8 @@ export class Questions {
 
   /** A node was disconnected. */
   left(node: number): void {
-    for (const [id, open] of this.#open) if (open.node === node) this.#fail(id, `node ${node} has left`);
+    for (const [id, open] of this.#open)
+      if (open.node === node) this.#fail(id, `the connection to node ${node} was lost: try again`);
   }
 
   close(): void {
