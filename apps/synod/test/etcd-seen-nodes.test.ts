@@ -33,7 +33,8 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
     const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
     return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
   };
-  const nodes = new Map([1, 2, 3].map((node) => [node, `node${node}:4400`]));
+  const known = Array.from({ length: Math.max(3, delaysMs.length) }, (_, index) => index + 1);
+  const nodes = new Map(known.map((node) => [node, `node${node}:4400`]));
   return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 });
 }
 
@@ -55,6 +56,10 @@ test("a follower that hangs delays the answers only briefly, and remains a membe
   expect(await timed(nodes.status())).toMatchObject([{ leader: 3 }, 210]);
   const members = [1, 2, 3].map((node) => ({ node, clientUrls: [`http://node${node}`] }));
   expect(await timed(nodes.members())).toMatchObject([members, 210]);
+});
+
+test("former members do not count for the majority that must answer", async () => {
+  expect(await timed(nodesWith(10, 5000, 10, 5000, 5000).status())).toMatchObject([{ leader: 3 }, 210]);
 });
 
 test("a thousand calls at once share their questions, and a later call asks again", async () => {

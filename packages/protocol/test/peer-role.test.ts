@@ -228,7 +228,7 @@ describe("after a restart of all nodes, whose views begin with the founders", ()
 
   test("a peer that lists only itself removes no member before it knows a leader, because it may be none itself", () => {
     const alone = (more: Partial<PeerState>) => {
-      const own = member("a0", 1, { size: 1, ...listing("a0"), ...more });
+      const own = member("a0", 1, { ...listing("a0"), ...more });
       return newRole().step(roundOf(own, []));
     };
     expect([alone({}), alone(restarted)]).toEqual([change(0, 3), waits("does not answer")]);

@@ -98,7 +98,10 @@ export class SeenNodes {
       statuses.set(node, status);
       if (isOver || waitsForAll || !statuses.has(this.#node)) return;
       const hasLeader = statusOf(answers()).leader !== 0;
-      const isEnough = hasLeader ? statuses.size > nodes.length / 2 : [...statuses.values()].every(knowsNoLeader);
+      // Former members stay known, and never answer.
+      const members = latestOf(answers());
+      const hasMajority = members.filter((member) => statuses.has(member)).length > members.length / 2;
+      const isEnough = hasLeader ? hasMajority : [...statuses.values()].every(knowsNoLeader);
       if (isEnough) return void (shortWait ??= setTimeout(late.resolve, remainingMs));
       clearTimeout(shortWait);
       shortWait = undefined;
