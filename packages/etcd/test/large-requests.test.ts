@@ -59,7 +59,10 @@ function clientWith(count: number, headers = post("/put"), leader = leaderThat((
   feed(preface, settingsFrame([]));
   const ids = Array.from({ length: count }, (_, index) => 2 * index + 1);
   const part = (id: number, flag = 0) => frame(frameTypes.data, flag, id, firstPart);
-  for (const id of ids) feed(frame(frameTypes.headers, flags.endHeaders, id, headers), part(id), part(id));
+  const head = (id: number) => frame(frameTypes.headers, flags.endHeaders, id, headers);
+  const open = (id: number) => feed(head(id));
+  const begin = (id: number) => feed(head(id), part(id), part(id));
+  ids.forEach(begin);
   const complete = (id: number) => feed(...Array.from({ length: 61 }, () => part(id)), part(id, flags.endStream));
   const cancel = (id: number) => feed(frame(frameTypes.reset, 0, id, numbers(8)));
   const admitted = async () =>
@@ -75,9 +78,22 @@ function clientWith(count: number, headers = post("/put"), leader = leaderThat((
       meanwhile();
     }
   };
-  const begin = (id: number) => feed(frame(frameTypes.headers, flags.endHeaders, id, headers), part(id), part(id));
   const proceed = (id: number) => feed(part(id));
-  return { ids, answerPings, begin, proceed, answered, calls, streams, frames, complete, cancel, admitted, close };
+  return {
+    ids,
+    answerPings,
+    open,
+    begin,
+    proceed,
+    answered,
+    calls,
+    streams,
+    frames,
+    complete,
+    cancel,
+    admitted,
+    close,
+  };
 }
 
 test("streams begin with a window of 32 KiB", async () => {
@@ -307,4 +323,35 @@ test("the requests of a frozen client, and of one that sends slowly, keep waitin
   const [frozen, slow] = [clientWith(20), clientWith(20)];
   await slow.answerPings(10_000, () => slow.proceed(1));
   expect([(await frozen.admitted()).length, (await slow.admitted()).length]).toEqual([16, 16]);
+});
+
+test("new requests of a proxy's other clients do not hide that the admitted ones are stuck", async () => {
+  const client = clientWith(20);
+  let id = 39;
+  await client.answerPings(2500, () => client.begin((id += 2)));
+  expect(await client.admitted()).toEqual(expect.arrayContaining(client.ids));
+});
+
+test("requests keep waiting while a slow client sends the first parts of requests that it had begun before", async () => {
+  const client = clientWith(20);
+  const begun = Array.from({ length: 20 }, (_, index) => 41 + 2 * index);
+  for (const id of begun) client.open(id);
+  await client.answerPings(10_000, () => client.proceed(begun.pop() ?? 0));
+  expect(await client.admitted()).toHaveLength(16);
+});
+
+test("the turn of a complete HTTP/1.1 request ends when its answer begins", async () => {
+  using serve = vi.spyOn(Gateway.prototype, "serve").mockImplementation(async ({ body }, answer) => {
+    await Array.fromAsync(body);
+    answer.begin(200, "text/plain");
+    void answer.write("the first part");
+  });
+  const { port, makeRoom } = await busyGateway();
+  await makeRoom();
+  const timersBefore = vi.getTimerCount();
+  const socket = connect(port, "127.0.0.1");
+  socket.write(largePost());
+  await once(socket, "data");
+  expect([serve.mock.calls.length, vi.getTimerCount()]).toEqual([1, timersBefore]);
+  socket.destroy();
 });

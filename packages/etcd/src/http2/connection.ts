@@ -305,7 +305,7 @@ export class Http2Connection implements StreamConnection {
         return this.#takeSettings(flag, content);
       case frameTypes.ping:
         if ((flag & flags.acknowledged) === 0) this.#takePing(content);
-        else if (content.equals(pingOfWindows)) this.#windows.pingAnswered();
+        else if (content.equals(pingOfWindows)) this.#windows.pingAnswered(this.#last);
         else this.#pingAnswered?.();
         return;
       case frameTypes.window:

@@ -15,7 +15,7 @@ export const streamWindowBytes = 4 * 1024 * 1024;
 
 /** While requests wait, the client is pinged this often. */
 const checkMs = 500;
-/** The admitted requests are stuck if no part of any long request has arrived during this many answered pings. */
+/** The admitted requests are stuck if they have not advanced during this many answered pings. */
 const stuckChecks = 3;
 /** For this many checks afterwards, no request of the connection waits. */
 const openChecks = 60_000 / checkMs;
@@ -27,6 +27,8 @@ export class RequestWindows {
   readonly #waiting = new Set<Http2Stream>();
   readonly #admitted = new Set<Http2Stream>();
   #silentChecks = 0;
+  /** The last stream whose data may be on the way in front of the next data of an admitted request. */
+  #lastAhead = Infinity;
   readonly #ping: () => void;
   #isPinged = false;
   #openChecks = 0;
@@ -40,8 +42,9 @@ export class RequestWindows {
   /** A part of a request has arrived, and more will follow. */
   received(stream: Http2Stream): void {
     const missingBytes = stream.reader.missingBytes ?? stream.missingBytes;
-    // A client on a slow link serves its streams in turns, so one of them may be silent for seconds.
-    if (missingBytes !== undefined && missingBytes > 0) this.#silentChecks = 0;
+    if (this.#admitted.has(stream)) this.#advanced();
+    // A client on a slow link serves its streams in turns, so the admitted ones may be silent for seconds.
+    else if (stream.id <= this.#lastAhead && missingBytes !== undefined && missingBytes > 0) this.#silentChecks = 0;
     const receivedBytes = streamWindowBytes - stream.receiveWindow;
     // A client need not use the last bytes of its window.
     if (receivedBytes <= smallRequestBytes / 2 || this.#large.has(stream)) return;
@@ -58,8 +61,15 @@ export class RequestWindows {
     this.#stopIfIdle();
   }
 
-  pingAnswered(): void {
+  /** The client now knows which requests are admitted. Streams after `lastStream` do not delay these, unless they are stuck. */
+  pingAnswered(lastStream: number): void {
     this.#isPinged = false;
+    this.#lastAhead = Math.min(this.#lastAhead, lastStream);
+  }
+
+  #advanced(): void {
+    this.#silentChecks = 0;
+    this.#lastAhead = Infinity;
   }
 
   #admit(stream: Http2Stream, receivedBytes: number, missingBytes: number | undefined): (() => void) | undefined {
@@ -71,7 +81,7 @@ export class RequestWindows {
       sizeBytes: receivedBytes + missingBytes,
       receive: () => {
         if (this.#waiting.delete(stream)) this.#admitted.add(stream);
-        this.#silentChecks = 0;
+        this.#advanced();
         widen(stream);
       },
       hasArrived: () => stream.hasRequest,

@@ -33,9 +33,12 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
 function answerHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
   const sizeBytes = Number(request.headers["content-length"] ?? 0);
   let awaitsBody = false;
+  let release: (() => void) | undefined;
   const answer: HttpAnswer = {
     begin(status, type, isEndless) {
       if (isEndless === true) endless.add(response);
+      // A client that does not read its answer must not keep other large requests waiting.
+      if (request.complete) release?.();
       // Closing a socket while its client still sends resets it, and the error is lost (RFC 9112, section 9.6).
       awaitsBody = status >= 400 && sizeBytes > smallRequestBytes && !response.shouldKeepAlive && !request.complete;
       if (awaitsBody) response.cork();
@@ -58,7 +61,7 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
   const call = new RequestCall(request, response);
   if (sizeBytes <= smallRequestBytes) return void gateway.serve({ method, path: url, body, call }, answer);
   const { promise: turn, resolve: receive } = Promise.withResolvers<void>();
-  const release = new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete });
+  release = new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete });
   response.once("close", release).once("close", receive);
   void gateway.serve({ method, path: url, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
 }
