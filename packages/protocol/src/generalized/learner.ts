@@ -152,6 +152,8 @@ export class Learner
   }
 
   #accepted(from: Address, message: Accepted): void {
+    // An instance begins when the one before is closed. A learner that does not hear the leader has no other sign of that.
+    this.#known = Math.max(this.#known, message.slot - 1);
     this.#instance(message.slot)?.accepted(nodeOf(from), message);
   }
 
