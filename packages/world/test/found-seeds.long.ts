@@ -131,3 +131,16 @@ test("seed 1799124197000 of byzantine: a liar kept an acceptor one ballot ahead 
   expect(violation).toBeUndefined();
   expect(reached["new-views"]).toBeGreaterThan(0);
 });
+
+test("seed 1799125843352 of fast: a slow phase 1 used up the time of each classic term", () => {
+  const { violation, reached } = simulate({ protocol: "fast", seed: 1799125843352, nodes: 4, only: [1, 2, 4] });
+  expect(violation).toBeUndefined();
+  expect(reached["fall-backs"]).toBeGreaterThan(0);
+});
+
+test("seed 1799125874054 of generalized: a learner that did not hear the leader never caught up", () => {
+  const run = { protocol: "generalized", seed: 1799125874054, length: 8, only: [1], people: 1 };
+  const { violation, reached } = simulate(run);
+  expect(violation).toBeUndefined();
+  expect(reached["lasting-partitions"]).toBe(1);
+});

@@ -14,7 +14,7 @@ export interface FallBack {
   readonly windowSlots: number;
   /** The number of collisions among these that it tolerates. */
   readonly mostCollisions: number;
-  /** How long it then uses classic ballots, in ticks. */
+  /** How long it then uses classic ballots after it has finished the open slots, in ticks. */
   readonly classicTicks: number;
 }
 

@@ -77,6 +77,11 @@ export class Leadership {
     return isFast(this.#ballot);
   }
 
+  /** Whether all slots that phase 1 found are chosen. */
+  get hasRecovered(): boolean {
+    return this.commitPoint >= this.#recoverThrough;
+  }
+
   /** Whether acceptors vote for clients' requests. The leader then forwards late requests to them. */
   get isOpen(): boolean {
     return this.#isOpen;

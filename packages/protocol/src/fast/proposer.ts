@@ -74,7 +74,6 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   }
 
   tick(out: Output): void {
-    this.#pace.tick();
     this.#taken.tick();
     if (this.#leadership !== undefined) return this.#lead(this.#leadership, out);
     if (this.#preparation?.tick() === true) {
@@ -121,6 +120,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   /** A tick while it leads: it continues, switches between fast and classic ballots, or steps down. */
   #lead(leadership: Leadership, out: Output): void {
     leadership.tick(out);
+    // A slow phase 1 must not use up the time of a classic term, or no term would finish the slots of the one before.
+    if (leadership.hasRecovered) this.#pace.tick();
     const { shortage } = leadership;
     if (shortage !== undefined) return this.#standDown(out, shortage);
     if (!leadership.isVouchedFor) return this.#standDown(out);
