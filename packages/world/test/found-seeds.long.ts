@@ -139,7 +139,7 @@ test("seed 1799125843352 of fast: a slow phase 1 used up the time of each classi
 });
 
 test("seed 1799125874054 of generalized: a learner that did not hear the leader never caught up", () => {
-  const run = { protocol: "generalized", seed: 1799125874054, length: 8, only: [1], people: 1 };
+  const run = { protocol: "generalized", seed: 1799125874054, seconds: 8, only: [1], people: 1 };
   const { violation, reached } = simulate(run);
   expect(violation).toBeUndefined();
   expect(reached["lasting-partitions"]).toBe(1);
