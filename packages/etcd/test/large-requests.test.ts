@@ -3,6 +3,7 @@ import { EventEmitter, once } from "node:events";
 import { request } from "node:http";
 import { syncBuiltinESMExports } from "node:module";
 import { connect } from "node:net";
+import { buffer } from "node:stream/consumers";
 import timers from "node:timers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/frames.ts";
@@ -342,7 +343,7 @@ test("requests keep waiting while a slow client sends the first parts of request
 
 test("the turn of a complete HTTP/1.1 request ends when its answer begins", async () => {
   using serve = vi.spyOn(Gateway.prototype, "serve").mockImplementation(async ({ body }, answer) => {
-    await Array.fromAsync(body);
+    await buffer(body);
     answer.begin(200, "text/plain");
     void answer.write("the first part");
   });

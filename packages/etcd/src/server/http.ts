@@ -32,8 +32,12 @@ export function serveHttp1(gateway: Gateway, request: IncomingMessage, response:
 
 function answerHttp1(gateway: Gateway, request: IncomingMessage, response: ServerResponse): void {
   const sizeBytes = Number(request.headers["content-length"] ?? 0);
+  const { promise: turn, resolve: receive } = Promise.withResolvers<void>();
+  const release =
+    sizeBytes > smallRequestBytes
+      ? new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete })
+      : undefined;
   let awaitsBody = false;
-  let release: (() => void) | undefined;
   const answer: HttpAnswer = {
     begin(status, type, isEndless) {
       if (isEndless === true) endless.add(response);
@@ -59,9 +63,7 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
   const { method = "GET", url = "/" } = request;
   const body = request.iterator({ destroyOnReturn: false });
   const call = new RequestCall(request, response);
-  if (sizeBytes <= smallRequestBytes) return void gateway.serve({ method, path: url, body, call }, answer);
-  const { promise: turn, resolve: receive } = Promise.withResolvers<void>();
-  release = new LargeRequests().admit({ sizeBytes, receive, hasArrived: () => request.complete });
+  if (release === undefined) return void gateway.serve({ method, path: url, body, call }, answer);
   response.once("close", release).once("close", receive);
   void gateway.serve({ method, path: url, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
 }
