@@ -5,9 +5,9 @@ import { Questions } from "../src/remote/questions.ts";
 import type { Connection } from "../src/session/connection.ts";
 
 test.each([
-  ["only one node without a quorum", new NoQuorum({ reachable: 1, needed: 2, afterMs: 5000 }), 1],
-  ["each node while replicas do not answer", new Timeout({ afterMs: 5000 }), 3],
-])("a backup tries %s", async (_, failure, tried) => {
+  ["has no quorum", new NoQuorum({ reachable: 1, needed: 2, afterMs: 5000 })],
+  ["does not answer", new Timeout({ afterMs: 5000 })],
+])("a backup tries the next node if one %s", async (_, failure) => {
   const session = { query: () => Promise.reject(failure) };
   const connect = vi.fn(() => ({ session, close: () => undefined }) as unknown as Connection);
   const { signal } = new AbortController();
@@ -19,5 +19,5 @@ test.each([
     signal,
   });
   await expect(backup.next()).rejects.toBe(failure);
-  expect(connect).toHaveBeenCalledTimes(tried);
+  expect(connect).toHaveBeenCalledTimes(3);
 });

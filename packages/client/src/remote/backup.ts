@@ -2,7 +2,7 @@
  * A backup from one node of a cluster, part by part, as fast as its reader takes them.
  */
 import type { Connection } from "../session/connection.ts";
-import { CommandRefused, NoQuorum, NotPermitted } from "../errors.ts";
+import { CommandRefused, NotPermitted } from "../errors.ts";
 import { NotAnswered } from "./errors.ts";
 import type { Questions } from "./questions.ts";
 
@@ -55,8 +55,8 @@ async function begin(options: BackupOptions): Promise<{ node: number; backup: un
       if (questions.arrivalsOf(node) === arrivals) return { node, backup };
       failure = new NotAnswered({ message: `the connection to node ${node} was interrupted: try again` });
     } catch (cause) {
-      // Without a quorum, no other node can catch up either.
-      if (signal.aborted || cause instanceof NoQuorum) throw cause;
+      if (signal.aborted) throw cause;
+      // A node without a quorum may be the only one that is cut off.
       failure = cause;
     }
   }
