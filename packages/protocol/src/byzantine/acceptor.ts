@@ -109,6 +109,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     if (this.#view === undefined && this.#ticks % retryTicks === 0) {
       this.#suspect(this.#ballot, out);
       this.#promise(out);
+      // A single node is its own quorum, and hears from no other acceptor.
+      this.#moveOn(out);
     }
     this.#keeper.tick(out);
   }

@@ -247,3 +247,12 @@ test("an acceptor asks for a further ballot only after a quorum has asked for it
   doubt(2);
   expect(ballotsOf("Suspected")).toEqual([2, 3]);
 });
+
+test("the only acceptor leaves the ballot in which it has restarted", () => {
+  const alone = byzantine.configurationOf(1, digest);
+  acceptor = new byzantine.Acceptor(alone, 1);
+  acceptor.restore({ kind: "Entered", ballot: 2 });
+  for (let tick = 0; tick < alone.timing.retryTicks; tick++) acceptor.tick(out);
+  step(addressOf("proposer", 1), { kind: "Doubted", ballot: 2 });
+  expect(acceptor.status()).toMatchObject({ ballot: 3 });
+});
