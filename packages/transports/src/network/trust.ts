@@ -24,7 +24,9 @@ export class Trust {
   #toIssuers = new WeakMap<X509Certificate, Objection | undefined>();
   /** Parsed at the first use, so that invalid keys are reported where a connection is opened. */
   #own: readonly X509Certificate[] | undefined;
-  #sound: readonly X509Certificate[] | undefined;
+  #authorities: readonly X509Certificate[] | undefined;
+  /** The sound authorities, for as long as the same ones are within their dates. */
+  #sound: { readonly validity: string; readonly authorities: readonly X509Certificate[] } | undefined;
 
   constructor(tls: TlsKeys | undefined) {
     this.#tls = { authority: "", ...tls };
@@ -37,7 +39,7 @@ export class Trust {
     if (isOneRemoved || this.#remaining !== undefined) this.#remaining = authorities;
     this.#toIssuers = new WeakMap();
     this.#tls = { ...tls };
-    this.#own = this.#sound = undefined;
+    this.#own = this.#authorities = this.#sound = undefined;
   }
 
   /** @param keys as from `keyIdOf` */
@@ -78,9 +80,12 @@ export class Trust {
    * issuers that are shown must lead to a sound authority by themselves.
    */
   #isVerified(chain: readonly X509Certificate[]): boolean {
-    this.#sound ??= soundAmong(certificatesIn(this.#tls.authority), (each) => this.#isListed([each]));
+    this.#authorities ??= certificatesIn(this.#tls.authority);
+    const validity = this.#authorities.map(isValidNow).join();
+    if (this.#sound?.validity !== validity)
+      this.#sound = { validity, authorities: soundAmong(this.#authorities, (each) => this.#isListed([each])) };
     const end = chain.findIndex((each, index) => index > 0 && !isValidNow(each));
-    return leadsTo(this.#sound, end === -1 ? chain : chain.slice(0, end));
+    return leadsTo(this.#sound.authorities, end === -1 ? chain : chain.slice(0, end));
   }
 
   #isListed(chain: readonly X509Certificate[]): boolean {
