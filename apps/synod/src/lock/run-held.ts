@@ -95,7 +95,8 @@ function pauseTogether(lock: Lock, send: (signal: NodeJS.Signals) => void, maySt
     if (timeMs > 0 && mayStopItself()) stopping = setTimeout(stopWithin, pollMs, timeMs - pollMs);
     else stop();
   };
-  const stopSoon = (): void => void (stopping ?? stopWithin(stoppingMs));
+  // The timer lets a SIGCONT that has already arrived cancel the stop.
+  const stopSoon = (): void => void (stopping ??= setTimeout(stopWithin, 0, stoppingMs));
   const cancel = (): void => {
     clearTimeout(stopping);
     stopping = undefined;
