@@ -4,18 +4,21 @@
  * thread, because it may have interrupted a role.
  */
 import { unescape } from "node:querystring";
+import { clearImmediate, setImmediate } from "node:timers";
 
 /** The folder with all of Synod's packages. */
 const ownPath = pathOf(new URL("../../", import.meta.url));
 /** The paths of the users' modules without their extensions, which a compiler may change. */
 const modules = new Set<string>();
 let reported: string | undefined;
+let rethrowing: NodeJS.Immediate | undefined;
 
 const warn = (message: string): void => process.emitWarning(message, "SynodWarning");
 
 /** If several nodes share the thread, the first one reports. */
 export function reportRejectionsOf(url: string, report = warn): void {
   const rejected = (reason: unknown): void => {
+    clearImmediate(rethrowing);
     // The user's program has a listener of its own.
     if (process.listenerCount("unhandledRejection") > 1) return;
     const stack = reason instanceof Error ? unescape(String(reason.stack)) : undefined;
@@ -35,8 +38,13 @@ export function reportRejectionsOf(url: string, report = warn): void {
 }
 
 /** With `--unhandled-rejections=strict`, a rejection is first an uncaught exception, and is only reported if a listener takes that. */
-function surviveStrictMode(_: Error, origin: NodeJS.UncaughtExceptionOrigin): void {
-  if (origin === "unhandledRejection") process.once("uncaughtException", () => undefined);
+function surviveStrictMode(failure: Error, origin: NodeJS.UncaughtExceptionOrigin): void {
+  if (origin !== "unhandledRejection" || process.listenerCount("uncaughtException") > 0) return;
+  process.once("uncaughtException", () => undefined);
+  // An error of the entry module has the same origin, but no report of a rejection follows it.
+  rethrowing = setImmediate(() => {
+    throw failure;
+  });
 }
 
 /** Whether a stack has functions of Synod, and none of the user. Those of Node and of libraries may belong to either. */

@@ -6,7 +6,8 @@ function runStrictly(code: string) {
   const script = `
     import { reportRejectionsOf } from ${JSON.stringify(new URL("../src/stray-rejections.ts", import.meta.url))};
     reportRejectionsOf("file:///shop.mjs", console.log);
-    setImmediate(() => { ${code} });`;
+    await new Promise(setImmediate);
+    ${code}`;
   const flags = ["--unhandled-rejections=strict", "--input-type=module"];
   return spawnSync(process.execPath, [...flags, "--eval", script], { encoding: "utf8" });
 }
@@ -18,5 +19,10 @@ test("a machine's rejection is only reported, also if Node is told to raise all 
 
 test("an exception after such a rejection still ends the program", () => {
   const { status, stderr } = runStrictly("Promise.reject(1); setImmediate(() => { throw new Error('thrown'); });");
+  expect([status, stderr]).toEqual([1, expect.stringContaining("Error: thrown")]);
+});
+
+test("an error of the entry module still ends the program", () => {
+  const { status, stderr } = runStrictly("throw new Error('thrown');");
   expect([status, stderr]).toEqual([1, expect.stringContaining("Error: thrown")]);
 });
