@@ -87,7 +87,8 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
 
 /** Two URLs of a file may differ by symbolic links, or by a query. */
 function fileOf(url: string): string {
-  const path = url.startsWith("file:") ? fileURLToPath(url) : url;
+  if (!url.startsWith("file:")) return url;
+  const path = fileURLToPath(url);
   return isThere(path) ? realpathSync(path) : path;
 }
 
