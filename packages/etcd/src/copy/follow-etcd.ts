@@ -39,11 +39,10 @@ export interface FollowOptions {
   readonly onNotice?: ((text: string) => void) | undefined;
 }
 
-/** In milliseconds: how often etcd is asked for its revision and leases, and how long it has to answer. */
+/** How often etcd is asked for its revision and leases, in milliseconds. */
 const pollMs = 500;
-const answerMs = 10_000;
-/** The same for its revision. If a member goes silent at the switch-over, another one must be asked within `stopMs`. */
-const revisionMs = 4000;
+/** How long it has to answer. If a member goes silent at the switch-over, another one must be asked within `stopMs`. */
+const answerMs = 4000;
 const reconnectMs = 500;
 const stopMs = 10_000;
 /** While it stops, it asks more often. */
@@ -99,7 +98,7 @@ class Follower {
     let lastAttempts = endpoints.length;
     for (;;) {
       try {
-        using etcd = await EtcdConnection.open({ ...address, endpoints });
+        using etcd = await EtcdConnection.open({ ...address, endpoints }, this.#ended);
         // A member that answers may still be cut off from the others, so the next attempt begins with another one.
         endpoints = [...endpoints.filter((each) => each !== etcd.endpoint), etcd.endpoint];
         if (await this.#follow(etcd)) return true;
@@ -216,7 +215,7 @@ class Follower {
   /** Reads etcd's revision linearizably, which also shows that the member has a leader. */
   async #revisionOf(etcd: EtcdConnection): Promise<number> {
     const { through } = this.#importer;
-    const header = await presentHeader(etcd, revisionMs);
+    const header = await presentHeader(etcd, answerMs);
     const { revision = 0, cluster_id: clusterId = 0n } = header ?? {};
     this.#clusterId ??= clusterId;
     if (clusterId === this.#clusterId && revision >= through) return revision;

@@ -1,4 +1,5 @@
 /** A connection to another etcd. It uses the same message types as the server. */
+import { addAbortListener } from "node:events";
 import { connect, type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from "node:http2";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { SecureContextOptions } from "node:tls";
@@ -41,20 +42,25 @@ export class EtcdConnection implements Disposable {
   /**
    * Connects to the first endpoint that answers. Rejects with EtcdUnreachable, which contains the problem of each
    * endpoint, or with a GrpcError when the user is refused.
+   *
+   * @param signal ends the attempts; it has no effect on an open connection
    */
-  static async open({ endpoints, tls, user }: EtcdAddress): Promise<EtcdConnection> {
+  static async open({ endpoints, tls, user }: EtcdAddress, signal?: AbortSignal): Promise<EtcdConnection> {
+    signal?.throwIfAborted();
     const reasons: string[] = [];
     for (const endpoint of endpoints) {
       const url = /^https?:\/\//.test(endpoint) ? endpoint : `${tls === undefined ? "http" : "https"}://${endpoint}`;
       const session = connect(url, { ...tls, allowPartialTrustChain: true });
       const failed = new Promise<never>((_, reject) => session.on("error", reject));
       failed.catch(() => undefined);
+      using _ = signal && addAbortListener(signal, () => session.destroy(new Error("cancelled")));
       const connection = new EtcdConnection(endpoint, session);
       try {
         await Promise.race([failed, connection.#greet(user)]);
         return connection;
       } catch (failure) {
         session.destroy();
+        signal?.throwIfAborted();
         if (failure instanceof GrpcError && failure.code !== codes.unavailable) throw failure;
         reasons.push(`${endpoint}: ${reasonOf(failure)}`);
       }
