@@ -4,13 +4,15 @@
  */
 import { once } from "node:events";
 import { StoreError } from "@synod/client";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { clusterSource, EtcdConnection, EtcdServer, type EtcdStore } from "../src/index.ts";
 import { awaitNewestWrites } from "../src/internal.ts";
 import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
+import type { Backing } from "../src/services/backing.ts";
+import { healthPages } from "../src/services/health.ts";
 import { post } from "./json-calls.ts";
 import { answerOf, messagesOf, RawClient } from "./raw-client.ts";
 
@@ -183,4 +185,16 @@ test("a member with a failed role is neither healthy nor ready, but alive", asyn
   };
   expect(await pages(1)).toEqual([503, 503, 200, 200, [expect.stringContaining("acceptor")]]);
   expect(await pages(2)).toEqual([200, 200, 200, 200, []]);
+});
+
+test("/health starts its read before the status has answered, because each may take a round trip", async () => {
+  hasMajority = true;
+  using range = vi.spyOn(store, "range");
+  const { promise: viewed, resolve } = Promise.withResolvers<void>();
+  const view = () => viewed.then(() => ({ leader: 3n }));
+  const backing = { store, access: { ready: async () => undefined }, cluster: {}, view };
+  const answer = healthPages(backing as unknown as Backing).get("/health")?.(new URLSearchParams());
+  expect(range).toHaveBeenCalledOnce();
+  resolve();
+  expect(await answer).toMatchObject({ status: 200 });
 });
