@@ -3,6 +3,7 @@
  * every replica, and again at each replay of the log. So it is only reported. An error in Synod's own code still ends the
  * thread, because it may have interrupted a role.
  */
+import { errorCode } from "@synod/storage";
 import { unescape } from "node:querystring";
 import { clearImmediate, setImmediate } from "node:timers";
 
@@ -11,14 +12,17 @@ const ownPath = pathOf(new URL("../../", import.meta.url));
 /** The paths of the users' modules without their extensions, which a compiler may change. */
 const modules = new Set<string>();
 let reported: string | undefined;
-let rethrowing: NodeJS.Immediate | undefined;
+/** The uncaught exception that waits for its report as a rejection. */
+let raised: { readonly failure: Error; readonly rethrowing: NodeJS.Immediate } | undefined;
 
 const warn = (message: string): void => process.emitWarning(message, "SynodWarning");
 
 /** If several nodes share the thread, the first one reports. */
 export function reportRejectionsOf(url: string, report = warn): void {
   const rejected = (reason: unknown): void => {
-    clearImmediate(rethrowing);
+    // Node raises a reason that is no error inside an error of its own.
+    if (raised?.failure === reason || errorCode(raised?.failure) === "ERR_UNHANDLED_REJECTION")
+      clearImmediate(raised?.rethrowing);
     // The user's program has a listener of its own.
     if (process.listenerCount("unhandledRejection") > 1) return;
     const stack = reason instanceof Error ? unescape(String(reason.stack)) : undefined;
@@ -42,9 +46,10 @@ function surviveStrictMode(failure: Error, origin: NodeJS.UncaughtExceptionOrigi
   if (origin !== "unhandledRejection" || process.listenerCount("uncaughtException") > 0) return;
   process.once("uncaughtException", () => undefined);
   // An error of the entry module has the same origin, but no report of a rejection follows it.
-  rethrowing = setImmediate(() => {
+  const rethrowing = setImmediate(() => {
     throw failure;
   });
+  raised = { failure, rethrowing };
 }
 
 /** Whether a stack has functions of Synod, and none of the user. Those of Node and of libraries may belong to either. */
