@@ -9,3 +9,4 @@ export { requestBytesLimit } from "./services/kv.ts";
 export { etcdVersion } from "./services/maintenance.ts";
 export type { MemberState } from "./services/member-state.ts";
 export { exportSnapshot } from "./snapshot/take-snapshot.ts";
+export { withMajorityFirst } from "./remote/majority-first.ts";

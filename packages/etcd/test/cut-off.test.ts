@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { StoreError } from "@synod/client";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { clusterSource, EtcdConnection, EtcdServer, type EtcdStore } from "../src/index.ts";
-import { awaitNewestWrites } from "../src/internal.ts";
+import { awaitNewestWrites, withMajorityFirst } from "../src/internal.ts";
 import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -169,6 +169,18 @@ test("an import from a member without a majority says that writes may be missing
   hasMajority = false;
   await awaitNewestWrites(source, (text) => notices.push(text));
   expect(notices).toEqual([expect.stringContaining("may lack the newest writes")]);
+});
+
+test("a copy prefers the endpoint that has a majority, and keeps the order if none has", async () => {
+  const status = async () => ({ leader: 2, roles: [], sentMessages: 0 });
+  const cluster = clusterSource({ name: "test", node: 2, members: () => [], status });
+  let isWorking = true;
+  const range: EtcdStore["range"] = (asked) => store.range(isWorking ? { ...asked, staleMs: Infinity } : asked);
+  await using other = await EtcdServer.start({ store: { ...store, range }, cluster, host: "127.0.0.1", port: 0 });
+  const endpoints = [server, other].map(({ port }) => `127.0.0.1:${port}`);
+  expect(await withMajorityFirst({ endpoints })).toEqual({ endpoints: endpoints.toReversed() });
+  isWorking = false;
+  expect(await withMajorityFirst({ endpoints })).toEqual({ endpoints });
 });
 
 test("a member with a failed role is neither healthy nor ready, but alive", async () => {

@@ -17,6 +17,7 @@ import {
   ImportRefused,
   importSnapshot,
   isTemporary,
+  withMajorityFirst,
   type Followed,
   type FollowProgress,
 } from "@synod/etcd/internal";
@@ -225,7 +226,7 @@ const open = Effect.fnUntraced(function* (
 ): Effect.fn.Return<EtcdConnection, ProgramError, Scope.Scope> {
   const address = yield* addressOf(endpoints, flags);
   return yield* Effect.acquireRelease(
-    attempt(() => EtcdConnection.open(address)),
+    attempt(async () => EtcdConnection.open(await withMajorityFirst(address))),
     (opened) => Effect.sync(() => opened[Symbol.dispose]()),
   );
 });

@@ -10,6 +10,7 @@ import { LeaseLeasesRequest, LeaseLeasesResponse } from "../messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../messages/watch.ts";
 import { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "../remote/connection.ts";
 import { leaseIn } from "../remote/lease.ts";
+import { withMajorityFirst } from "../remote/majority-first.ts";
 import { presentHeader } from "../remote/present-header.ts";
 import { changeOf } from "../snapshot/read-snapshot.ts";
 import { inGroups } from "../in-groups.ts";
@@ -94,7 +95,7 @@ class Follower {
 
   /** Resolves after the signal has fired, with whether everything is copied. */
   async run(address: EtcdAddress): Promise<boolean> {
-    let { endpoints } = address;
+    let { endpoints } = await withMajorityFirst(address, this.#ended);
     let lastAttempts = endpoints.length;
     for (;;) {
       try {
