@@ -1,6 +1,8 @@
 /** `synod import` and its `--follow`, with a cluster that serves etcd's protocol in the place of etcd. */
 import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
+import { once } from "node:events";
+import { createServer } from "node:http2";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { newFolder, Program } from "./program.ts";
@@ -54,6 +56,24 @@ test("without --follow, it asks for the snapshot only after a linearizable read 
   });
   const { stderr } = await runHere(["import", "--from-etcd", `127.0.0.1:${etcdPort}`, ...target]);
   expect(stderr).toMatch(/has no room for the snapshot of .* TMPDIR/);
+});
+
+test("with and without --follow, it passes over a first endpoint that has no majority", async () => {
+  const [one, other, etcdPort, otherEtcdPort, cutOffPort] = await freePorts(5);
+  const [source, target] = [await startNode(one, etcdPort), await startNode(other, otherEtcdPort)];
+  // Such a member tells its status, and answers other calls with Unavailable.
+  const cutOff = createServer(({ url }, response) => {
+    response.addTrailers({ "grpc-status": url.endsWith("/Status") ? "0" : "14" });
+    response.end(Buffer.alloc(url.endsWith("/Status") ? 5 : 0));
+  }).listen(cutOffPort, "127.0.0.1");
+  onTestFinished(() => void cutOff.close());
+  await once(cutOff, "listening");
+  const command = ["import", "--from-etcd", `127.0.0.1:${cutOffPort},127.0.0.1:${etcdPort}`, ...target];
+  await runHere(["put", "city", "Vienna", ...source]);
+  expect(await runHere(command)).toMatchObject({ code: 0 });
+  expect(await runHere(["get", "city", ...target])).toMatchObject({ stdout: "Vienna\n" });
+  const following = new Program(...command, "--follow", "--json");
+  expect(JSON.parse(await following.line())).toEqual({ revision: 2, behind: 0, stopped: false });
 });
 
 test("it refuses a file", async () => {

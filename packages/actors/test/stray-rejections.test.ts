@@ -26,3 +26,8 @@ test.each(["strict", "throw"])("an error of the entry module still ends the prog
   const { status, stderr } = run("Promise.reject(1); throw new Error('thrown');", mode);
   expect([status, stderr]).toEqual([1, expect.stringContaining("Error: thrown")]);
 });
+
+test("the program's own listener gets an error of the entry module once", () => {
+  const { stdout } = run("process.on('uncaughtException', () => console.log('caught')); throw new Error();");
+  expect(stdout).toBe("caught\n");
+});

@@ -4,9 +4,9 @@ export { followEtcd, isTemporary, type Followed, type FollowOptions, type Follow
 export { awaitNewestWrites, importSnapshot } from "./copy/import-from-etcd.ts";
 export { ImportRefused } from "./copy/import-refused.ts";
 export { etcdError } from "./errors.ts";
+export { withMajorityFirst } from "./remote/majority-first.ts";
 export type { CallCounts, MethodCounts } from "./server/call-counts.ts";
 export { requestBytesLimit } from "./services/kv.ts";
 export { etcdVersion } from "./services/maintenance.ts";
 export type { MemberState } from "./services/member-state.ts";
 export { exportSnapshot } from "./snapshot/take-snapshot.ts";
-export { withMajorityFirst } from "./remote/majority-first.ts";

@@ -1,16 +1,19 @@
 import { once } from "node:events";
-import { createServer, type AddressInfo } from "node:net";
-import { expect, test } from "vitest";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import { EtcdConnection } from "../src/index.ts";
 
-test("a signal ends the attempts to connect to silent endpoints", async () => {
+test("a signal ends the attempts to connect without waiting for the answer of the endpoint", async () => {
   const stopping = new AbortController();
   let attempts = 0;
-  await using server = createServer((socket) => {
+  const server = createServer((_, response) => {
     attempts += 1;
-    socket.on("error", () => undefined).resume();
     stopping.abort(new Error("stopped"));
+    response.addTrailers({ "grpc-status": "0" });
+    response.end(Buffer.alloc(5));
   }).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
   await once(server, "listening");
   const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   await expect(EtcdConnection.open({ endpoints: [endpoint, endpoint] }, stopping.signal)).rejects.toThrow("stopped");
