@@ -2,6 +2,7 @@
 import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
 import { createServer } from "node:http2";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -74,6 +75,26 @@ test("with and without --follow, it passes over a first endpoint that has no maj
   expect(await runHere(["get", "city", ...target])).toMatchObject({ stdout: "Vienna\n" });
   const following = new Program(...command, "--follow", "--json");
   expect(JSON.parse(await following.line())).toEqual({ revision: 2, behind: 0, stopped: false });
+});
+
+test.each([[[]], [["--follow"]]])("a killed import %j leaves nothing in the temporary folder", async (flags) => {
+  const [port, etcdPort, stalledPort] = await freePorts(3);
+  const target = await startNode(port, etcdPort);
+  const isDownloading = Promise.withResolvers<void>();
+  const stalled = createServer(({ url }, response) => {
+    if (url.endsWith("/Snapshot")) return isDownloading.resolve();
+    response.addTrailers({ "grpc-status": "0" });
+    response.end(Buffer.alloc(5));
+  }).listen(stalledPort, "127.0.0.1");
+  onTestFinished(() => void stalled.close());
+  await once(stalled, "listening");
+  const folder = newFolder();
+  vi.stubEnv("TMPDIR", folder);
+  const importing = new Program("import", "--from-etcd", `127.0.0.1:${stalledPort}`, ...flags, ...target);
+  vi.unstubAllEnvs();
+  await isDownloading.promise;
+  await importing.signal("SIGKILL");
+  expect(readdirSync(folder).filter((name) => name.startsWith("synod"))).toEqual([]);
 });
 
 test("it refuses a file", async () => {

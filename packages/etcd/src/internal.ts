@@ -1,7 +1,7 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { resetAccounts, type ResetOptions } from "./auth/reset-accounts.ts";
 export { followEtcd, isTemporary, type Followed, type FollowOptions, type FollowProgress } from "./copy/follow-etcd.ts";
-export { awaitNewestWrites, importSnapshot } from "./copy/import-from-etcd.ts";
+export { awaitNewestWrites, importSnapshot, temporarySnapshot } from "./copy/import-from-etcd.ts";
 export { ImportRefused } from "./copy/import-refused.ts";
 export { etcdError } from "./errors.ts";
 export { withMajorityFirst } from "./remote/majority-first.ts";

@@ -9,6 +9,7 @@ import { BoltFile } from "../src/snapshot/bolt-reader.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
 import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
+import { descriptorOf } from "./open-file.ts";
 
 let folder = "";
 beforeAll(() => {
@@ -33,7 +34,7 @@ async function write(name: string, buckets: Parameters<typeof boltFile>[0]): Pro
 
 test("data of any size is read as it was written", async () => {
   const path = await write("many", new Map([["many", entriesOf(entries)], ["none", entriesOf([])]])); // prettier-ignore
-  using file = new BoltFile(path);
+  const file = new BoltFile(descriptorOf(path));
   const read = Array.from(file.entries("many"), ({ key, value }) => [key, value]);
   expect(Buffer.concat(read.flat()).equals(Buffer.concat(sorted.flat()))).toBe(true);
   expect([...file.entries("none")]).toEqual([]);
@@ -45,7 +46,7 @@ test.each([
 ])("a file that %s is refused with the reason", async (_, sizeBytes, reason) => {
   const path = await write("short", new Map([["many", entriesOf(entries)]]));
   truncateSync(path, sizeBytes);
-  expect(() => new BoltFile(path)).toThrow(reason);
+  expect(() => new BoltFile(descriptorOf(path))).toThrow(reason);
 });
 
 /**
@@ -117,7 +118,7 @@ test("revisions above 32 bits keep their value and order", async () => {
   const keys = new KeyEntries();
   const record = { key: Uint8Array.of(1), value: Uint8Array.of(1), createRevision: 2, version: 1, lease: 0n };
   keys.add(encodeKeys([2 ** 32 + 5, 7, 2 ** 40].map((modRevision) => ({ ...record, modRevision }))));
-  using file = new BoltFile(await write("revisions", new Map([["key", await keys.sorted()]])));
+  const file = new BoltFile(descriptorOf(await write("revisions", new Map([["key", await keys.sorted()]]))));
   expect(Array.from(file.entries("key"), ({ key }) => Number(key.readBigUInt64BE()))).toEqual([
     7,
     2 ** 32 + 5,
@@ -145,7 +146,7 @@ test("keys are sorted by revision, and those of one revision keep their order", 
   }));
   const keys = new KeyEntries();
   keys.add(encodeKeys(records));
-  using file = new BoltFile(await write("sorted", new Map([["key", await keys.sorted()]])));
+  const file = new BoltFile(descriptorOf(await write("sorted", new Map([["key", await keys.sorted()]]))));
   const expected = records.toSorted((one, other) => one.modRevision - other.modRevision).map(({ key }) => String(key));
   const found = Array.from(file.entries("key"), ({ value }) => /key \d{5}/.exec(String(Buffer.from(value)))?.[0]);
   expect(found).toEqual(expected);
@@ -162,6 +163,6 @@ test.each([
   const bytes = readFileSync(path);
   bytes.writeUInt32LE(number, at);
   writeFileSync(path, bytes);
-  using file = new BoltFile(path);
+  const file = new BoltFile(descriptorOf(path));
   expect(() => [...file.entries("four")]).toThrow("damaged");
 });

@@ -3,6 +3,7 @@ import { internalsOf } from "@synod/client/internal";
 import { Cluster } from "@synod/cluster";
 import { freePorts } from "@synod/transports/network";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -142,8 +143,11 @@ describe("a new store", () => {
     const store = await newStore();
     const path = await snapshotOf(history);
     await imported(store, path);
-    const download = async (): Promise<void> => void (await imported(store, await snapshotOf([...history, [7, "a"]])));
-    await expect(importSnapshot({ path, download }, store, () => undefined)).rejects.toThrow("another import runs");
+    const download = async () => {
+      await imported(store, await snapshotOf([...history, [7, "a"]]));
+      return open(path);
+    };
+    await expect(importSnapshot(download, store, () => undefined)).rejects.toThrow("another import runs");
     expect(await stateOf(store)).toEqual([7, "b=2 2 4 2"]);
   });
 

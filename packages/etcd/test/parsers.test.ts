@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { connect } from "node:http2";
 import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -352,18 +353,18 @@ const changes = fc.array(fc.tuple(fc.constantFrom(...used), fc.nat(7), fc.oneof(
 
 fuzz("snapshots", 200, (holds) =>
   holds(
-    fc.asyncProperty(changes, fc.option(fc.nat(intact.length), { freq: 2 }), (all, length) => {
+    fc.asyncProperty(changes, fc.option(fc.nat(intact.length), { freq: 2 }), async (all, length) => {
       const file = Buffer.from(intact);
       for (const [at, behind, byte] of all) file[at + behind] = byte;
       const isCut = length !== null && all.length === 0;
       writeFileSync(join(folder, "db"), isCut ? file.subarray(0, length) : file);
-      using snapshot = orRefused(NoBoltFile, () => new EtcdSnapshot(join(folder, "db")));
+      await using opened = await open(join(folder, "db"));
+      const snapshot = orRefused(NoBoltFile, () => new EtcdSnapshot(opened.fd));
       const read = orRefused(NoBoltFile, () => [...(snapshot?.changes() ?? [])]);
       if (all.length === 0 && !isCut) expect(read).toHaveLength(5);
       orRefused(NoBoltFile, () => [...(snapshot?.leases() ?? [])]);
       orRefused(NoBoltFile, () => snapshot?.accounts());
       orRefused(NoBoltFile, () => snapshot?.compacted());
-      return Promise.resolve();
     }),
   ),
 );

@@ -7,6 +7,7 @@ import { noAccounts } from "../src/auth/accounts.ts";
 import { takeSnapshot } from "../src/index.ts";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
 import type { EtcdStore } from "../src/store.ts";
+import { descriptorOf } from "./open-file.ts";
 
 /** Each key is a page of its own, and two of them do not fit into one slab. */
 const valueOf = (index: number): Buffer => Buffer.alloc(17 * 1024 * 1024, index);
@@ -36,7 +37,7 @@ test("the copy is complete, and is freed after the last part", async () => {
   const path = join(folder, "snapshot");
   writeFileSync(path, Buffer.concat([...parts]));
   expect(freed()).toEqual([true, true]);
-  using file = new BoltFile(path);
+  const file = new BoltFile(descriptorOf(path));
   const hasValue = Array.from(file.entries("key"), ({ value }, index) =>
     valueOf(index + 1).equals(value.subarray(-valueOf(0).length)),
   );

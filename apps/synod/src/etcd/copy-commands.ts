@@ -2,7 +2,6 @@
 import { CommandRefused, LimitError } from "@synod/client";
 import { visibleData } from "@synod/client/prompt";
 import {
-  downloadSnapshot,
   EtcdConnection,
   exportToEtcd,
   NoBoltFile,
@@ -17,6 +16,7 @@ import {
   ImportRefused,
   importSnapshot,
   isTemporary,
+  temporarySnapshot,
   withMajorityFirst,
   type Followed,
   type FollowProgress,
@@ -28,9 +28,9 @@ import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { mkdtemp, rm } from "node:fs/promises";
+import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { json, plainFlag } from "@synod/cli/command-line";
 import { failWith, ProgramError } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
@@ -84,7 +84,12 @@ const importEtcd = Effect.fnUntraced(
     if (follow && endpoints !== undefined) {
       return yield* followUntilStopped(yield* addressOf(endpoints, flags), client, asJson, show);
     }
-    const file = endpoints === undefined ? { path: resolve(where) } : yield* temporarySnapshot(endpoints, flags, show);
+    const etcd = endpoints && (yield* open(endpoints, flags));
+    const file = async () => {
+      if (etcd === undefined) return openFile(resolve(where));
+      await awaitNewestWrites(etcd, noticeAbove(show));
+      return temporarySnapshot(etcd, (bytes) => show(`received ${bytes} bytes`));
+    };
     const copied = yield* attemptCopy(where, () =>
       importSnapshot(file, client, (done, keys) => show(`${done} of ${keys} keys`), { onNotice: noticeAbove(show) }),
     );
@@ -162,25 +167,6 @@ function progressText(progress: FollowProgress): string {
   if (behind === undefined) return `revision ${revision}, waiting for etcd`;
   return `revision ${revision}, ${behind === 0 ? "up to date" : `${behind} behind etcd`}`;
 }
-
-/** A file for the snapshot of an etcd, which is removed when the scope closes. */
-const temporarySnapshot = Effect.fnUntraced(function* (
-  endpoints: readonly string[],
-  flags: Shown,
-  show: (text: string) => void,
-) {
-  const etcd = yield* open(endpoints, flags);
-  const folder = yield* Effect.acquireRelease(
-    attempt(() => mkdtemp(join(tmpdir(), "synod-import-"))),
-    (made) => Effect.promise(() => rm(made, { recursive: true, force: true })),
-  );
-  const path = join(folder, "snapshot.db");
-  const download = async (): Promise<void> => {
-    await awaitNewestWrites(etcd, noticeAbove(show));
-    await downloadSnapshot(etcd, path, (bytes) => show(`received ${bytes} bytes`));
-  };
-  return { path, download };
-});
 
 const loginsAreOff =
   "the cluster requires logins, but an export does not turn them on in etcd; unless they are on, run: etcdctl auth enable";

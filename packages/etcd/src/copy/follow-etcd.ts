@@ -1,7 +1,4 @@
 /** Copies a running etcd into a store, and then each of its changes, until the operator switches over. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
@@ -16,7 +13,7 @@ import { changeOf } from "../snapshot/read-snapshot.ts";
 import { inGroups } from "../in-groups.ts";
 import { endedLease } from "../snapshot/read-store.ts";
 import type { EtcdStore, KeyChange } from "../store.ts";
-import { downloadSnapshot } from "./import-from-etcd.ts";
+import { temporarySnapshot } from "./import-from-etcd.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { Importer } from "./importer.ts";
 
@@ -138,19 +135,12 @@ class Follower {
 
   async #copySnapshot(etcd: EtcdConnection): Promise<void> {
     const { onProgress } = this.#options;
-    const folder = await mkdtemp(join(tmpdir(), "synod-import-"));
-    try {
-      const path = join(folder, "snapshot.db");
-      await this.#importer.copySnapshot(
-        path,
-        (copied, keys) => onProgress?.({ phase: "copying", copied, keys }),
-        () => downloadSnapshot(etcd, path, (receivedBytes) => onProgress?.({ phase: "downloading", receivedBytes })),
-      );
-      this.#lastChanges = undefined;
-      this.#needsSnapshot = false;
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    await this.#importer.copySnapshot(
+      () => temporarySnapshot(etcd, (receivedBytes) => onProgress?.({ phase: "downloading", receivedBytes })),
+      (copied, keys) => onProgress?.({ phase: "copying", copied, keys }),
+    );
+    this.#lastChanges = undefined;
+    this.#needsSnapshot = false;
   }
 
   /** Copies each change. Resolves only if etcd has compacted changes that are not copied yet. */

@@ -1,5 +1,8 @@
 /** Copies an etcd into a store: its keys with their history, leases, users and roles. */
-import { open } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { open, unlink, type FileHandle } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { GrpcError } from "../errors.ts";
 import { Nothing, SnapshotResponse } from "../messages/cluster.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
@@ -34,18 +37,35 @@ export async function downloadSnapshot(
   path: string,
   tell: (receivedBytes: number) => void = () => undefined,
 ): Promise<void> {
-  const file = await open(path, "wx", 0o600);
+  await using file = await open(path, "wx+", 0o600);
+  await download(etcd, file, tell);
+}
+
+/** Like `downloadSnapshot`, into a file without a name. So even a killed process leaves no copy of etcd's data. */
+export async function temporarySnapshot(
+  etcd: EtcdConnection,
+  tell: (receivedBytes: number) => void,
+): Promise<FileHandle> {
+  const path = join(tmpdir(), `synod-import-${randomUUID()}`);
+  const file = await open(path, "wx+", 0o600);
   try {
-    let receivedBytes = 0;
-    for await (const { blob } of etcd.stream("/etcdserverpb.Maintenance/Snapshot", Nothing, SnapshotResponse, {})) {
-      await file.writeFile(blob);
-      receivedBytes += blob.length;
-      tell(receivedBytes);
-    }
-  } finally {
+    await unlink(path);
+    await download(etcd, file, tell);
+    return file;
+  } catch (failure) {
     await file.close();
+    throw failure;
   }
-  if (!(await verifyChecksum(path))) throw new NoBoltFile("the snapshot has ended before its SHA-256");
+}
+
+async function download(etcd: EtcdConnection, file: FileHandle, tell: (receivedBytes: number) => void): Promise<void> {
+  let receivedBytes = 0;
+  for await (const { blob } of etcd.stream("/etcdserverpb.Maintenance/Snapshot", Nothing, SnapshotResponse, {})) {
+    await file.writeFile(blob);
+    receivedBytes += blob.length;
+    tell(receivedBytes);
+  }
+  if (!(await verifyChecksum(file))) throw new NoBoltFile("the snapshot has ended before its SHA-256");
 }
 
 /**
@@ -59,18 +79,18 @@ export function importFromEtcd(
   tell: (copied: number, keys: number) => void = () => undefined,
   options?: ImportOptions,
 ): Promise<Imported> {
-  return importSnapshot({ path }, store, tell, options);
+  return importSnapshot(() => open(path), store, tell, options);
 }
 
-/** Like `importFromEtcd`, for a file that `download` may have to write first. */
+/** Like `importFromEtcd`, for a file that may have to be downloaded first. */
 export async function importSnapshot(
-  { path, download }: { readonly path: string; readonly download?: () => Promise<void> },
+  openFile: () => Promise<FileHandle>,
   store: EtcdStore,
   tell: (copied: number, keys: number) => void,
   options?: ImportOptions,
 ): Promise<Imported> {
   using importer = new Importer(store, options);
-  const imported = await importer.copySnapshot(path, tell, download);
+  const imported = await importer.copySnapshot(openFile, tell);
   await importer.leases.renewAll();
   return imported;
 }

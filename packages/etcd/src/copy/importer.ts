@@ -2,6 +2,7 @@
 import { LimitError } from "@synod/client";
 import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import { randomUUID } from "node:crypto";
+import type { FileHandle } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { Access } from "../auth/access.ts";
 import { merge, type Accounts, type User } from "../auth/accounts.ts";
@@ -69,17 +70,13 @@ export class Importer implements Disposable {
   /**
    * Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged.
    *
-   * @param download writes the file. Another import that advances meanwhile would make the snapshot look like an old one.
+   * @param open may download the file. Another import that advances meanwhile would make the snapshot look like an old one.
    */
-  async copySnapshot(
-    path: string,
-    tell: (copied: number, keys: number) => void,
-    download?: () => Promise<void>,
-  ): Promise<Imported> {
+  async copySnapshot(open: () => Promise<FileHandle>, tell: (copied: number, keys: number) => void): Promise<Imported> {
     const { imported: last, quotaBytes, revision: revisionBefore } = await this.#status();
-    await download?.();
-    using snapshot = new EtcdSnapshot(path);
-    const hasChecksum = await verifyChecksum(path);
+    await using file = await open();
+    const snapshot = new EtcdSnapshot(file.fd);
+    const hasChecksum = await verifyChecksum(file);
     const contents = await contentsOf(snapshot, last);
     const { keys, revision, histories, usedLeases } = contents;
     const accounts = snapshot.accounts();

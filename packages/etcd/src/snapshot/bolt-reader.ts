@@ -1,5 +1,5 @@
 /** Reads a bbolt database page by page, because it may be larger than the memory. */
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { fstatSync, readSync } from "node:fs";
 import {
   bucketBytes,
   elementBytes,
@@ -30,29 +30,19 @@ const maxLevels = 64;
 /** A page is read at once, with those that continue it. It contains only a few values if they are large. */
 const maxPageBytes = 2 ** 30;
 
-export class BoltFile implements Disposable {
+export class BoltFile {
   readonly #file: number;
   readonly #sizeBytes: number;
   readonly #pageBytes: number;
   readonly #buckets = new Map<string, Buffer>();
 
-  /** @throws NoBoltFile, or the system's error */
-  constructor(path: string) {
-    this.#file = openSync(path, "r");
-    try {
-      this.#sizeBytes = fstatSync(this.#file).size;
-      const { pageBytes, root } = this.#meta();
-      this.#pageBytes = pageBytes;
-      for (const { key, value, isBucket: isOne } of this.#tree(root))
-        if (isOne) this.#buckets.set(key.toString(), value);
-    } catch (failure) {
-      closeSync(this.#file);
-      throw failure;
-    }
-  }
-
-  [Symbol.dispose](): void {
-    closeSync(this.#file);
+  /** @param file the descriptor of a file that stays open @throws NoBoltFile, or the system's error */
+  constructor(file: number) {
+    this.#file = file;
+    this.#sizeBytes = fstatSync(file).size;
+    const { pageBytes, root } = this.#meta();
+    this.#pageBytes = pageBytes;
+    for (const { key, value, isBucket: isOne } of this.#tree(root)) if (isOne) this.#buckets.set(key.toString(), value);
   }
 
   /** Whether the database has a bucket with this name. */

@@ -12,20 +12,13 @@ import type { Lease } from "./read-store.ts";
 import { authKey, buckets, isDeletion, metaKey, revisionOf, StoredLease, StoredRole, StoredUser } from "./schema.ts";
 
 /** Each method throws NoBoltFile if the part that it reads is damaged. */
-export class EtcdSnapshot implements Disposable {
+export class EtcdSnapshot {
   readonly #file: BoltFile;
 
-  /** @throws NoBoltFile, or the system's error */
-  constructor(path: string) {
-    this.#file = new BoltFile(path);
-    if (!this.#file.has(buckets.keys)) {
-      this.#file[Symbol.dispose]();
-      throw new NoBoltFile("it does not contain the keys of an etcd");
-    }
-  }
-
-  [Symbol.dispose](): void {
-    this.#file[Symbol.dispose]();
+  /** @param file the descriptor of a file that stays open @throws NoBoltFile, or the system's error */
+  constructor(file: number) {
+    this.#file = new BoltFile(file);
+    if (!this.#file.has(buckets.keys)) throw new NoBoltFile("it does not contain the keys of an etcd");
   }
 
   /** All versions and deletions that etcd has not compacted, in the order of writing. */
