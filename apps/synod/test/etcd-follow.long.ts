@@ -1,4 +1,4 @@
-/** `synod import` and its `--follow`, with a cluster that serves etcd's protocol in the place of etcd. */
+/** `synod import`, its `--follow` and `synod export`, with a cluster that serves etcd's protocol in the place of etcd. */
 import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
 import { once } from "node:events";
@@ -11,12 +11,16 @@ import { runHere } from "./run-here.ts";
 
 /** Starts a cluster of one node, and returns the flags for its clients. */
 async function startNode(port: number | undefined, etcdPort: number | undefined): Promise<readonly string[]> {
+  return (await startedNode(port, etcdPort)).client;
+}
+
+async function startedNode(port: number | undefined, etcdPort: number | undefined) {
   const folder = newFolder();
   expect(await runHere(["init", "--dir", folder, "--host", `1=127.0.0.1:${port}`])).toMatchObject({ code: 0 });
   const flags = ["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${etcdPort}`, "--etcd-tls", "plain"];
   const node = new Program("node", "--config", join(folder, "node1", "node.yaml"), ...flags);
   await node.noticed(/clients of etcd are served at/);
-  return ["--config", join(folder, "client", "synod.yaml")];
+  return { node, client: ["--config", join(folder, "client", "synod.yaml")] };
 }
 
 test("it reports how far it is, and copies the last changes when it is stopped", async () => {
@@ -30,6 +34,18 @@ test("it reports how far it is, and copies the last changes when it is stopped",
   expect({ code, stderr }).toEqual({ code: 130, stderr: expect.stringMatching(/^caught up at revision 2;.*\n$/) });
   expect(JSON.parse(following.rest().at(-1) ?? "")).toEqual({ revision: 3, behind: 0, stopped: true });
   expect(await runHere(["get", "city", ...target])).toMatchObject({ stdout: "Graz\n" });
+});
+
+test("it fails if it is stopped while it cannot ask etcd for the last changes", async () => {
+  const [one, other, etcdPort, otherEtcdPort] = await freePorts(4);
+  const [source, target] = [await startedNode(one, etcdPort), await startNode(other, otherEtcdPort)];
+  const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", ...target);
+  await following.noticed(/caught up/);
+  await source.node.signal("SIGKILL");
+  await following.noticed(/lost etcd/);
+  const { code, stdout, stderr } = await following.signal("SIGTERM");
+  expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringMatching(/but etcd may have later changes\n$/) });
+  expect(stderr).toMatch(/^caught up.*\nlost etcd.*\n$/);
 });
 
 test("without --follow, it asks for the snapshot only after a linearizable read has been answered", async () => {
@@ -100,4 +116,25 @@ test.each([[[]], [["--follow"]]])("a killed import %j leaves nothing in the temp
 test("it refuses a file", async () => {
   const refused = await runHere(["import", "--from-etcd", "saved.db", "--follow"]);
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("--follow needs the endpoints") });
+});
+
+test("a repeated export names the users whose password an earlier one has replaced", async () => {
+  const [one, other, etcdPort, otherEtcdPort] = await freePorts(4);
+  const source = await startNode(one, etcdPort);
+  await startNode(other, otherEtcdPort);
+  for (const user of [
+    { name: "app", password: "secret" },
+    { name: "probe", options: { no_password: true } },
+  ]) {
+    const added = await fetch(`http://127.0.0.1:${etcdPort}/v3/auth/user/add`, {
+      method: "POST",
+      body: JSON.stringify(user),
+    });
+    expect(added.status).toBe(200);
+  }
+  const command = ["export", "--to-etcd", `127.0.0.1:${otherEtcdPort}`, ...source];
+  const advice = expect.stringMatching(/etcdctl user passwd app\n$/);
+  expect(await runHere(command)).toEqual({ code: 0, stdout: advice, stderr: "" });
+  const repeated = await new Program(...command).ended;
+  expect(repeated).toEqual({ code: 0, stdout: expect.not.stringContaining("passwd"), stderr: advice });
 });

@@ -34,6 +34,12 @@ export class Refused extends Data.TaggedError("Refused") {
   override readonly [Runtime.errorReported] = false;
 }
 
+/** A command was stopped before its work was done. The result so far is already printed. */
+export class Unfinished extends Data.TaggedError("Unfinished") {
+  override readonly [Runtime.errorExitCode] = 1;
+  override readonly [Runtime.errorReported] = false;
+}
+
 /** A command of the system has ended with this exit code, which becomes the exit code of this program. */
 export class CommandFailed extends Data.TaggedError("CommandFailed")<{ readonly code: number }> {
   override get [Runtime.errorExitCode](): number {

@@ -32,7 +32,7 @@ import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { json, plainFlag } from "@synod/cli/command-line";
-import { failWith, ProgramError } from "@synod/cli/failure";
+import { failWith, ProgramError, Unfinished } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { openLine } from "@synod/cli/progress-line";
@@ -110,7 +110,7 @@ const noticeAbove =
     process.stderr.write(`${visibleData(text)}\n`);
   };
 
-/** Follows until SIGINT or SIGTERM. Then it copies the last changes, and prints how far it has come. */
+/** Follows until SIGINT or SIGTERM. Then it copies the last changes, and prints how far it has come. It fails if some may be missing. */
 const followUntilStopped = Effect.fnUntraced(function* (
   address: EtcdAddress,
   store: EtcdStore,
@@ -150,9 +150,15 @@ const followUntilStopped = Effect.fnUntraced(function* (
     const rest = followed.behind === 0 ? "all that etcd had" : "but etcd may have later changes";
     show("");
     yield* print(asJson ? jsonOf(followed, true) : `copied ${where} up to revision ${followed.revision}, ${rest}`);
-  });
-  yield* attemptCopy(where, () => following).pipe(
-    Effect.onInterrupt(() => Effect.catch(finish, ({ message }) => Effect.sync(() => onNotice(message)))),
+    return followed.behind === 0;
+  }).pipe(
+    // An interrupted effect drops its errors. Only a defect changes the exit code.
+    Effect.catch(({ message }) => Effect.sync(() => (onNotice(message), false))),
+    Effect.flatMap((isComplete) => (isComplete ? Effect.void : Effect.die(new Unfinished()))),
+  );
+  yield* Effect.onInterrupt(
+    attemptCopy(where, () => following),
+    () => finish,
   );
 });
 
@@ -170,6 +176,9 @@ function progressText(progress: FollowProgress): string {
 
 const loginsAreOff =
   "the cluster requires logins, but an export does not turn them on in etcd; unless they are on, run: etcdctl auth enable";
+
+const keptPassword = (name: string): string =>
+  `etcd already had the user ${name}; if an earlier export has added it, it may still need a password: etcdctl user passwd ${name}`;
 
 const exportEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, ...flags }: Asked) {
@@ -192,7 +201,10 @@ const exportEtcd = Effect.fnUntraced(
     const etcd = yield* open(endpoints, flags);
     const copied = yield* attemptCopy(where, () => exportToEtcd(client, etcd, (done) => show(`${done} keys`)));
     const { keys, leases, users, withoutPassword } = copied;
-    if ((yield* attempt(() => storedAccounts(client))).isEnabled) noticeAbove(show)(loginsAreOff);
+    const accounts = yield* attempt(() => storedAccounts(client));
+    if (accounts.isEnabled) noticeAbove(show)(loginsAreOff);
+    for (const [name, { password }] of Object.entries(accounts.users))
+      if (password !== undefined && !withoutPassword.includes(name)) noticeAbove(show)(keptPassword(name));
     const next = withoutPassword.map((name) => `\ngive ${name} a password: etcdctl user passwd ${name}`).join("");
     yield* print(
       asJson ? JSON.stringify(copied) : `copied ${keys} keys, ${leases} leases and ${users} users to ${where}${next}`,
