@@ -14,7 +14,7 @@ export { abortedBy, type Signal } from "./base/abort-listeners.ts";
 export { connectWith } from "./remote/connect.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
-export { requireKnown, type Known } from "./base/known-options.ts";
+export { requireKnown, warnOfMisspelled, type Known } from "./base/known-options.ts";
 export { JobClients } from "./jobs/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";

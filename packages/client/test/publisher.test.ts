@@ -252,3 +252,13 @@ test("a call that finds no room after it has sent a part does not say that it ha
   wait(10_000);
   await all;
 });
+
+test("an async function for sendEach gives a warning, because its later writes are not part of the message", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const { publisher } = scripted(new MessageMemory());
+  await publisher.sendEach(0, 8, nothing);
+  expect(warn).not.toHaveBeenCalled();
+  // oxlint-disable-next-line typescript/no-misused-promises
+  await publisher.sendEach(0, 8, async () => setImmediate());
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("the function is async"), "SynodWarning"]]);
+});

@@ -1,5 +1,5 @@
 /** Serves etcd's protocol for a client of the key-value store. */
-import { internalsOf } from "@synod/client/internal";
+import { internalsOf, warnOfMisspelled, type Known } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
@@ -83,6 +83,22 @@ export interface EtcdServerOptions extends ServedAddress, RequestLimits {
   readonly mayWrite?: ((certificate: X509Certificate) => boolean) | undefined;
 }
 
+const addressOptions: Known<ServedAddress> = {
+  host: true,
+  port: true,
+  tls: true,
+  judge: true,
+  hasOnlyPages: true,
+  hasGateway: true,
+};
+
+const serverOptions: Known<EtcdServerOptions> = {
+  ...addressOptions,
+  ...{ store: true, renewals: true, cluster: true, history: true, metrics: true, progressMs: true },
+  ...{ certificatesNameUsers: true, permissionOf: true, mayWrite: true },
+  ...{ maxRequestBytes: true, maxOperations: true, maxPasswordChecks: true },
+};
+
 export class EtcdServer implements AsyncDisposable {
   readonly #methods: readonly Method[];
   readonly #pages: ReadonlyMap<string, Page>;
@@ -110,6 +126,7 @@ export class EtcdServer implements AsyncDisposable {
    *   port: 2379 });
    */
   static async start({ cluster, metrics, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+    warnOfMisspelled("EtcdServer.start", options, serverOptions);
     const history = new History(options.history);
     const internals = internalsOf(options.store);
     const store = withLongBounds(options.store, internals);
@@ -143,14 +160,19 @@ export class EtcdServer implements AsyncDisposable {
       pages.set("/metrics", async () => ({ status: 200, body: await metrics(await stateOf(backing), calls) }));
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
     const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing.waiters);
-    await server.listen(options);
+    await server.#listen(options);
     if (internals !== undefined) void history.apply(internals);
     history.beginCompacting(store);
     return server;
   }
 
   /** Serves at a further address. Resolves with its port, and rejects as `start` does. */
-  async listen({ host, port, tls, judge, hasOnlyPages = false, hasGateway = true }: ServedAddress): Promise<number> {
+  async listen(address: ServedAddress): Promise<number> {
+    warnOfMisspelled("listen", address, addressOptions);
+    return this.#listen(address);
+  }
+
+  async #listen({ host, port, tls, judge, hasOnlyPages = false, hasGateway = true }: ServedAddress): Promise<number> {
     const methods = hasOnlyPages ? [] : this.#methods;
     const byPath = new Map(methods.map((method) => [method.path, method]));
     const gateway = new Gateway(hasGateway ? methods : [], this.#pages);

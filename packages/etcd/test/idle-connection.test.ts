@@ -2,7 +2,7 @@ import { Cluster } from "@synod/cluster";
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { EtcdServer } from "../src/index.ts";
 import { Listener } from "../src/server/listener.ts";
 
@@ -41,4 +41,18 @@ test("an address that opens while the server closes does not stay open", async (
   const cluster = { clusterId: 1n, memberId: 1n, view };
   const server = await EtcdServer.start({ store: nodes.client(), cluster, ...address });
   await Promise.all([expect(server.listen(address)).rejects.toThrow("the server is closed"), server.close()]);
+});
+
+test("a misspelled option of an address gives a warning, because the address would lack TLS", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  await using nodes = await Cluster.start({ nodes: 1, placement: "cluster" });
+  const view = async () => ({ leader: 1n, term: 1, index: 1, appliedIndex: 1, storedBytes: 0 });
+  const address = { host: "127.0.0.1", port: 0, tsl: {}, isPlain: false, flag: "--etcd" };
+  const cluster = { clusterId: 1n, memberId: 1n, view };
+  await using server = await EtcdServer.start({ store: nodes.client(), cluster, ...address });
+  await server.listen(address);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    "EtcdServer.start: there is no option tsl; did you mean tls?",
+    "listen: there is no option tsl; did you mean tls?",
+  ]);
 });

@@ -6,6 +6,7 @@ import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
 import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
 import { guardedLogger, toStderr, startService, type RunningService } from "@synod/actors/internal";
+import { warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
   checkOptions,
   keyValueModule,
@@ -55,6 +56,15 @@ export interface NodeOptions {
   /** Only for the peer that runs the node. */
   readonly peer?: { readonly answer: (question: unknown) => Promise<unknown>; readonly onLost: (why: string) => void };
 }
+
+const known: Known<NodeOptions> = {
+  onNotice: true,
+  machines: true,
+  meter: true,
+  onRemoved: true,
+  onGivenUp: true,
+  peer: true,
+};
 
 export type NodeError = ConfigurationError | StorageError | ActorError;
 
@@ -145,6 +155,7 @@ export class Node implements AsyncDisposable {
     config: NodeConfig,
     options: NodeOptions = {},
   ): Effect.fn.Return<Node, NodeError, Scope.Scope> {
+    warnOfMisspelled("Node.start", options, known);
     const { onRemoved, onGivenUp, meter, machines = [] } = options;
     const onNotice = guardedLogger(options.onNotice ?? toStderr);
     yield* Effect.promise(inProgramOnly);

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { makeFolders, newThreeNodes } from "./three-nodes.ts";
 
 // `recover` takes a recorded start as proof that the folder has the node's votes.
@@ -21,4 +21,15 @@ test("a start and the version of the machine are recorded only once the node has
   }
   await nodes.start(1);
   expect(recorded()).toEqual([true, true]);
+});
+
+test("a misspelled option gives a warning, and another property does not", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  await using nodes = await newThreeNodes();
+  const options = { machine: [], onGivenup: String, region: "east", onRemoved: String };
+  await expect(nodes.start(1, options)).rejects.toThrow(nodes.configs[0]?.data);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    "Node.start: there is no option machine; did you mean machines?",
+    "Node.start: there is no option onGivenup; did you mean onGivenUp?",
+  ]);
 });

@@ -26,6 +26,14 @@ export function rejectUnknown(call: string, options: object | undefined, known: 
   return fault && Promise.reject(fault);
 }
 
+/** For calls that accept objects with further properties. It reports only those that resemble an option. */
+export function warnOfMisspelled(call: string, options: object, known: Names): void {
+  for (const name of Object.keys(options)) {
+    const meant = known[name] === true ? undefined : nearest(name, Object.keys(known));
+    if (meant !== undefined) warnOnce(`${call}: there is no option ${name}; did you mean ${meant}?`);
+  }
+}
+
 function faultOf(call: string, options: object | undefined, known: Names): TypeError | undefined {
   if (options === undefined) return undefined;
   if (typeof options !== "object") {
@@ -69,7 +77,7 @@ function isOfRecord(call: string, request: object, name: string): boolean {
 
 const warned = new Set<string>();
 
-function warnOnce(warning: string): void {
+export function warnOnce(warning: string): void {
   // A web page has no process.
   if (!warned.has(warning)) globalThis.process?.emitWarning(warning, "SynodWarning");
   warned.add(warning);

@@ -8,6 +8,7 @@ import { isBytes } from "@synod/machines";
 import { setImmediate } from "node:timers";
 import { defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";
+import { warnOnce } from "../base/known-options.ts";
 import { showValue } from "../base/numbers.ts";
 import { Cancelled, Closed, Overloaded, Timeout, type NotPermitted } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
@@ -153,6 +154,10 @@ export class Publisher {
   async sendEach(count: number, sizeBytes: number, write: WriteMessage, options?: CallOptions): Promise<void> {
     requireWhole("count", count);
     requireWhole("sizeBytes", sizeBytes);
+    if (Object.prototype.toString.call(write) === "[object AsyncFunction]")
+      warnOnce(
+        "sendEach: the function is async, but a message leaves at its first await; have the data ready before the call",
+      );
     const eachBytes = wordBytes + sizeBytes;
     requireFit(eachBytes);
     requireWanted(options?.signal);
