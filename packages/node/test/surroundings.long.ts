@@ -22,7 +22,7 @@ async function run(trouble: string, cwd = newFolder()): Promise<string> {
   return `${code} ${said}`;
 }
 
-test.each(["files of a cluster", "files of a peer", "log"])(
+test.each(["files of a cluster", "files of a peer", "log", "ports of node:cluster"])(
   "a service survives trouble with the %s",
   async (trouble) => {
     expect(await run(trouble)).toMatch(/^0 [^]*the last write has succeeded/);

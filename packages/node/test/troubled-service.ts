@@ -1,6 +1,9 @@
 /** A program with a cluster or a peer. It causes the trouble that its first argument names, and then writes. */
 import { Cluster } from "@synod/cluster";
 import { errorCode } from "@synod/storage";
+import assert from "node:assert";
+import processes from "node:cluster";
+import { once } from "node:events";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { joinCluster } from "../src/index.ts";
@@ -21,6 +24,13 @@ async function withoutFiles(work: Promise<unknown>): Promise<void> {
     }
   } while (!(await Promise.race([ended, setImmediate(false)])));
   for (const file of held) closeSync(file);
+}
+
+if (trouble === "ports of node:cluster" && processes.isPrimary) {
+  // The primary would free a port too late for the peer's next listener.
+  processes.on("listening", () => assert.fail("the primary owns a port"));
+  const [code] = await once(processes.fork(), "exit");
+  process.exit(code);
 }
 
 const warned = Promise.withResolvers<void>();
@@ -47,3 +57,4 @@ if (trouble === "files of a cluster") await withoutFiles(write({ deadlineMs: 400
 if (trouble === "files of a peer") await withoutFiles(warned.promise);
 await write(patient);
 console.log("the last write has succeeded");
+process.channel?.unref();
