@@ -1,7 +1,7 @@
 /**
  * The data folder of a cluster. Only one process can use it at a time, and a marker file says which cluster it holds.
  */
-import { newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "@synod/actors";
+import { generationFile, newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "@synod/actors";
 import { FileLog, isThere, lockFolder, nodeFiles, readIfThere, StorageError, writeWholeFile } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -11,6 +11,7 @@ import { beganWithRevisions, newClusterName } from "./legacy/cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
+import { unfinishedRecovery } from "./unfinished-recovery.ts";
 
 /** The versions of the folder. They have the same layout, but in version 4 the store has revisions from its first slot. */
 const formats = { earlier: 3, current: 4 };
@@ -55,8 +56,16 @@ export const openFolder = Effect.fnUntraced(function* (
   const where = join(folder, "cluster.json");
   const joinsAnew = plan.rejoins && own?.mayJoinAnew === true;
   const mustExist = own?.isNew === false && !joinsAnew;
-  // Taking the lock would create the folder, which would then look like a damaged one.
-  if (mustExist && (yield* readMarker(folder)) === undefined) return yield* Effect.fail(lost(where, plan, own));
+  if (mustExist) {
+    const marker = yield* readMarker(folder);
+    // A node that has run has named its disk, and a restore or recovery that has finished has written a generation.
+    const unfinished = yield* attempt(folder, () =>
+      marker?.disk !== undefined || isThere(join(folder, generationFile)) ? undefined : unfinishedRecovery(folder),
+    );
+    if (unfinished !== undefined) return yield* unfinished;
+    // Taking the lock would create the folder, which would then look like a damaged one.
+    if (marker === undefined) return yield* Effect.fail(lost(where, plan, own));
+  }
   yield* Effect.acquireRelease(
     attempt(folder, () => lockFolder(folder)),
     (lock) => Effect.sync(() => lock.release()),

@@ -4,4 +4,5 @@ export { quotaOf } from "./quota.ts";
 export { modulesOf } from "./defined-machines.ts";
 export { recordVersion, requireVersion } from "./machine-version.ts";
 export { attempt, readMarker } from "./folder.ts";
+export { begunFile, unfinishedRecovery } from "./unfinished-recovery.ts";
 export type { Marker } from "./marker.ts";

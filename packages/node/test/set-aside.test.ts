@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import fs, { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
@@ -33,3 +34,18 @@ test.each([1, 2, 3, 4, 5, 6])("data that a peer sets aside stays, even if rename
   expect(readdirSync(join(data, "before-recovery-1", "node-1"))).toEqual(["last-writes"]);
   expect(new PeerFolder(data).record).toMatchObject({ token: folder.record.token, isSetAside: true });
 });
+
+test.each(["recovery.begun", "recovery.new", `restored-state-${randomUUID()}`])(
+  "beside %s, only a peer that has belonged to a cluster starts",
+  (name) => {
+    const data = newFolder();
+    const folder = new PeerFolder(data);
+    mkdirSync(join(data, name));
+    expect(() => new PeerFolder(data)).toThrow(`repeat that command, or remove ${name}`);
+    folder.keep({ hasOldData: true });
+    expect(new PeerFolder(data).record.hasOldData).toBe(true);
+    // A `setAside` that was killed leaves this record, and `recovery.new`.
+    folder.keep({ hasOldData: false, founders: [{ name: "a", token: "t" }], node: 1 });
+    expect(new PeerFolder(data).record.founders).toHaveLength(1);
+  },
+);

@@ -9,6 +9,7 @@ import { ProgramError } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { openLine } from "@synod/cli/progress-line";
+import { markBegun } from "./mark-begun.ts";
 import { showFindings, showKept, showNext, showPlan } from "./report.ts";
 import { targetFlags, targetOf } from "./target-flags.ts";
 
@@ -41,10 +42,11 @@ export const recoverCommand = Command.make(
   { from, isDryRun, json, ...targetFlags },
   Effect.fnUntraced(function* (flags) {
     const tell = (lines: readonly string[]) => (flags.json ? Effect.void : print(lines.join("\n")));
+    const named = yield* showing(() => targetOf(flags));
+    // Without --from, the folders have the data already.
+    if (flags.from.length > 0 && !flags.isDryRun) yield* markBegun(named);
     const { findings, backup, target, former, latestGeneration } = yield* showing((onProgress) =>
-      Effect.flatMap(targetOf(flags), (named) =>
-        planRecovery(named, { from: flags.from, dropsRemoved: Option.isSome(flags.dir), onProgress }),
-      ),
+      planRecovery(named, { from: flags.from, dropsRemoved: Option.isSome(flags.dir), onProgress }),
     );
     yield* tell([...showFindings(findings), ...showPlan(target)]);
     const made = flags.isDryRun
@@ -52,7 +54,7 @@ export const recoverCommand = Command.make(
       : yield* showing((onProgress) => writeNewCluster(backup, target, { former, latestGeneration, onProgress }));
     yield* tell(made ? [...showKept(made), showNext(target)] : ["nothing was written, because of --dry-run"]);
     if (flags.json) yield* print(JSON.stringify({ ...findings, ...made }));
-  }),
+  }, Effect.scoped),
 ).pipe(
   Command.withDescription(
     "Make a working cluster from the data of one or more survivors, when most nodes are lost for good. It takes the settings of synod node",

@@ -8,6 +8,7 @@
  */
 import { readGeneration, writeGeneration } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
+import { unfinishedRecovery } from "@synod/cluster/internal";
 import type { Founder, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
 import { randomInt, randomUUID } from "node:crypto";
@@ -36,7 +37,7 @@ export class PeerFolder {
   readonly #path: string;
   record: KeptRecord;
 
-  /** @throws StorageError; ConfigurationError if the folder has other data */
+  /** @throws StorageError; ConfigurationError if the folder has other data, or if a restore into it has not finished */
   constructor(path: string) {
     this.#path = path;
     finishSwap(path);
@@ -54,8 +55,12 @@ export class PeerFolder {
     this.record = record
       ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses, replaceable }
       : { token: randomUUID() };
-    if (record !== undefined) return;
     const old = [...this.#nodeFolders, "former"].map((name) => join(path, name)).filter((each) => isThere(each));
+    // Only a peer that has never belonged to a cluster forms one.
+    const hasBelonged = record?.founders !== undefined || record?.hasOldData === true || old.length > 0;
+    const unfinished = hasBelonged ? undefined : unfinishedRecovery(path);
+    if (unfinished !== undefined) throw unfinished;
+    if (record !== undefined) return;
     old.forEach(requireOfNode);
     // Without its record, a peer must not take its data for none.
     this.keep({ hasOldData: old.length > 0 });
