@@ -14,6 +14,6 @@ function watch(module: object, name: string): void {
   Reflect.set(module, name, call);
 }
 
-for (const name of ["readFileSync", "renameSync", "rmSync"]) watch(fs, name);
-for (const name of ["readFile", "open", "cp", "rm"]) watch(fs.promises, name);
+for (const name of ["readFileSync", "renameSync"]) watch(fs, name);
+for (const name of ["readFile", "open"]) watch(fs.promises, name);
 syncBuiltinESMExports();

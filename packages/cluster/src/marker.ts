@@ -1,7 +1,7 @@
 /**
  * Reads the marker file `cluster.json` in the data folder of a cluster.
  */
-import { StorageError } from "@synod/storage";
+import { isThere, StorageError } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { ConfigurationError } from "./errors.ts";
@@ -50,7 +50,9 @@ export const parseMarker = Effect.fnUntraced(function* (
     corrupt,
   );
   if (takenApart !== undefined) {
-    const message = `${where}: this cluster was split into separate nodes in ${takenApart}; start them there with synod node, or use another folder`;
+    const message = isThere(`${where}.whole`)
+      ? `${where}: the split of this cluster into ${takenApart} was interrupted; unless one of the new nodes has run, remove the folders that it made there, rename ${where}.whole to cluster.json, and repeat it`
+      : `${where}: this cluster was split into separate nodes in ${takenApart}; start them there with synod node, or use another folder`;
     return yield* new ConfigurationError({ message });
   }
   if (!formats.includes(format)) {

@@ -52,6 +52,9 @@ test("each node gets a folder of its own, and the old folder cannot start again"
   await expect(takeApart(data, folders)).rejects.toThrow("in the cellar");
   // Earlier releases see a folder of an unknown version.
   expect(JSON.parse(readFileSync(join(data, "cluster.json"), "utf8"))).toMatchObject({ format: 0 });
+  // A killed split leaves this file.
+  writeFileSync(join(data, "cluster.json.whole"), "");
+  expect(String(await refusal(data))).toContain("into the cellar was interrupted; unless");
 });
 
 test("the new folders name the present nodes, after others have joined and left", async () => {
