@@ -9,7 +9,7 @@ import { Semaphore } from "./semaphore.ts";
 export const smallRequestBytes = 32 * 1024;
 /** A request counts at most this much, because a larger one is refused. */
 const maxCountedBytes = 4 * 1024 * 1024;
-/** A request that has arrived counts at most this long, because a campaign may wait forever. */
+/** A request that has arrived counts at most this long, because a watch in JSON never ends. */
 const maxAnswerSeconds = 11;
 /** The share of one connection, so that another client does not wait for all of its requests. */
 const maxConnectionBytes = 16 * 1024 * 1024;
@@ -27,7 +27,7 @@ interface LargeRequest {
 export class LargeRequests {
   readonly #ofConnection = new Semaphore(maxConnectionBytes);
 
-  /** Receives the request in its turn. Call the returned function when it was answered or cancelled. */
+  /** Receives the request in its turn. Call the returned function when it was answered or cancelled, or waits for another client. */
   admit({ sizeBytes, receive, hasArrived }: LargeRequest): () => void {
     const weight = Math.min(sizeBytes, maxCountedBytes);
     let timer: NodeJS.Timeout | undefined;

@@ -2,7 +2,9 @@
 import { Overloaded, StoreError } from "@synod/client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { clusterSource, EtcdServer } from "../src/index.ts";
-import { LockRequest, LockResponse } from "../src/messages/lease.ts";
+import { LargeRequests } from "../src/large-requests.ts";
+import { CampaignRequest, LockRequest, LockResponse } from "../src/messages/lease.ts";
+import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { Call } from "../src/server/method.ts";
 import type { Backing } from "../src/services/backing.ts";
 import { takeTurn } from "../src/services/turns.ts";
@@ -104,6 +106,40 @@ test("a lock can have a name of 400 kB", async () => {
   const { key } = await post(server, "lock/lock", { name: base64("n".repeat(400_000)), lease: await grant() });
   expect(await post(server, "lock/unlock", { key })).toHaveProperty("header");
 });
+
+test.for(["gRPC", "JSON"])(
+  "a large campaign in %s counts as under way until it is stored, not while it waits",
+  async (kind) => {
+    const [name, value] = [`large-${kind}`, "v".repeat(100_000)];
+    const { leader } = await post(server, "election/campaign", { name: base64(name), lease: await grant() });
+    const lease = String(await grant());
+    const release = vi.fn();
+    using admit = vi.spyOn(LargeRequests.prototype, "admit").mockImplementation(({ receive }) => (receive(), release));
+    const transact = server.store.transact.bind(server.store);
+    const joined = Promise.withResolvers<number>();
+    using transactions = vi.spyOn(server.store, "transact");
+    transactions.mockImplementationOnce((...given) =>
+      transact(...given).finally(() => joined.resolve(release.mock.calls.length)),
+    );
+    const client = new RawClient(server.port);
+    onTestFinished(() => client.close());
+    const request = encodeFrame(CampaignRequest, {
+      name: Buffer.from(name),
+      lease: BigInt(lease),
+      value: Buffer.from(value),
+    });
+    const waiting =
+      kind === "gRPC"
+        ? client.send("/v3electionpb.Election/Campaign", request).then(({ status }) => status === "0")
+        : post(server, "election/campaign", { name: base64(name), lease, value: base64(value) }).then(
+            (answer) => "leader" in answer,
+          );
+    expect([await joined.promise, admit.mock.calls.length]).toEqual([0, 1]);
+    await expect.poll(() => release.mock.calls.length).toBe(1);
+    await post(server, "election/resign", { leader });
+    expect(await waiting).toBe(true);
+  },
+);
 
 test("a call without a lease that is cancelled while it takes a free lock leaves no key", async () => {
   const ending = new AbortController();

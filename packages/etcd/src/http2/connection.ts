@@ -167,9 +167,13 @@ export class Http2Connection implements StreamConnection {
 
   block(stream: Http2Stream, needs: "socket" | "window"): void {
     this.#blocked.add(stream, needs);
+    this.releaseShare(stream);
+    if (this.#pongs.length > 0) this.#pong();
+  }
+
+  releaseShare(stream: Http2Stream): void {
     // An incomplete request keeps its place, because it may still need its full window.
     if (stream.hasRequest) this.#windows.release(stream);
-    if (this.#pongs.length > 0) this.#pong();
   }
 
   forget(stream: Http2Stream): void {

@@ -29,6 +29,8 @@ export interface StreamConnection {
   whenSent(sent: () => void): void;
   /** Records that a stream waits for the socket, or also for space in the client's windows. */
   block(stream: Http2Stream, needs: "socket" | "window"): void;
+  /** Stops counting a complete request among the large ones that are under way. Its bytes still count in `heldBytes`. */
+  releaseShare(stream: Http2Stream): void;
   forget(stream: Http2Stream): void;
   /** Closes a stream, and tells the client why. */
   reset(id: number, code: number): void;

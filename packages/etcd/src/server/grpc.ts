@@ -77,6 +77,10 @@ export class StreamCall implements Call {
   get peer(): Peer {
     return peerOf(this.#stream.connection.socket);
   }
+
+  releaseShare(): void {
+    this.#stream.connection.releaseShare(this.#stream);
+  }
 }
 
 const units: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };

@@ -62,7 +62,7 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
   };
   const { method = "GET", url = "/" } = request;
   const body = request.iterator({ destroyOnReturn: false });
-  const call = new RequestCall(request, response);
+  const call = new RequestCall(request, response, release);
   if (release === undefined) return void gateway.serve({ method, path: url, body, call }, answer);
   response.once("close", release).once("close", receive);
   void gateway.serve({ method, path: url, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
@@ -149,11 +149,13 @@ function roomIn(response: ServerResponse): Promise<void> {
 class RequestCall implements Call {
   readonly timeoutMs = undefined;
   readonly signal = new CloseSignal();
+  readonly releaseShare: (() => void) | undefined;
   readonly #request: IncomingMessage;
   /** A request refers to its socket only until its whole body was read. */
   readonly #socket: Socket;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: IncomingMessage, response: ServerResponse, releaseShare: (() => void) | undefined) {
+    this.releaseShare = releaseShare;
     this.#request = request;
     this.#socket = request.socket;
     response.once("close", () => this.signal.abort());

@@ -25,6 +25,8 @@ export interface Call {
   /** Aborts when the client has disconnected or cancelled the call. */
   readonly signal: Signal;
   readonly peer: Peer;
+  /** Stops counting the request among the large ones that are under way, so that the next one is received. It must be complete. */
+  readonly releaseShare?: (() => void) | undefined;
 }
 
 /**

@@ -55,6 +55,8 @@ export async function takeTurn(
     if (value !== undefined && earlierValue !== undefined && Buffer.compare(value, earlierValue) !== 0) {
       await asked(queue.write(entry, value, options));
     }
+    // The request is stored, and the wait may be long. Behind a proxy, large requests that wait for this share would block renewals.
+    call.releaseShare?.();
     await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal }));
     // The user may have lost its permission while it waited.
     const { exists, revision } = await asked(queueOf(await backing.storeFor(call), name).confirm(entry, options));
