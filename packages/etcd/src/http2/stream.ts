@@ -79,7 +79,7 @@ export class Http2Stream {
   missingBytes: number | undefined;
   #keptBytes = 0;
   #isCalling = false;
-  /** Headers and parts of the answer that wait for space in the client's window, and the callbacks of `whenSent`. */
+  /** Headers and parts of the answer that wait for space in the client's window, and the callbacks of `whenDone`. */
   readonly #waiting: (readonly Header[] | Uint8Array | (() => void))[] = [];
   /** Whether the answer is complete after the waiting parts. */
   #isWhole = false;
@@ -194,11 +194,14 @@ export class Http2Stream {
     return this.#waiting.length === 0;
   }
 
-  /** Calls back when the socket no longer needs the parts that were just written, unless the stream closes before. */
-  whenSent(sent: () => void): void {
-    if (this.isClosed || this.#isWhole) return;
-    if (this.#waiting.length === 0) this.connection.whenSent(sent);
-    else this.#waiting.push(sent);
+  /**
+   * Calls back when the parts that were just written are sent or dropped. It may never do so for those that were next in line when the stream
+   * closed, or that the socket had when it failed.
+   */
+  whenDone(done: () => void): void {
+    if (this.isClosed || this.#isWhole) done();
+    else if (this.#waiting.length === 0) this.connection.whenSent(done);
+    else this.#waiting.push(done);
   }
 
   /** Resolves when all parts were sent, or the stream was closed. */
@@ -288,13 +291,19 @@ export class Http2Stream {
     else this.#hold(-this.heldBytes);
     // Adding -0 would make V8 store the counts as floats.
     if (this.unsentBytes > 0) this.#queue(-this.unsentBytes);
-    this.#waiting.length = 0;
+    if (this.#waiting.length > 0) this.#dropWaiting();
     this.#tellRoom();
     this.#closing?.abort();
     const { reader } = this;
     // The map of streams may keep this one until the next full garbage collection.
     this.reader = noReader;
     reader.closed();
+  }
+
+  #dropWaiting(): void {
+    const callbacks = this.#waiting.splice(0).filter((each) => typeof each === "function");
+    // The socket may still be writing the parts before the first callback, so these are left to the garbage collector.
+    for (const done of callbacks.slice(1)) done();
   }
 
   /** If the client still sends its request after it has received the answer, it is asked to stop (section 8.1). */

@@ -30,8 +30,9 @@ export class AnswerParts<Written> {
     if (elements.length > 0) this.#parts.push(elements);
   }
 
+  /** Frees the elements that were added. Do not call it once `end` has returned them. */
   clear(): void {
-    this.#parts = [];
+    if (this.#parts.length > 0) free(this.#parts.splice(0));
   }
 
   /** The whole answer in the format of gRPC; undefined if it is long. */
@@ -56,17 +57,22 @@ export class AnswerParts<Written> {
   }
 
   *#decoded(): Generator<unknown, void> {
-    for (let part = this.#parts.shift(); part !== undefined; part = this.#parts.shift()) {
-      for (const elements of split(part, decodedBytes)) {
-        yield* Reflect.get(decode(this.#type, elements) as object, this.#list) as unknown[];
+    try {
+      for (let part = this.#parts[0]; part !== undefined; part = this.#parts[0]) {
+        for (const elements of split(part, decodedBytes)) {
+          yield* Reflect.get(decode(this.#type, elements) as object, this.#list) as unknown[];
+        }
+        free(this.#parts.splice(0, 1));
       }
+    } finally {
+      this.clear();
     }
   }
 }
 
 /**
- * Frees the memory of an answer that was sent, so that the next one can use it. As garbage, it would make V8 collect the whole heap
- * after every few lists.
+ * Frees the memory of an answer that was sent or dropped, so that the next one can use it. As garbage, it would make V8 collect the whole
+ * heap after every few lists, and an idle thread would keep it.
  */
 export function free(parts: readonly Buffer[]): void {
   for (const part of parts) if (isWorthFreeing(part)) part.buffer.transfer(0);

@@ -162,10 +162,11 @@ class UnaryRequest implements RequestReader, Outcome {
     const stream = this.#stream;
     stream.endCall();
     if (Buffer.isBuffer(answer) && stream.answerAtOnce(responseHeaders, answer, succeeded)) return;
-    const parts = [answer].flat();
     stream.begin(responseHeaders);
-    for (const part of parts) stream.write(part);
-    stream.whenSent(() => free(parts));
+    for (const part of [answer].flat()) {
+      stream.write(part);
+      freeWhenDone(stream, part);
+    }
     stream.end(succeeded);
   }
 
@@ -179,13 +180,17 @@ class UnaryRequest implements RequestReader, Outcome {
   }
 }
 
+function freeWhenDone(stream: Http2Stream, part: Buffer): void {
+  if (isWorthFreeing(part)) stream.whenDone(() => free([part]));
+}
+
 async function answerMany(method: StreamMethod, stream: Http2Stream): Promise<void> {
   const requests = new StreamRequests(stream);
   stream.reader = requests;
   const send: SendFrame = (answer, owned) => {
     stream.begin(responseHeaders);
     const hasRoom = Buffer.isBuffer(answer) ? stream.write(answer) : answer.map((part) => stream.write(part)).at(-1);
-    if (owned !== undefined && isWorthFreeing(owned)) stream.whenSent(() => free([owned]));
+    if (owned !== undefined) freeWhenDone(stream, owned);
     return hasRoom === true ? undefined : stream.room();
   };
   const call = new StreamCall(stream);

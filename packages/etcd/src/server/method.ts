@@ -60,7 +60,7 @@ export interface UnaryMethod {
 /** A message in the format of gRPC, whole or in parts. Other streams may send the same parts, so they must not change. */
 export type Frame = Buffer | readonly Uint8Array[];
 
-/** @param owned a part that is freed when it was sent */
+/** @param owned a part that is freed when it was sent or dropped, possibly at once */
 export type SendFrame = (frame: Frame, owned?: Buffer) => Promise<void> | undefined;
 
 /** Other streams may send the same pieces of text, so they must not change. @param encodedBytes the size of `rest` */
@@ -95,12 +95,13 @@ export function unary<Request, Answer>(
 ): UnaryMethod {
   async function callBinary(request: Buffer, call: Call, outcome: Outcome): Promise<void> {
     let answer: Buffer | readonly Buffer[];
+    const parts = new AnswerParts(answerType);
     try {
       if (request.length > maxBytes) throw etcdError("requestTooLarge");
-      const parts = new AnswerParts(answerType);
       const message = await handle(readBinary(requestType, request), call, parts);
       answer = parts.endIfShort(message) ?? (await parts.end(message));
     } catch (failure) {
+      parts.clear();
       return outcome.failed(failure);
     }
     outcome.answered(answer);
@@ -114,7 +115,12 @@ export function unary<Request, Answer>(
       const request = readJson(requestType, json);
       if (maxBytes < Infinity && encode(requestType, request).length > maxBytes) throw etcdError("requestTooLarge");
       const parts = new AnswerParts(answerType);
-      return parts.endAsJson(await handle(request, call, parts));
+      try {
+        return parts.endAsJson(await handle(request, call, parts));
+      } catch (failure) {
+        parts.clear();
+        throw failure;
+      }
     },
   };
 }
