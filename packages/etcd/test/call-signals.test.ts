@@ -5,8 +5,9 @@ import { Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { abortSignalOf, CloseSignal, whenAborted } from "../src/close-signal.ts";
 import { EtcdServer, type EtcdStore } from "../src/index.ts";
-import { RangeRequest } from "../src/messages/kv.ts";
+import { RangeRequest, TxnRequest } from "../src/messages/kv.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
+import { fromJson } from "../src/protobuf/json.ts";
 import type { Gateway, HttpRequest } from "../src/server/gateway.ts";
 import { serveHttp1 } from "../src/server/http.ts";
 import type { Call } from "../src/server/method.ts";
@@ -81,6 +82,29 @@ test.for(["Range", "RangeStream"])("a cancelled %s ends its read in a store that
   expect(signal).toBeInstanceOf(AbortSignal);
   client.close();
   await once(signal, "abort");
+});
+
+test("a cancelled transaction stops reading its list", async () => {
+  await using server = await startSynod();
+  const value = Buffer.alloc(1_000_000);
+  for (const name of "bcdefghijk")
+    await server.store.transact({ success: [{ kind: "put", key: Buffer.from(name), value }] });
+  const client = new RawClient(server.port);
+  const transact = server.store.transact.bind(server.store);
+  const reading = new Promise((resolve) => {
+    vi.spyOn(server.store, "transact").mockImplementation((...given) => {
+      const reply = transact(...given);
+      client.close();
+      resolve(reply.then(() => "complete"));
+      return reply;
+    });
+  });
+  const request = fromJson(TxnRequest, {
+    failure: [{ request_txn: { success: [{ request_range: { key: "YQ==", range_end: "eg==" } }] } }],
+    compare: [{ key: "YQ==", target: "VERSION", version: 1 }],
+  });
+  client.open("/etcdserverpb.KV/Txn").end(encodeFrame(TxnRequest, request));
+  await expect(reading).rejects.toMatchObject({ _tag: "Cancelled" });
 });
 
 test("a signal calls the same listeners as an AbortSignal", () => {

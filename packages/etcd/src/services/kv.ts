@@ -2,7 +2,8 @@
  * etcd's KV service.
  */
 import type { RangeQuery } from "@synod/client";
-import { withMinRevision } from "@synod/client/internal";
+import { forwarded, withMinRevision } from "@synod/client/internal";
+import { abortSignalOf } from "../close-signal.ts";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -116,6 +117,14 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       TxnResponse,
       (request, call) => {
         const transaction = transactionOf(request, limits.maxOperations);
+        // A client that gives up and asks again must not leave its earlier lists running.
+        if (hasList(transaction))
+          return transact(
+            transaction,
+            call,
+            txnAnswer,
+            forwarded({ ...optionsOf(call), signal: abortSignalOf(call.signal) }),
+          );
         const { knownRevision: known } = backing;
         if (known === 0 || !readsKeysSerializably(request)) return transact(transaction, call, txnAnswer);
         return asStep(call, () => transact(transaction, call, txnAnswer, withMinRevision(forwardingOf(call), known)));
@@ -144,6 +153,15 @@ type Header = Draft<typeof ResponseHeader>;
 /** The transaction that consists of one operation. */
 function alone(operation: Operation): Transaction {
   return { compare: [], success: [operation], failure: [] };
+}
+
+function hasList({ success, failure }: Transaction): boolean {
+  return success.some(isList) || failure.some(isList);
+}
+
+function isList(operation: Operation): boolean {
+  if (operation.kind === "transaction") return hasList(operation.transaction);
+  return operation.kind === "range" && operation.end !== undefined;
 }
 
 /** etcd's STM reads in this way. Ranges of keys may take long, so they must wait in the replica's queue. */
