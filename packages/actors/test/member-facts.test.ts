@@ -38,6 +38,25 @@ test("a node with corrected code does not begin a version while another member h
   expect(start(1, corrected).dueBeside(start(2, corrected))).toEqual(["version 1 of machine"]);
 });
 
+test.for([
+  { trialMs: 0, againMs: 1000 },
+  { trialMs: 100, againMs: 20_000 },
+])("a trial of $trialMs ms that has passed is repeated after $againMs ms", ({ trialMs, againMs }) => {
+  let [clockMs, isFailing] = [0, false];
+  const initial = (): object => ((clockMs += trialMs), isFailing ? JSON.parse("{") : {});
+  const definitions = [defineMachine(import.meta, { name: "machine", version: 1, initial, commands: {}, queries: {} })];
+  const machine = new StoreWithMachines(newStore(), definitions, {
+    wallClock: () => clockMs,
+    random: Math.random,
+    failed: String,
+  });
+  const members = [{ machines: ["machine 1"] }, { machines: ["machine 1"], failed: ["machine 1"] }];
+  const factsAt = (nowMs: number) => (expect([...machine.due({ nowMs, members })]).toEqual([]), machine.facts);
+  expect(factsAt(0)).toEqual({});
+  isFailing = true;
+  expect([factsAt(againMs - 1), factsAt(againMs)]).toEqual([{}, { failed: ["machine 1"] }]);
+});
+
 test("a member that is down delays the next version, although it had the code", () => {
   const base = { name: "machine", initial: () => ({}), commands: {}, queries: {} };
   const first = defineMachine(import.meta, { ...base, version: 1 });

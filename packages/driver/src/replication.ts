@@ -88,10 +88,6 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #writing: SnapshotWriting<Message, Entry>;
   readonly #comparisons: Comparisons | undefined;
   readonly #reads: ReadQueue;
-  /** The number of the machine's migrations for which a snapshot was requested. */
-  #migrations = 0;
-  /** A slot at or after the last of them. The log before it needs code that may have been corrected or deleted since. */
-  #migratedSlot = 0;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
   #memberships: Memberships | undefined;
@@ -197,7 +193,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     const newest = this.#snapshots.latest();
     const halted = this.#options.replica.halted ?? this.#comparisons?.doubt;
     const failure = halted ?? this.#writing.failure;
-    const settledSlot = Math.max(this.#comparisons?.settledSlot ?? 0, this.#migratedSlot);
+    const settledSlot = this.#comparisons?.settledSlot ?? 0;
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
@@ -232,14 +228,8 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   }
 
   readonly #tick = (): void => {
-    const { ticked, replica } = this.#options;
-    ticked?.();
+    this.#options.ticked?.();
     this.#comparisons?.tick();
-    const { migrations = 0 } = replica.machine;
-    if (migrations === this.#migrations) return;
-    this.#migrations = migrations;
-    this.#migratedSlot = replica.commandSlot;
-    this.#writing.soon();
   };
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */

@@ -107,12 +107,42 @@ test("the others learn of a difference that a replica finds only in its replay",
   expect(right.stage.replication.status()["settledSlot"]).toBe(42);
 });
 
-test("a migration makes the backup take a snapshot, because the log before it needs the earlier code", () => {
-  const { log, stage } = restartedWith("a");
-  stage.choose(...log.slice(0, 5));
-  stage.replication.tick?.();
-  expect(stage.replication.status()["settledSlot"]).toBeUndefined();
-  Object.assign(stage.replica.machine, { migrations: 1 });
-  stage.replication.tick?.();
-  expect(stage.replication.status()["settledSlot"]).toBe(5);
+/** Replicas just after a migration, whose results are these letters. The third one has not applied it yet. */
+function migrated(letters: string) {
+  const log: Uint8Array[] = [];
+  const propose = (to: number, entry: Uint8Array): void => void (to === 1 && log.push(entry));
+  const stages = [1, 2, 3].map(
+    (node) => new LearnerStage({ node, comparing: { node, propose, nowMs: () => 0, intervalMs: 1000 } }),
+  );
+  const migrate = (at: number): void => {
+    stages[at]?.choose(opened(), putValue(2, "key", letters[at] ?? ""));
+    Object.assign(stages[at]?.replica.machine ?? {}, { migrations: 1 });
+  };
+  const run = (count: number): void => {
+    for (let steps = 0; steps < 5; steps++)
+      for (const stage of stages.slice(0, count)) {
+        stage.choose(...log.slice(stage.replica.appliedSlot - 2));
+        stage.work();
+        stage.replication.tick?.();
+      }
+  };
+  [0, 1].forEach(migrate);
+  run(2);
+  const catchUp = (): void => (migrate(2), run(3));
+  return { catchUp, statusOf: (at: number) => stages[at]?.replication.status() ?? {} };
+}
+
+test("a migration is compared at once, and then saved in a snapshot, also by the backup", () => {
+  const { statusOf, catchUp } = migrated("aaa");
+  catchUp();
+  // The comparison is in slot 3. The backup takes a snapshot if it has none from the settled slot on.
+  for (const at of [0, 1, 2]) expect(statusOf(at)).toMatchObject({ snapshotsTaken: 1, settledSlot: 3 });
+});
+
+test("replicas that differ after a migration keep their logs until the third one has decided", () => {
+  const { statusOf, catchUp } = migrated("aba");
+  for (const at of [0, 1]) expect(statusOf(at)).toMatchObject({ snapshotsTaken: 0, halted: true });
+  catchUp();
+  expect([0, 1, 2].map((at) => statusOf(at)["halted"])).toEqual([undefined, true, undefined]);
+  expect(statusOf(0)["snapshotSlot"]).toBeGreaterThan(3);
 });

@@ -74,7 +74,7 @@ export interface StateMachine {
   readonly fingerprint?: number;
   /** Set if the machine cannot run the state that it has restored. The replica halts. */
   readonly failure?: MachineError | undefined;
-  /** Grows when a command replaces the machine's code. A snapshot follows, so that a restart does not need the old code. */
+  /** Grows when a command replaces the machine's code. A comparison and a snapshot follow, so that a restart does not need the old code. */
   readonly migrations?: number;
 }
 

@@ -2,12 +2,13 @@
  * Replicas compare their states, and one that differs from the majority takes the majority's state. All steps are entries
  * of the log, so a replica that applies the log again after a restart also compares itself with what was reported then.
  *
- *     leader's replica    compare              when commands have run, and the last comparison is old enough
+ *     leader's replica    compare              after a migration, or when commands have run and the last comparison is old enough
  *     each replica        digest               of its state after the slot of `compare`
  *     one that differs    snapshot             the others write one, and it fetches that
  *
  * A snapshot is sent only after a comparison has confirmed it. Otherwise a replica that is behind could copy a wrong state,
- * and the two would then be the majority.
+ * and the two would then be the majority. The snapshot after a migration is even written only then, because it trims the log. If two
+ * replicas differ, a third one needs that log to catch up and decide.
  */
 import { encodeCheck, MachineError, type Check, type Replica } from "@synod/machines/internal";
 import { Round, whyWaitingFor } from "./round.ts";
@@ -79,6 +80,8 @@ export class Comparisons {
   /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
   #judged = 0;
   #agreed = 0;
+  /** How many of the machine's migrations a comparison has confirmed. */
+  #migrations = 0;
   /** Snapshots before this slot are of a state that was replaced. */
   #firstSlot = 0;
   /** A snapshot that waits for a comparison, and when it is sent without one. */
@@ -94,7 +97,7 @@ export class Comparisons {
   #nonce = 0;
   /** Why this replica must not answer clients or write snapshots. */
   doubt: MachineError | undefined;
-  /** The slot of the last comparison that settled a difference. Running the log up to there again may give another state. */
+  /** The slot of the last comparison that settled a difference or confirmed a migration. Running the log up to there again may give another state. */
   settledSlot = 0;
 
   constructor(replica: Replica, options: Comparing, snapshots: Snapshots) {
@@ -231,7 +234,8 @@ export class Comparisons {
     const { machine } = this.#replica;
     this.#postponed = undefined;
     this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
-    const { fingerprint = 0 } = machine;
+    const { fingerprint = 0, migrations = 0 } = machine;
+    round.migrations = migrations;
     this.#digests.begin(
       (digest) => {
         const { awaitsReplay } = round;
@@ -251,8 +255,10 @@ export class Comparisons {
     const isFirst = this.#judged === 0;
     this.#judged = slot;
     if (verdict.kind === "agrees") {
-      // After an operator's decision, a restart must not find the earlier comparisons.
-      const needsSnapshot = this.doubt !== undefined || (trustedNode !== undefined && this.#agreed === 0);
+      // After an operator's decision, a restart must not find the earlier comparisons. After a migration, it may lack the earlier code.
+      const isDecided = trustedNode !== undefined && this.#agreed === 0;
+      const needsSnapshot = this.doubt !== undefined || isDecided || round.migrations > this.#migrations;
+      this.#migrations = round.migrations;
       if (needsSnapshot) this.settledSlot = Math.max(this.settledSlot, slot);
       this.#agreed = slot;
       this.doubt = undefined;
@@ -277,7 +283,7 @@ export class Comparisons {
 
   #proposeWhenDue(now: number): void {
     const { node, intervalMs, trustedNode } = this.#options;
-    const { commandSlot } = this.#replica;
+    const { commandSlot, machine } = this.#replica;
     const last = this.#rounds.at(-1);
     const awaitsSending =
       this.#wanted !== undefined && now < this.#wanted.until && (last?.slot ?? 0) < this.#wanted.slot;
@@ -291,7 +297,8 @@ export class Comparisons {
     // A repaired replica is silent until its next comparison, which for a large state would be minutes away.
     const isRepaired = this.doubt !== undefined && (last?.slot ?? 0) < this.#judged;
     const pauseMs = isRepaired && this.#digests.canBegin ? 0 : this.#digests.lastMs / timeShare;
-    const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
+    const hasMigrated = (machine.migrations ?? 0) > (last?.migrations ?? this.#migrations);
+    const isDue = isUrgent || hasMigrated || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
     if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
     if (!awaitsSending && this.#snapshots.isBehind()) return;

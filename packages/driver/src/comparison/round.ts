@@ -26,6 +26,8 @@ export class Round {
   readonly reports = new Map<number, Report>();
   /** What this process has computed. */
   own: Report | undefined;
+  /** How many migrations the machine had run when its digest began. */
+  migrations = 0;
   /** When this process last sent its report; undefined if it has not. */
   sentAt: number | undefined;
 

@@ -64,7 +64,7 @@ export class StoreWithMachines implements StateMachine {
     this.store = store;
     this.#versions = new Versions(definitions);
     this.#host = host;
-    this.#nextVersions = new NextVersions(this.#versions, host.failed);
+    this.#nextVersions = new NextVersions(this.#versions, host);
     this.#times = new DueTimes(host, host.clocksDiffer ?? host.failed);
   }
 
@@ -192,7 +192,7 @@ export class StoreWithMachines implements StateMachine {
   *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     yield* this.store.due(host);
     if (this.store.format !== storeFormat) return undefined;
-    yield* this.#nextVersions.due(this.#states, host?.members ?? []);
+    yield* this.#nextVersions.due(this.#states, host ?? { nowMs: 0, members: [] });
     yield* this.#times.due(this.#states, this.#time.now);
     yield* dueKeys(this.revoked, this.unrecordedKeys);
     return yield* dueMark(this.marks, this.store.revisions, this.#host);
