@@ -243,3 +243,12 @@ test("a comparison that is new, or that can no longer be made, delays no snapsho
   replica.commandSlot = 7;
   expect([fresh.comparisons.forbidsSnapshot, comparisons.forbidsSnapshot]).toEqual([false, false]);
 });
+
+test("a comparison follows a migration at once, however recent the last one is, and is proposed only once a second", () => {
+  const { replica, comparisons, seen } = newNode([1]);
+  Object.defineProperty(replica, "commandSlot", { value: 3 });
+  const proposalsAt = (nowMs: number): number => ((seen.nowMs = nowMs), comparisons.tick(), seen.proposals);
+  expect([proposalsAt(10_000), proposalsAt(10_010)]).toEqual([1, 1]);
+  Object.assign(replica.machine, { migrations: 1 });
+  expect([proposalsAt(10_020), proposalsAt(10_030), proposalsAt(11_020)]).toEqual([2, 2, 3]);
+});

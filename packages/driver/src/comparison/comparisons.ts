@@ -80,8 +80,8 @@ export class Comparisons {
   /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
   #judged = 0;
   #agreed = 0;
-  /** How many of the machine's migrations a comparison has confirmed. */
-  #migrations = 0;
+  /** How many of the machine's migrations had run at the last tick, and how many a comparison has confirmed. */
+  readonly #migrations = { seen: 0, confirmed: 0 };
   /** Snapshots before this slot are of a state that was replaced. */
   #firstSlot = 0;
   /** A snapshot that waits for a comparison, and when it is sent without one. */
@@ -257,8 +257,8 @@ export class Comparisons {
     if (verdict.kind === "agrees") {
       // After an operator's decision, a restart must not find the earlier comparisons. After a migration, it may lack the earlier code.
       const isDecided = trustedNode !== undefined && this.#agreed === 0;
-      const needsSnapshot = this.doubt !== undefined || isDecided || round.migrations > this.#migrations;
-      this.#migrations = round.migrations;
+      const needsSnapshot = this.doubt !== undefined || isDecided || round.migrations > this.#migrations.confirmed;
+      this.#migrations.confirmed = round.migrations;
       if (needsSnapshot) this.settledSlot = Math.max(this.settledSlot, slot);
       this.#agreed = slot;
       this.doubt = undefined;
@@ -297,7 +297,11 @@ export class Comparisons {
     // A repaired replica is silent until its next comparison, which for a large state would be minutes away.
     const isRepaired = this.doubt !== undefined && (last?.slot ?? 0) < this.#judged;
     const pauseMs = isRepaired && this.#digests.canBegin ? 0 : this.#digests.lastMs / timeShare;
-    const hasMigrated = (machine.migrations ?? 0) > (last?.migrations ?? this.#migrations);
+    // A replica whose migration has failed gives wrong answers until the comparison.
+    const { migrations = 0 } = machine;
+    if (migrations > this.#migrations.seen) this.#proposedAt = -Infinity;
+    this.#migrations.seen = migrations;
+    const hasMigrated = migrations > (last?.migrations ?? this.#migrations.confirmed);
     const isDue = isUrgent || hasMigrated || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
     if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
