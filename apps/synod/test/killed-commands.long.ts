@@ -1,7 +1,7 @@
 /** Kills the commands that write data folders. No start may then lose the data, and the same command must finish the work. */
 import { loadNodeConfigPromise, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
-import { globSync } from "node:fs";
+import { existsSync, globSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
@@ -62,8 +62,11 @@ test.for([
   const mistaken = [...words, command === "restore" ? "--source" : "--from", newFolder()];
   const marks = () => globSync("{recovery.*,restored-state-*}", { cwd: data });
   expect(await runHere(mistaken)).toMatchObject({ code: 1 });
-  expect(marks()).toEqual([]);
+  expect(existsSync(data)).toBe(false);
 
+  mkdirSync(data);
+  expect(await runHere(mistaken)).toMatchObject({ code: 1 });
+  expect(marks()).toEqual([]);
   for (const call of [reading, /^renameSync .*recovery\.new$/]) {
     await killAt(call, words);
     expect(await runHere(mistaken)).toMatchObject({ code: 1 });
