@@ -4,6 +4,7 @@ import { freePorts } from "@synod/transports/network";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { createServer } from "node:http2";
+import { createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { newFolder, Program } from "./program.ts";
@@ -46,6 +47,17 @@ test("it fails if it is stopped while it cannot ask etcd for the last changes", 
   const { code, stdout, stderr } = await following.signal("SIGTERM");
   expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringMatching(/but etcd may have later changes\n$/) });
   expect(stderr).toMatch(/^caught up.*\nlost etcd.*\n$/);
+});
+
+test("it fails if it is stopped before it has reached the cluster", async () => {
+  const [port, etcdPort] = await freePorts(2);
+  await using silent = createTcpServer((socket) => socket.resume()).listen(port, "127.0.0.1");
+  const folder = newFolder();
+  await runHere(["init", "--dir", folder, "--host", `1=127.0.0.1:${port}`]);
+  const config = join(folder, "client", "synod.yaml");
+  const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", "--config", config);
+  await once(silent, "connection");
+  expect(await following.signal("SIGTERM")).toMatchObject({ code: 1, stdout: "" });
 });
 
 test("without --follow, it asks for the snapshot only after a linearizable read has been answered", async () => {

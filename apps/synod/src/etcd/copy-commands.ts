@@ -67,6 +67,9 @@ const etcdFlags = {
 type Shown = { readonly [Name in keyof typeof etcdFlags]: Option.Option<string> };
 type Asked = Place & Shown & { readonly where: string; readonly json: boolean };
 
+/** An interrupted effect drops its errors. Only a defect changes the exit code. */
+const unfinished = Effect.die(new Unfinished());
+
 const importEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, follow, ...flags }: Asked & { readonly follow: boolean }) {
     const endpoints = yield* endpointsOf(where);
@@ -75,7 +78,7 @@ const importEtcd = Effect.fnUntraced(
         message: `--follow needs the endpoints of a running etcd, not the file ${where}`,
       });
     }
-    const cluster = yield* reach(flags);
+    const cluster = yield* Effect.onInterrupt(reach(flags), () => (follow ? unfinished : Effect.void));
     const client = yield* Effect.acquireRelease(
       Effect.sync(() => cluster.client()),
       (opened) => Effect.sync(() => opened.close()),
@@ -152,9 +155,8 @@ const followUntilStopped = Effect.fnUntraced(function* (
     yield* print(asJson ? jsonOf(followed, true) : `copied ${where} up to revision ${followed.revision}, ${rest}`);
     return followed.behind === 0;
   }).pipe(
-    // An interrupted effect drops its errors. Only a defect changes the exit code.
     Effect.catch(({ message }) => Effect.sync(() => (onNotice(message), false))),
-    Effect.flatMap((isComplete) => (isComplete ? Effect.void : Effect.die(new Unfinished()))),
+    Effect.flatMap((isComplete) => (isComplete ? Effect.void : unfinished)),
   );
   yield* Effect.onInterrupt(
     attemptCopy(where, () => following),
