@@ -252,3 +252,20 @@ test("a comparison follows a migration at once, however recent the last one is, 
   Object.assign(replica.machine, { migrations: 1 });
   expect([proposalsAt(10_020), proposalsAt(10_030), proposalsAt(11_020)]).toEqual([2, 2, 3]);
 });
+
+test("the comparison after a migration is sent to any leader, and repeated at growing intervals until it has a verdict", () => {
+  const { replica, comparisons, seen, compare } = newNode();
+  Object.defineProperty(replica, "commandSlot", { value: 1 });
+  compare(2, true);
+  Object.assign(replica.machine, { migrations: 1 });
+  const comparedAt: number[] = [];
+  for (seen.nowMs = 1000; seen.nowMs < 60_000; seen.nowMs += 1000) {
+    comparisons.tick();
+    const proposals = seen.steps.splice(0).filter((step) => step === "compare");
+    if (proposals.length === 0) continue;
+    expect(proposals).toHaveLength(3);
+    // The other replicas miss the first four.
+    compare(2 + comparedAt.push(seen.nowMs - 1000), ...(comparedAt.length > 4 ? [true] : []));
+  }
+  expect([comparedAt, comparisons.settledSlot]).toEqual([[0, 1000, 2000, 4000, 8000], 7]);
+});

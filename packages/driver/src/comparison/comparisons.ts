@@ -80,8 +80,9 @@ export class Comparisons {
   /** The slot of the last comparison with a verdict, and of the last one that this process has agreed with. */
   #judged = 0;
   #agreed = 0;
-  /** How many of the machine's migrations had run at the last tick, and how many a comparison has confirmed. */
-  readonly #migrations = { seen: 0, confirmed: 0 };
+  /** How many migrations the machine has run, and when the last one was noticed. */
+  #migrated = { count: 0, at: 0 };
+  #confirmedMigrations = 0;
   /** Snapshots before this slot are of a state that was replaced. */
   #firstSlot = 0;
   /** A snapshot that waits for a comparison, and when it is sent without one. */
@@ -257,8 +258,8 @@ export class Comparisons {
     if (verdict.kind === "agrees") {
       // After an operator's decision, a restart must not find the earlier comparisons. After a migration, it may lack the earlier code.
       const isDecided = trustedNode !== undefined && this.#agreed === 0;
-      const needsSnapshot = this.doubt !== undefined || isDecided || round.migrations > this.#migrations.confirmed;
-      this.#migrations.confirmed = round.migrations;
+      const needsSnapshot = this.doubt !== undefined || isDecided || round.migrations > this.#confirmedMigrations;
+      this.#confirmedMigrations = round.migrations;
       if (needsSnapshot) this.settledSlot = Math.max(this.settledSlot, slot);
       this.#agreed = slot;
       this.doubt = undefined;
@@ -283,11 +284,11 @@ export class Comparisons {
 
   #proposeWhenDue(now: number): void {
     const { node, intervalMs, trustedNode } = this.#options;
-    const { commandSlot, machine } = this.#replica;
+    const { commandSlot } = this.#replica;
     const last = this.#rounds.at(-1);
     const awaitsSending =
       this.#wanted !== undefined && now < this.#wanted.until && (last?.slot ?? 0) < this.#wanted.slot;
-    const isUrgent = awaitsSending || (trustedNode !== undefined && this.#agreed === 0);
+    const isUrgent = this.#isDueForMigration(now) || awaitsSending || (trustedNode !== undefined && this.#agreed === 0);
     // The leader does not know that this replica has just started, or waits for a verdict.
     const isUnverified =
       isUrgent || this.doubt !== undefined || (this.#agreed === 0 && this.#judged < commandSlot && last === undefined);
@@ -297,17 +298,26 @@ export class Comparisons {
     // A repaired replica is silent until its next comparison, which for a large state would be minutes away.
     const isRepaired = this.doubt !== undefined && (last?.slot ?? 0) < this.#judged;
     const pauseMs = isRepaired && this.#digests.canBegin ? 0 : this.#digests.lastMs / timeShare;
-    // A replica whose migration has failed gives wrong answers until the comparison.
-    const { migrations = 0 } = machine;
-    if (migrations > this.#migrations.seen) this.#proposedAt = -Infinity;
-    this.#migrations.seen = migrations;
-    const hasMigrated = migrations > (last?.migrations ?? this.#migrations.confirmed);
-    const isDue = isUrgent || hasMigrated || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
+    const isDue = isUrgent || now >= this.#comparedAt + Math.max(waitMs, pauseMs);
     if (!isDue || (commandSlot === 0 && !isUrgent) || now < this.#proposedAt + Math.min(intervalMs, againMs)) return;
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
     if (!awaitsSending && this.#snapshots.isBehind()) return;
     this.#proposedAt = now;
     this.#propose({ step: "compare", digest: this.#nonce }, isUnverified ? this.#snapshots.voters() : [node]);
+  }
+
+  /**
+   * A replica whose migration has failed gives wrong answers until a comparison, so one is due at once. Busy replicas miss it, so it is
+   * repeated after twice the time until it confirms the migration.
+   */
+  #isDueForMigration(now: number): boolean {
+    const { migrations = 0 } = this.#replica.machine;
+    if (migrations > this.#migrated.count) {
+      this.#migrated = { count: migrations, at: now };
+      this.#proposedAt = -Infinity;
+    }
+    if (migrations === this.#confirmedMigrations || this.#digests.isBusy) return false;
+    return now - this.#migrated.at >= 2 * (this.#comparedAt - this.#migrated.at);
   }
 
   #continueRepair(repair: Repair, now: number): void {
