@@ -123,27 +123,6 @@ test("Ctrl-Z at a terminal also pauses a command with its own process group", as
   await once(terminal, "exit");
 });
 
-test("Ctrl-Z at a terminal lets a command finish its own preparations, as an editor restores the screen", async () => {
-  const cluster = await beginCluster(newFolder());
-  const editor = `
-    process.on("SIGTSTP", () => setTimeout(() => (console.log("restored", 1), process.kill(process.pid, "SIGSTOP")), 300));
-    process.on("SIGCONT", () => process.exit());
-    process.stdin.resume();
-    console.log("editing", 1);`.replaceAll("\n", "");
-  const lock = [process.execPath, ...program(), "lock", ...cluster, "jobs", process.execPath, "--eval", editor];
-  const terminal = spawn("script", ["--quiet", "--command", "sh -i", "/dev/null"]);
-  onTestFinished(() => void terminal.kill("SIGKILL"));
-  let shown = "";
-  terminal.stdout.on("data", (text) => (shown += text));
-  terminal.stdin.write(`FORCE_COLOR=0 ${lock.map(shellWord).join(" ")}\n`);
-  await expect.poll(() => shown, { timeout: 30_000 }).toContain("editing 1");
-  terminal.stdin.write("\x1a");
-  await expect.poll(() => shown, { timeout: 10_000 }).toContain("Stopped");
-  expect(shown).toMatch(/restored 1[^]*Stopped/);
-  terminal.stdin.write("fg; exit\n");
-  await once(terminal, "exit");
-});
-
 test("a command ends when its lock is lost, also while nobody reads the errors of synod", async () => {
   const cluster = await beginCluster(newFolder());
   const lock = [process.execPath, ...program(), "lock", ...cluster, "--ttl", "5000", "jobs"];

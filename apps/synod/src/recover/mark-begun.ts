@@ -1,12 +1,12 @@
 /** Keeps the folders of a killed restore or recovery from starting as an empty cluster. */
 import { attempt, begunFile } from "@synod/cluster/internal";
 import { foldersOf, type Target } from "@synod/node/internal";
-import { nodeFiles } from "@synod/storage";
+import { isThere, nodeFiles } from "@synod/storage";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import type * as Scope from "effect/Scope";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
@@ -21,9 +21,9 @@ export function markBegun(target: Target): Effect.Effect<void, never, Scope.Scop
 
 const mark = Effect.fnUntraced(function* (data: string) {
   // A new folder would belong to the user of this command, and stay after a mistake.
-  if (!existsSync(data)) return;
+  if (!(yield* attempt(data, () => isThere(data)))) return;
   const path = join(data, begunFile);
-  const wasThere = existsSync(path);
+  const wasThere = yield* attempt(data, () => isThere(path));
   const unmark = attempt(data, () => rmSync(path, { force: true })).pipe(
     Effect.catch(({ message }) => Console.error(`warning: ${message}; remove ${path} by hand`)),
   );
