@@ -57,7 +57,11 @@ test("it fails if it is stopped before it has reached the cluster", async () => 
   const config = join(folder, "client", "synod.yaml");
   const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", "--config", config);
   await once(silent, "connection");
-  expect(await following.signal("SIGTERM")).toMatchObject({ code: 1, stdout: "" });
+  expect(await following.signal("SIGTERM")).toEqual({
+    code: 1,
+    stdout: "",
+    stderr: expect.stringContaining("nothing was copied"),
+  });
 });
 
 test("without --follow, it asks for the snapshot only after a linearizable read has been answered", async () => {

@@ -23,6 +23,7 @@ import {
 } from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node";
 import { errorCode, errorMessage } from "@synod/storage";
+import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";
@@ -70,6 +71,11 @@ type Asked = Place & Shown & { readonly where: string; readonly json: boolean };
 /** An interrupted effect drops its errors. Only a defect changes the exit code. */
 const unfinished = Effect.die(new Unfinished());
 
+const stoppedEarly = Effect.andThen(
+  Console.error("stopped before the cluster answered, so nothing was copied; run the command again"),
+  unfinished,
+);
+
 const importEtcd = Effect.fnUntraced(
   function* ({ where, json: asJson, follow, ...flags }: Asked & { readonly follow: boolean }) {
     const endpoints = yield* endpointsOf(where);
@@ -78,7 +84,7 @@ const importEtcd = Effect.fnUntraced(
         message: `--follow needs the endpoints of a running etcd, not the file ${where}`,
       });
     }
-    const cluster = yield* Effect.onInterrupt(reach(flags), () => (follow ? unfinished : Effect.void));
+    const cluster = yield* Effect.onInterrupt(reach(flags), () => (follow ? stoppedEarly : Effect.void));
     const client = yield* Effect.acquireRelease(
       Effect.sync(() => cluster.client()),
       (opened) => Effect.sync(() => opened.close()),
