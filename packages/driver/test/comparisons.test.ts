@@ -269,3 +269,16 @@ test("the comparison after a migration is sent to any leader, and repeated at gr
   }
   expect([comparedAt, comparisons.settledSlot]).toEqual([[0, 1000, 2000, 4000, 8000], 7]);
 });
+
+test("a migration waits for a digest that is under way, because a busy replica would miss the comparison", () => {
+  const { replica, jobs, comparisons, seen, compare } = newNode([1]);
+  Object.defineProperty(replica, "commandSlot", { value: 1 });
+  replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));
+  compare(2);
+  Object.assign(replica.machine, { migrations: 1 });
+  comparisons.tick();
+  expect(seen.steps).not.toContain("compare");
+  jobs.pop()?.();
+  comparisons.tick();
+  expect(seen.steps).toContain("compare");
+});

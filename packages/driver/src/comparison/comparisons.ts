@@ -2,7 +2,7 @@
  * Replicas compare their states, and one that differs from the majority takes the majority's state. All steps are entries
  * of the log, so a replica that applies the log again after a restart also compares itself with what was reported then.
  *
- *     leader's replica    compare              after a migration, or when commands have run and the last comparison is old enough
+ *     leader's replica    compare              when commands have run, and the last comparison is old enough; any replica after a migration
  *     each replica        digest               of its state after the slot of `compare`
  *     one that differs    snapshot             the others write one, and it fetches that
  *
