@@ -19,10 +19,12 @@ import {
 } from "@synod/protocol";
 import {
   encodeHalted,
+  failedMigrationSlot,
   ReadQueue,
   restoreSteps,
   runSteps,
   SnapshotMismatch,
+  type MigratingMachine,
   type Steps,
 } from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
@@ -82,6 +84,7 @@ interface Incoming {
 
 export class Replication<Message, Entry> implements Backing<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
+  readonly #machine: MigratingMachine;
   readonly tick: (() => void) | undefined;
   readonly heard: ((message: Message) => void) | undefined;
   readonly #snapshots: OwnSnapshots;
@@ -98,6 +101,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
+    this.#machine = options.replica.machine;
     this.#comparisons = options.comparing && this.#newComparisons(options.comparing);
     this.tick = this.#comparisons === undefined ? options.ticked : this.#tick;
     this.heard = options.heard;
@@ -258,8 +262,21 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #respond = (client: Address, reply: Uint8Array, hasWaited?: boolean): void => {
     if (hasWaited === true) this.#options.learner.woke?.();
     const doubt = this.#comparisons?.doubt;
+    const failedSlot = this.#machine[failedMigrationSlot] ?? 0;
+    // The client asks again. If all replicas answered that they have halted, it would give up.
+    if (failedSlot > 0 && doubt === undefined && this.#mayChangeFrom(failedSlot)) return;
     this.#options.send(client, { kind: "Response", reply: doubt === undefined ? reply : encodeHalted(doubt.message) });
   };
+
+  /**
+   * Whether corrected code could still give another state from a slot on, on the other nodes or after a restart. A comparison and
+   * a snapshot prevent both. A replica that cannot write a snapshot does not wait for one, because that could take forever.
+   */
+  #mayChangeFrom(slot: number): boolean {
+    if (this.#comparisons === undefined || this.#options.replica.halted !== undefined) return false;
+    if (this.#writing.failure !== undefined) return false;
+    return slot > this.#comparisons.agreedSlot || (slot > this.#writing.writtenSlot && !this.#writing.lacksRoom);
+  }
 
   #serve({ to, slot, offset }: ServeDelivery): void {
     this.#writing.guard(() => {

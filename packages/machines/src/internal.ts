@@ -22,3 +22,4 @@ export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
 export { commandsOf, headersOf, LogTail, recordsOf, type LogPoint, type LogRecords } from "@synod/replica/internal";
 export { restoreSteps, runSteps, unnamedWrites, unnamedWritesOf, type Steps } from "@synod/replica/internal";
+export { failedMigrationSlot, type MigratingMachine } from "@synod/replica/internal";

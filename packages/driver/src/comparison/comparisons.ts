@@ -307,7 +307,7 @@ export class Comparisons {
   }
 
   /**
-   * A replica whose migration has failed gives wrong answers until a comparison, so one is due at once. Busy replicas miss it, so it is
+   * A replica whose migration has failed answers no client until a comparison, so one is due at once. Busy replicas miss it, so it is
    * repeated after twice the time until it confirms the migration.
    */
   #isDueForMigration(now: number): boolean {

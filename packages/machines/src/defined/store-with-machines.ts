@@ -9,7 +9,7 @@
 import { isExhaustion, MachineError, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
 import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/replica/internal";
-import { unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
+import { failedMigrationSlot, unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { dueMark, revisionTimes, type TimeMark } from "../revision-times.ts";
@@ -57,6 +57,7 @@ export class StoreWithMachines implements StateMachine {
   /** The machines whose timers have run in a slot. */
   #timed = { slot: 0, machines: new Set<string>() };
   migrations = 0;
+  [failedMigrationSlot] = 0;
   /** The revoked keys that the node knows and the state lacks. They are not part of the state, and only decide what is proposed. */
   unrecordedKeys: readonly RevokedKey[] = [];
 
@@ -125,7 +126,7 @@ export class StoreWithMachines implements StateMachine {
       case callKind.time:
         return this.#passTime(command, slot ?? 0);
       case callKind.activate:
-        return this.#activate(command);
+        return this.#activate(command, slot ?? 0);
       default:
         return this.store.apply(command, reply, slot);
     }
@@ -186,6 +187,7 @@ export class StoreWithMachines implements StateMachine {
     yield* restoreStepsOf(this.store, store);
     this.#time = time;
     this.#states = states;
+    this[failedMigrationSlot] = 0;
     this.#nextVersions.forgetTrials();
   }
 
@@ -198,7 +200,7 @@ export class StoreWithMachines implements StateMachine {
     return yield* dueMark(this.marks, this.store.revisions, this.#host);
   }
 
-  #activate(command: ByteReader): void {
+  #activate(command: ByteReader, slot: number): void {
     command.u8("kind");
     const [name, running, version] = [command.text("machine"), command.u32("running"), command.u32("version")];
     const old = this.#states.get(name);
@@ -215,6 +217,7 @@ export class StoreWithMachines implements StateMachine {
       this.#states.set(name, Object.assign(kept, { version, state }));
     } catch (failure) {
       if (isExhaustion(failure)) throw new MachineError(name, "apply", failure, old ? "migrate" : "initial");
+      if (old !== undefined) this[failedMigrationSlot] = slot;
       this.#nextVersions.failedToBegin(code, old, failure);
     }
   }
