@@ -1,10 +1,10 @@
-/** Things that live long meet a full client, a lost session and a full store. */
+/** Things that live long meet a full client, a lost session, a full store and halted replicas. */
 import { StoreError } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { admit, lasting } from "../src/base/admission.ts";
 import { answerTo as asRoutine, promiseOf } from "../src/base/routine.ts";
-import { KeyValueClient, Overloaded, SessionExpired } from "../src/index.ts";
+import { KeyValueClient, MachineHalted, Overloaded, SessionExpired } from "../src/index.ts";
 import { LeasedKey } from "../src/key-value/leased-key.ts";
 import { lockStoreOf } from "../src/key-value/lock-store.ts";
 import { takeLock } from "../src/key-value/take-lock.ts";
@@ -75,4 +75,24 @@ test("a client that waits for a lock, and a registration, continue when a full s
   expect(refusals.map(({ mock }) => mock.calls.length > 1)).toEqual([true, true]);
   expect([(await waiting).isHeld, await answerTo(client.count("billing/"))]).toEqual([true, 1]);
   client.close();
+});
+
+test("a registration and the renewals of a lease continue when halted replicas run again", async () => {
+  using client = newStores().client;
+  const entry = await answerTo(client.register("billing", "a", { ttlMs }));
+  const lease = await answerTo(client.grantLease({ ttlSeconds: 3 }));
+  const halted = new MachineHalted({ reason: "this node lacks its code" });
+  const renewals = vi.spyOn(client, "renewLease").mockRejectedValue(halted);
+  const grants = vi.spyOn(client, "grantLease").mockRejectedValue(halted);
+  const stop = new AbortController();
+  const keeping = client.keepLease(lease.id, { signal: stop.signal });
+  await answerTo(client.deletePrefix("billing/"));
+  await after(2 * ttlMs);
+  expect([grants.mock.calls.length > 0, renewals.mock.calls.some(([id]) => id === lease.id)]).toEqual([true, true]);
+  for (const spy of [renewals, grants]) spy.mockRestore();
+  await after(5 * ttlMs);
+  expect([entry.signal.aborted, await answerTo(client.count("billing/"))]).toEqual([false, 1]);
+  expect(await answerTo(client.leases())).toContain(lease.id);
+  stop.abort();
+  await answerTo(keeping);
 });

@@ -3,11 +3,12 @@ import { abortedBy } from "../base/abort-listeners.ts";
 import { lasting, type CallOptions } from "../base/admission.ts";
 import { closeSignalOf } from "../base/close-signal.ts";
 import { passed } from "../base/pause.ts";
-import { Cancelled, Closed, Overloaded, SessionExpired } from "../errors.ts";
+import { Cancelled, Closed, MachineHalted, Overloaded, SessionExpired } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 
 const renewalsOfTtl = 3;
 const retryMs = 250;
+const mayPass = [Overloaded, SessionExpired, MachineHalted];
 
 /** Rejects if the lease has ended. */
 export async function keepLease(
@@ -24,7 +25,7 @@ export async function keepLease(
         pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
       } catch (failure) {
         if (failure instanceof Cancelled || failure instanceof Closed) return;
-        if (!(failure instanceof Overloaded || failure instanceof SessionExpired)) throw failure;
+        if (!mayPass.some((each) => failure instanceof each)) throw failure;
       }
       await passed(pauseMs, connection.time, over.signal);
     }

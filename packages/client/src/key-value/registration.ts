@@ -8,7 +8,7 @@ import { textOrBase64 } from "../base/json.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
 import { passed } from "../base/pause.ts";
-import { Cancelled, Overloaded, Timeout } from "../errors.ts";
+import { Cancelled, MachineHalted, Overloaded, Timeout } from "../errors.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
@@ -136,7 +136,7 @@ export class Registration implements AsyncDisposable {
   #enterAgain(lost: LeasedKey): void {
     if (this.#over.signal.aborted) return;
     this.#lost = lost;
-    this.#entry = this.#enterWhenThereIsRoom();
+    this.#entry = this.#enterWhenPossible();
     this.#entry
       .catch((failure: unknown) => this.#over.abort(failure))
       // The old entry may have outlasted an outage. It goes last, so that readers always find one.
@@ -144,13 +144,14 @@ export class Registration implements AsyncDisposable {
       .catch(leaveToExpire);
   }
 
-  /** After an outage, many other calls may wait, or the store may be full. */
-  async #enterWhenThereIsRoom(): Promise<LeasedKey> {
+  /** After an outage, many other calls may wait, the store may be full, or the replicas may be halted until their code is corrected. */
+  async #enterWhenPossible(): Promise<LeasedKey> {
     for (;;) {
       try {
         return await this.#enter();
       } catch (failure) {
-        if (!(failure instanceof Overloaded || isNoSpace(failure)) || this.signal.aborted) throw failure;
+        const mayPass = failure instanceof Overloaded || failure instanceof MachineHalted || isNoSpace(failure);
+        if (!mayPass || this.signal.aborted) throw failure;
       }
       await passed(noSpacePauseMs, this.#store.time, this.signal);
     }
