@@ -1,6 +1,6 @@
 import { runPromise } from "@synod/actors";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -25,6 +25,16 @@ test.each(["authority", "certificate"])(
     expect(() => again.refresh()).toThrow("EISDIR");
   },
 );
+
+test("a peer whose folder is emptied while it runs makes its keys again", async () => {
+  const data = mkdtempSync(join(tmpdir(), "synod-keys-"));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const keys = new PeerKeys(await load({ data }));
+  expect(keys.refresh()).toBe(false);
+  rmSync(join(data, "tls"), { recursive: true });
+  expect(keys.refresh()).toBe(true);
+  expect(readdirSync(join(data, "tls")).toSorted()).toEqual(["authority.pem", "certificate.pem", "key.pem"]);
+});
 
 test("an alias with a port is refused", async () => {
   await expect(load({ data: "data", aliases: "a.example:2379" })).rejects.toThrow("without a port");

@@ -15,6 +15,7 @@ import { readTextFile } from "../config/text-file.ts";
 const renewalMs = 30 * 24 * 3_600_000;
 /** If the clock is set back by more than this, the peer makes a new certificate. */
 const clockStepMs = 3_600_000;
+const names = ["authority", "key", "certificate"] as const;
 
 export class PeerKeys {
   readonly files: CertificateFiles | "plain";
@@ -68,7 +69,9 @@ export class PeerKeys {
     const secret = "secret" in tls ? tls.secret : readTextFile(tls.secretFile);
     const ageMs = Date.now() - (this.#made?.at ?? 0);
     // A certificate from a clock that was ahead is not valid yet.
-    if (secret === this.#made?.secret && ageMs > -clockStepMs && ageMs < renewalMs) return;
+    const isValid = secret === this.#made?.secret && ageMs > -clockStepMs && ageMs < renewalMs;
+    // The folder may have been emptied while the peer runs.
+    if (isValid && names.every((name) => isThere(files[name]))) return;
     // Clients of etcd check the name or address under which they call.
     const addresses = Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []);
     const hosts = [hostname(), ...[...peers, ...(advertise ? [advertise] : [])].map(({ host }) => host), ...addresses];
@@ -76,7 +79,6 @@ export class PeerKeys {
     nodeFiles().createFolder(join(data, "tls"));
     chmodSync(join(data, "tls"), 0o700);
     // If the disk fills up meanwhile, the old key and certificate must still belong together.
-    const names = ["authority", "key", "certificate"] as const;
     for (const name of names) writeFileSync(`${files[name]}.new`, made[name] ?? "", { flush: true });
     for (const name of names) renameSync(`${files[name]}.new`, files[name]);
     nodeFiles().syncFolder(join(data, "tls"));
