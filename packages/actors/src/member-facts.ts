@@ -36,7 +36,10 @@ export class MemberFacts {
   /** The facts of each member; undefined for one that has not greeted this node. */
   get all(): readonly (Facts | undefined)[] {
     const greeted = this.#greeted;
-    return greeted === undefined ? [this.own] : this.#members.map((node) => greeted.get(node) ?? this.#assumed);
+    if (greeted === undefined) return [this.own];
+    return this.#members.map(
+      (node) => greeted.get(node) ?? (this.#assumed && { ...this.#assumed, node, isDown: true }),
+    );
   }
 
   /** The revision of this node's store; 0 if it has none. */

@@ -75,6 +75,18 @@ test("a member that is down delays the next version, although it had the code", 
   expect(versions.next("machine", 1, facts.all)).toBe(second);
 });
 
+test("a new machine waits for a peer that has not been seen, and names it", () => {
+  const machine = defineMachine(import.meta, { name: "machine", version: 1, initial: () => ({}), commands: {} });
+  const facts = new MemberFacts(undefined, 1, true);
+  facts.has([machine]);
+  facts.setMembers([1, 2]);
+  const versions = new Versions([machine]);
+  expect(versions.next("machine", 0, facts.all)).toBeUndefined();
+  expect(versions.whyNot("machine", 1, facts.all)).toBe("node 2 is down; start it, or remove it");
+  facts.greeted(2, { node: 2, machines: [] });
+  expect(versions.whyNot("machine", 1, facts.all)).toMatch(/^node 2 lacks its code/);
+});
+
 test("a main of cheap that is absent delays the next version until it is removed", () => {
   const base = { name: "machine", initial: () => ({}), commands: {}, queries: {} };
   const first = defineMachine(import.meta, { ...base, version: 1 });

@@ -48,7 +48,7 @@ export class Versions {
     if (failing !== undefined)
       return `it has failed to begin on node ${failing["node"]}; restart that node with the correction`;
     const down = members.find(isDown);
-    if (lacking.length === 0 && down !== undefined) return `node ${down["node"]} is down; start it, or remove it`;
+    if (down !== undefined && lacking.every(isDown)) return `node ${down["node"]} is down; start it, or remove it`;
     if (lacking.length === 0) return "it is about to begin; try again";
     if (lacking.includes(undefined))
       return "a machine begins only when all members have been connected; start them all";
