@@ -161,7 +161,7 @@ export class EtcdServer implements AsyncDisposable {
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
     const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing.waiters);
     await server.#listen(options);
-    if (internals !== undefined) void history.apply(internals);
+    if (internals !== undefined) void history.apply(internals).then(() => backing.prepareReads());
     history.beginCompacting(store);
     return server;
   }

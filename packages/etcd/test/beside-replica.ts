@@ -12,7 +12,8 @@ type Decode = (reader: ByteReader) => unknown;
 type Settle = (outcome: unknown) => void;
 type Options = { readonly isPatient?: boolean; readonly staleMs?: number } | undefined;
 
-export async function startBesideReplica() {
+/** @param missedKey is written before the server starts, and the own replica stays behind */
+export async function startBesideReplica(missedKey?: string) {
   const [own, leader] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
   /** With `isStaleOwn`, the session asks the own replica for reads that accept any age. */
   const state = {
@@ -75,14 +76,16 @@ export async function startBesideReplica() {
     requireAdministration: () => undefined,
   } as never);
   await internalsOf(store)?.status();
+  /** Writes one revision, as a client of another node would. */
+  const put = (keys: readonly string[], sizeBytes = 1) =>
+    store.transact({ success: keys.map((key) => ({ kind: "put", key, value: Buffer.alloc(sizeBytes, key) })) });
+  state.isBehind = missedKey !== undefined;
+  if (missedKey !== undefined) await put([missedKey]);
   const view = async () => ({ leader: 1n, term: 1, index: 0, appliedIndex: 0, storedBytes: 0 });
   const cluster = { clusterId: 1n, memberId: 1n, view };
   const server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
   const client = new RawClient(server.port);
   onTestFinished(() => (client.close(), server.close()));
-  /** Writes one revision, as a client of another node would. */
-  const put = (keys: readonly string[], sizeBytes = 1) =>
-    store.transact({ success: keys.map((key) => ({ kind: "put", key, value: Buffer.alloc(sizeBytes, key) })) });
   return { state, store, client, put, own, majority, applyNext };
 }
 

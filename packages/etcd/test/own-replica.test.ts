@@ -184,9 +184,7 @@ describe("a transaction beside a replica that is behind", () => {
   });
 
   test("sees what its node may have answered before it started", async () => {
-    const { state, client, put } = await startBesideReplica();
-    state.isBehind = true;
-    await put(["a"]);
+    const { client } = await startBesideReplica("a");
     expect(await revisionOf(client, { success: [get()] })).toBe(2);
   });
 
@@ -199,14 +197,22 @@ describe("a transaction beside a replica that is behind", () => {
 });
 
 test("the first serializable read sees what its node may have answered before it started", async () => {
-  const { state, client, put } = await startBesideReplica();
-  state.isBehind = true;
-  await put(["a"]);
+  const { client } = await startBesideReplica("a");
   const answer = await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], {
     key,
     serializable: true,
   });
   expect(answer.count).toBe(1);
+});
+
+test("a node that no client has called answers a serializable transaction after the majority is lost", async () => {
+  const { state, client, majority } = await startBesideReplica();
+  // The replicas of this test answer in microtasks.
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(state.leaderReads).toBeGreaterThan(1);
+  majority.answered = new Promise(() => undefined);
+  const answer = await transact(client, { success: [{ request_range: { key, serializable: true } }] });
+  expect(answer.header?.revision).toBe(1);
 });
 
 test("a serializable transaction has all its results, also if they exceed one reply", async () => {

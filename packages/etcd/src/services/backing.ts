@@ -113,6 +113,15 @@ export class Backing {
     this.serializableReads = new SerializableReads(store, () => this.knownRevision, internals);
   }
 
+  /** See `SerializableReads.prepare`. Never rejects. */
+  prepareReads(): Promise<void> {
+    return this.serializableReads.prepare(async () => {
+      await this.access.ready();
+      const { revision } = await this.store.range(revisionOnly);
+      this.knownRevision = Math.max(this.knownRevision, revision);
+    });
+  }
+
   /** The store for a caller. It refuses what the caller may not do. @throws GrpcError for an unknown caller */
   storeFor(call: Call): EtcdStore | Promise<EtcdStore> {
     return this.access.storeFor(call);

@@ -4,6 +4,7 @@
  */
 import type { QueryOptions } from "@synod/client";
 import { forwarded } from "@synod/client/internal";
+import { setTimeout } from "node:timers/promises";
 import { codes, etcdError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, RangeReply, StoreInternals } from "../store.ts";
@@ -11,6 +12,7 @@ import { asked, forwardingOf, grpcErrorOf, revisionOnly, serializable } from "./
 
 /** How long a read waits for a majority, in milliseconds. Afterwards it is answered from the node's own data, however old they are. */
 const majorityMs = 1000;
+const retryMs = 1000;
 
 export class SerializableReads {
   readonly #store: EtcdStore;
@@ -28,6 +30,21 @@ export class SerializableReads {
     this.#store = store;
     this.#answered = answered;
     this.#internals = internals;
+  }
+
+  /**
+   * Reads without a majority need the accounts and a revision from a time with one, and no client may call until it is lost. So this
+   * repeats `readBoth` until a majority has answered. After any other error, the first caller reads them, and gets that error.
+   */
+  async prepare(readBoth: () => Promise<unknown>): Promise<void> {
+    while (!this.#closing.signal.aborted) {
+      try {
+        return void (await readBoth());
+      } catch (failure) {
+        if (grpcErrorOf(failure).code !== codes.unavailable) return;
+      }
+      await setTimeout(retryMs, undefined, { ref: false });
+    }
   }
 
   /**
