@@ -67,11 +67,15 @@ export class NodeStarts {
 
   /**
    * Records that the node still runs. Copies of its folder from before this call are old from now on. Wait for the
-   * result before calling this again.
+   * result before calling this again. Rejects with a StorageError if an old copy has replaced the folder.
    */
   async recordRunning(): Promise<void> {
     const latest = this.#starts.at(-1);
     if (latest === undefined || this.#isOld) return;
+    const found = readList(this.#list);
+    // A new mark would make the copy look current.
+    if (found.length > 0 && !found.some(({ name, signs }) => name === latest.name && signs >= latest.signs))
+      throw new StorageError("corrupt", this.#folder, "an old copy has replaced this folder while the node ran");
     const starts = [...this.#starts.slice(0, -1), { ...latest, signs: latest.signs + 1 }];
     await writeWholeFileLater(this.#list, showList(starts));
     this.#starts = starts;

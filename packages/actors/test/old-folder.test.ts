@@ -142,6 +142,14 @@ test("a copy made while the node ran is old once the node has recorded that it s
   expect(forgetful.failures).toEqual([old]);
 });
 
+test("a running node does not write its mark into an old copy that has replaced its folder", async () => {
+  const { starts } = start(high);
+  const putBack = copyOf(high);
+  await starts.recordRunning();
+  putBack();
+  await expect(starts.recordRunning()).rejects.toThrow("an old copy has replaced this folder");
+});
+
 test("a copy from before the upgrade is old, too", () => {
   meet(start(high, true), start(low));
   const putBack = copyOf(high);

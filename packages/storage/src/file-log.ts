@@ -218,6 +218,7 @@ export class FileLog implements Log {
     }
     const writer = this.#usable();
     try {
+      writer.file.requireLinked?.();
       writer.flush();
     } catch (cause) {
       this.#fail(cause);
@@ -277,6 +278,7 @@ export class FileLog implements Log {
   }
 
   #appendTo({ file, reader }: CurrentSegment): void {
+    file.requireLinked?.();
     this.#writer = new SegmentWriter(file, reader.header, this.#staging, reader, this.#room);
   }
 

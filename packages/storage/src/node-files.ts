@@ -69,6 +69,8 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
  */
 const slow = { ms: 2, syncs: 3 };
 const stalled = { ms: 10, syncs: 50 };
+/** Counting the links of a file at each sync would make a single write more expensive. */
+const linkCheckMs = 1000;
 
 class NodeFile implements OpenFile {
   readonly path: string;
@@ -79,6 +81,9 @@ class NodeFile implements OpenFile {
   isStalled = false;
   #syncs = 0;
   #closing = false;
+  #nextLinkCheckAt = 0;
+  /** Some file systems always report 0 links. */
+  #hadLink = false;
 
   constructor(path: string, descriptor: number, options: Required<NodeFilesOptions>) {
     this.path = path;
@@ -143,6 +148,15 @@ class NodeFile implements OpenFile {
       if (this.#closing && this.#syncs === 0) closeFile(this.#descriptor);
       done(cause === null ? undefined : failed(this.path, "sync", cause));
     });
+  }
+
+  /** This does not look up the path, because a folder that is renamed for a moment has lost nothing. */
+  requireLinked(): void {
+    const now = performance.now();
+    if (now < this.#nextLinkCheckAt) return;
+    this.#nextLinkCheckAt = now + linkCheckMs;
+    if (attempt(this.path, "look at", () => fs.fstatSync(this.#descriptor).nlink) > 0) this.#hadLink = true;
+    else if (this.#hadLink) throw new StorageError("corrupt", this.path, "this file was deleted while it was in use");
   }
 
   syncNow(): void {

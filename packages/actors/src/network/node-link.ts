@@ -184,6 +184,7 @@ export class NodeLink {
       this.#sayToNodes({ start: this.starts.latest });
       await this.#gate.keepStarts();
     } catch (failure) {
+      if (failure instanceof StorageError && failure.reason === "corrupt") return this.#options.outdated(failure);
       if (errorCode(failure) === undefined) throw failure;
       // If the disk is full or fails, the log reports that, because it is on the same disk. The next attempt follows a
       // minute later.
