@@ -1,6 +1,8 @@
 /** A peer whose disk or files fail while it joins. */
+import { connect } from "@synod/client";
 import { freePorts, NetworkTransport } from "@synod/transports/network";
-import { rmSync, writeFileSync } from "node:fs";
+import { lockFolder } from "@synod/storage";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keysFromSecret } from "../src/certificates/secret.ts";
@@ -72,4 +74,19 @@ test("a peer that has lost its node listens again after a lack of files", async 
   await again.connection();
   expect(again.node).toBe(4);
   expect(listen).toHaveBeenCalledTimes(2);
+});
+
+test("a peer whose folder is emptied while it runs locks it again, and replaces its node", async () => {
+  const { start } = await peersOf(3);
+  const [data, tls] = [newFolder(), { secret: "a secret for this test" }];
+  const peers = await Promise.all([start(0, { tls }), start(1, { tls }), start(2, { tls, data })]);
+  const connections = await Promise.all(peers.map((peer) => peer.connection()));
+  await using cluster = await connect(connections[0] ?? { endpoints: [], tls: "plain" });
+  const client = cluster.client();
+  await client.put("key", "value");
+  await expect.poll(() => new PeerFolder(data).metBy(3)).toHaveLength(2);
+  for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true, maxRetries: 5 });
+  await expect.poll(async () => (await client.put("key", "value"), peers[2]?.node), { timeout: 60_000 }).toBe(4);
+  await peers[2]?.connection();
+  expect(() => lockFolder(data)).toThrow("in use");
 });

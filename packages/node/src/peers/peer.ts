@@ -4,7 +4,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, worksWithout, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
-import { errorMessage, lockFolder, StorageError } from "@synod/storage";
+import { errorMessage, StorageError } from "@synod/storage";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -22,6 +22,7 @@ import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
 import { PeerHost } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
+import { PeerLock } from "./peer-lock.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
 import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
 import { askAll, showAsked, type Asked } from "./questions.ts";
@@ -107,11 +108,11 @@ export class Peer implements AsyncDisposable {
   /** Resolves when the peer answers other peers. Rejects with a ConfigurationError or a StorageError. */
   static async start(config: PeerConfig, options: PeerOptions = {}): Promise<Peer> {
     await inProgramOnly();
-    const lock = lockFolder(config.data);
+    const lock = new PeerLock(config.data);
     try {
       const peer = new Peer(config, options);
       await peer.#host.listen();
-      peer.#ended = peer.#run().finally(() => lock.release());
+      peer.#ended = peer.#run(lock).finally(() => lock.release());
       return peer;
     } catch (cause) {
       lock.release();
@@ -148,7 +149,7 @@ export class Peer implements AsyncDisposable {
     return this.close();
   }
 
-  async #run(): Promise<void> {
+  async #run(lock: PeerLock): Promise<void> {
     const { signal } = this.#stopping;
     const stopWatching = this.#keys.watch(() => this.#woken.abort());
     const stopCalling =
@@ -160,7 +161,7 @@ export class Peer implements AsyncDisposable {
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
-        const waitedMs = this.#note(await this.#round().catch(reasonToWait));
+        const waitedMs = this.#note(await this.#round(lock).catch(reasonToWait));
         const pauseMs =
           waitedMs === undefined ? (this.#missesMember ? maxPauseMs : restMs) : Math.min(maxPauseMs, waitedMs / 10);
         await pause(minPauseMs, signal);
@@ -180,7 +181,8 @@ export class Peer implements AsyncDisposable {
   }
 
   /** Returns why the peer is not settled; undefined if it is. */
-  async #round(): Promise<string | undefined> {
+  async #round(lock: PeerLock): Promise<string | undefined> {
+    lock.renew();
     this.#refreshKeys();
     if (this.#host.mustListen) await this.#host.listen();
     this.#folder.finishSetAside();
