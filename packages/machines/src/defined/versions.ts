@@ -52,7 +52,7 @@ export class Versions {
     if (lacking.length === 0) return "it is about to begin; try again";
     if (lacking.includes(undefined))
       return "a machine begins only when all members have been connected; start them all";
-    const nodes = lacking.flatMap((facts) => facts?.["node"] ?? []).join(" and ");
+    const nodes = lacking.flatMap((facts) => (isDown(facts) ? [] : (facts?.["node"] ?? []))).join(" and ");
     return `${nodes === "" ? "a node" : `node ${nodes}`} lacks its code; add it to the option machines of all nodes`;
   }
 }
