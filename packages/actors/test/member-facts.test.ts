@@ -85,6 +85,8 @@ test("a new machine waits for a peer that has not been seen, and names it", () =
   expect(versions.whyNot("machine", 1, facts.all)).toBe("node 2 is down; start it, or remove it");
   facts.greeted(2, { node: 2, machines: [] });
   expect(versions.whyNot("machine", 1, facts.all)).toMatch(/^node 2 lacks its code/);
+  facts.setMembers([1, 2, 3]);
+  expect(versions.whyNot("machine", 1, facts.all)).toMatch(/^node 2 lacks its code/);
 });
 
 test("a main of cheap that is absent delays the next version until it is removed", () => {

@@ -83,3 +83,11 @@ test("a replica without room for the snapshot answers after the comparison", () 
   compare();
   expect(answers()).toBe(true);
 });
+
+test("a replica whose state is replaced by a snapshot no longer waits because of its failed migration", () => {
+  const { leader, answers } = switched([failing, corrected, corrected]);
+  const other = switched([corrected, corrected, corrected]);
+  expect([answers(), other.answers()]).toEqual([false, true]);
+  leader.replica.restore([...other.leader.replica.snapshot()]);
+  expect(answers()).toBe(true);
+});

@@ -13,6 +13,7 @@ import {
   RangeResponse,
   RangeStreamResponse,
 } from "../src/messages/kv.ts";
+import { SerializableReads } from "../src/services/serializable-reads.ts";
 import { RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
@@ -170,4 +171,14 @@ test("the writes of other nodes cost a read no further query", async () => {
     expect(await range()).toBe(revision);
   }
   expect(asked).toEqual(["own", "own"]);
+});
+
+test.each([
+  ["NoQuorum", 2],
+  ["NotPermitted", 1],
+])("if the first read at the start fails with %s, the server tries %i times", async (_tag, tries) => {
+  const read = vi.fn<() => Promise<void>>().mockResolvedValue();
+  read.mockRejectedValueOnce(Object.assign(new Error("refused"), { _tag }));
+  await new SerializableReads(store, () => 0).prepare(read);
+  expect(read).toHaveBeenCalledTimes(tries);
 });
