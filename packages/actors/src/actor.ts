@@ -74,7 +74,7 @@ export interface ActorContext {
   /** Called when the state machine failed. The role continues as far as it can. */
   readonly machineFailed: (role: NodeRole, failure: MachineError) => void;
   /** Called when the members change: see `ReplicationOptions`. */
-  readonly members: (nodes: readonly number[], absent?: readonly number[]) => void;
+  readonly members: (nodes: readonly number[], absent?: readonly number[], highest?: number) => void;
   /** Called when the node is no longer a member from a slot on, or never was one (slot 0). It may stop. */
   readonly removed: (role: NodeRole, fromSlot: number) => void;
   /** Called when the clock of another node runs faster, relative to this node's clock, than leases allow. */

@@ -73,9 +73,9 @@ const parts: ThreadParts = {
       applied.add(slot, value);
       tail?.add(slot, value, facts.revision, Date.now());
     }),
-  members: (members, absent) => {
+  members: (members, absent, highest) => {
     facts.setMembers(members, absent);
-    link?.setMembers(members, absent);
+    link?.setMembers(members, absent, highest);
   },
 };
 

@@ -71,6 +71,43 @@ test("a question waits for a distant node whose first connection is still being 
   expect(await answer).toBe(true);
 });
 
+/** The address of a machine that is gone: nothing answers there, and nothing refuses. */
+async function silentAddress(): Promise<string> {
+  const server = createServer((socket) => socket.on("error", () => undefined)).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test("a client does not wait for a node that has left", async () => {
+  const { endpoints } = await newNode("multi", { nodes: { 2: await silentAddress() }, members: [1], highest: 2 });
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
+  onTestFinished(() => network.close());
+  const ask = vi.spyOn(network.questions, "ask");
+  const answer = network.ask(2, "status");
+  expect(ask).toHaveBeenCalled();
+  await expect(answer).rejects.toThrow("node 2 is not connected");
+});
+
+test("a client calls the address of a node that has left once a minute, while it reaches a member", async () => {
+  const [left, reused, joining] = [await silentAddress(), await silentAddress(), await silentAddress()];
+  const nodes = { 2: reused, 3: reused, 4: left, 5: joining };
+  const { node, endpoints } = await newNode("multi");
+  const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
+  onTestFinished(() => network.close());
+  const dial = vi.spyOn(NetworkTransport.prototype, "dial");
+  onTestFinished(() => dial.mockRestore());
+  const pauses = () =>
+    [left, reused, joining].map((at) => dial.mock.calls.findLast(([{ port }]) => at.endsWith(`:${port}`))?.[1]);
+  for (const client of node.connected.keys()) node.say(client, JSON.stringify({ nodes, members: [1, 2], highest: 4 }));
+  await expect.poll(pauses).toEqual([60_000, undefined, undefined]);
+  // A witness does not know the members.
+  network.nodes.learn({ nodes, members: [], highest: 0 });
+  expect(pauses()).toEqual([60_000, undefined, undefined]);
+  node.close();
+  await expect.poll(pauses).toEqual([undefined, undefined, undefined]);
+});
+
 test("a user's client changes to the recovered cluster, and that of a peer stays with its own", async () => {
   const recovered = await newNode("multi", { generation: 306 }, 2);
   const { endpoints } = await newNode("multi", { nodes: { 2: recovered.endpoints[0] } });

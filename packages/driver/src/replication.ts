@@ -56,8 +56,11 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly pushes?: (query: DirectQuery) => boolean;
   /** The first members, if members can change. Snapshots then contain the current members. */
   readonly memberships?: Memberships;
-  /** Called with the members when they change. `absent` has the mains of `cheap` that become members again when they return. */
-  readonly members?: (nodes: readonly number[], absent?: readonly number[]) => void;
+  /**
+   * Called with the members when they change. `absent` has the mains of `cheap` that become members again when they return. No other
+   * node with a number up to `highest` can become a member.
+   */
+  readonly members?: (nodes: readonly number[], absent?: readonly number[], highest?: number) => void;
   /** Called when the node is no longer a member from a slot on. It may stop. */
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
@@ -249,7 +252,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   #governedBy(memberships: Memberships | undefined): void {
     this.#memberships = memberships;
     const latest = memberships?.latest.membership;
-    if (latest !== undefined) this.#options.members?.(latest.members, latest.absent);
+    if (latest !== undefined) this.#options.members?.(latest.members, latest.absent, latest.highest);
   }
 
   get #membershipBytes(): Uint8Array {

@@ -17,6 +17,8 @@ export class AddressBook {
   /** These are never forgotten. */
   readonly #configured: ReadonlySet<number>;
   #members: readonly number[] = [];
+  /** Nodes that join get a higher number. */
+  #highest = 0;
 
   /** @param changed called when an address changes, with the previous address, or undefined for a new node */
   constructor(nodes: Readonly<Record<number, string>>, changed: (before: Place | undefined) => void = () => undefined) {
@@ -29,6 +31,11 @@ export class AddressBook {
     return Object.fromEntries(this.#known);
   }
 
+  /** The addresses, and what a client needs to know which of these nodes have left. */
+  get report(): Readonly<Record<string, unknown>> {
+    return { nodes: this.nodes, members: this.#members, highest: this.#highest };
+  }
+
   get numbers(): readonly number[] {
     return [...this.#known.keys()].sort((one, other) => one - other);
   }
@@ -37,14 +44,14 @@ export class AddressBook {
     return readPlace(this.#known.get(node));
   }
 
-  /** Whether a node has left. It has if a member has a higher number, because joining nodes always get the highest number. */
   hasLeft(node: number): boolean {
-    return !this.#members.includes(node) && this.#members.some((member) => member > node);
+    return node <= this.#highest && !this.#members.includes(node);
   }
 
   /** Forgets the nodes that left long ago. Returns the addresses that no other node has. */
-  setMembers(members: readonly number[]): readonly Place[] {
+  setMembers(members: readonly number[], highest = Math.max(0, ...members)): readonly Place[] {
     this.#members = members;
+    this.#highest = highest;
     const forgotten = this.#left.slice(0, -maxLeft);
     const addresses = forgotten.map((node) => this.#known.get(node));
     for (const node of forgotten) for (const map of [this.#known, this.#hints]) map.delete(node);

@@ -90,8 +90,8 @@ export class NodeGate implements Gate {
       const client = this.#clientOf(about, peer);
       this.#generation.hear(client.may === "administer" ? about["generation"] : undefined);
       this.#clients.set(endpoint, client);
-      const { access, isPeer } = this.#options;
-      return { about: { ...this.#about, access, isPeer, may: client.may }, ...clientBounds };
+      const { access, isPeer, book } = this.#options;
+      return { about: { ...this.#about, ...book.report, access, isPeer, may: client.may }, ...clientBounds };
     }
     this.#checkNode(endpoint, about, peer);
     checkDirection(nodeOf(endpoint), this.#options.node);

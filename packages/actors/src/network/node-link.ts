@@ -87,9 +87,7 @@ export class NodeLink {
     this.#places = new KnownPlaces(options.folder);
     this.#agreement = options.applied && new Agreement(options.applied);
     this.#book = new AddressBook(options.nodes, (before) => {
-      // Clients need all addresses to find the leader, and other nodes may not know this one yet.
-      const told = JSON.stringify({ nodes: this.#book.nodes });
-      for (const endpoint of this.transport.connected.keys()) this.transport.say(endpoint, told);
+      this.#reportAddresses();
       this.#places.keep(this.#book.nodes);
       // The new address may be wrong, so the present connection stays until the new one works.
       if (before !== undefined) this.transport.giveUp(before);
@@ -201,9 +199,10 @@ export class NodeLink {
   }
 
   /** Sets the current members. Nodes that are about to join may still connect. Absent mains are called as often as members. */
-  setMembers(nodes: readonly number[], absent: readonly number[] = []): void {
+  setMembers(nodes: readonly number[], absent: readonly number[] = [], highest?: number): void {
     this.#members = nodes;
-    for (const place of this.#book.setMembers([...nodes, ...absent])) this.transport.giveUp(place);
+    for (const place of this.#book.setMembers([...nodes, ...absent], highest)) this.transport.giveUp(place);
+    this.#reportAddresses();
     this.#reachAll();
   }
 
@@ -305,6 +304,12 @@ export class NodeLink {
     for (const endpoint of this.transport.connected.keys()) {
       if (roleOf(endpoint) !== "client") this.transport.say(endpoint, text);
     }
+  }
+
+  /** Clients need all addresses to find the leader, and other nodes may not know a new one yet. */
+  #reportAddresses(): void {
+    const text = JSON.stringify(this.#book.report);
+    for (const endpoint of this.transport.connected.keys()) this.transport.say(endpoint, text);
   }
 
   /** A text from a client is a question that is not part of the protocol. */

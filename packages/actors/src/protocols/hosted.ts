@@ -68,7 +68,7 @@ export interface ActorContext {
    */
   readonly machineFailed: (failure: MachineError) => void;
   /** Called when the members change: see `ReplicationOptions`. */
-  readonly members?: (nodes: readonly number[], absent?: readonly number[]) => void;
+  readonly members?: (nodes: readonly number[], absent?: readonly number[], highest?: number) => void;
   /**
    * Called when the node may stop: it is no longer a member from a slot on, or never was one (slot 0), and no other
    * node needs it.

@@ -9,6 +9,8 @@ type Order = Pick<KnownNodes, "all" | "replicas" | "reachable">;
  * tried.
  */
 const elsewhereMs = 1000;
+/** The pause between attempts to call a node that has left, in milliseconds. */
+const leftPauseMs = 60_000;
 /** More than the number of nodes at any time, including those that have left. */
 const manyNodes = 1024;
 
@@ -16,6 +18,9 @@ export class KnownNodes {
   readonly #transport: NetworkTransport;
   readonly #isWitness: (node: number) => boolean;
   readonly #addresses = new Map<number, string>();
+  #members: readonly unknown[] = [];
+  /** Nodes that join get a higher number. */
+  #highest = 0;
   /** Each read needs it, so it is kept until a node or a connection comes or goes. */
   #order: Order | undefined;
 
@@ -50,14 +55,22 @@ export class KnownNodes {
     return this.#transport.isConnected(endpointOfNode(node));
   }
 
+  /** Nodes of earlier releases do not report this. */
+  hasLeft(node: number): boolean {
+    return node <= this.#highest && !this.#members.includes(node);
+  }
+
   /**
-   * Takes the addresses that a node has reported, and calls the nodes that are not connected.
+   * Takes the addresses and members that a node has reported, and calls the nodes that are not connected.
    *
    * @param reporter the node that sent the report, while its connection is not complete; the client must not dial this
    *   node again
    */
-  learn(reported: unknown, reporter = 0): void {
-    for (const [node, address] of Object.entries(Object(reported)).slice(0, manyNodes)) {
+  learn({ nodes, members, highest }: Readonly<Record<string, unknown>>, reporter = 0): void {
+    // A witness, or a node that is starting, does not know the members.
+    if (Array.isArray(members) && members.length > 0 && typeof highest === "number")
+      [this.#members, this.#highest] = [members, highest];
+    for (const [node, address] of Object.entries(Object(nodes)).slice(0, manyNodes)) {
       const place = readPlace(address);
       if (!/^[1-9]\d{0,8}$/.test(node) || place === undefined) continue;
       this.#addresses.set(Number(node), showPlace(place));
@@ -77,11 +90,20 @@ export class KnownNodes {
   disconnected(node: number): void {
     this.#order = undefined;
     setTimeout(() => this.#dial(node), elsewhereMs).unref();
+    if (this.#transport.connected.size > 0) return;
+    // If the members are lost, a recovery may begin at the address of a node that has left.
+    const left = this.all.filter((each) => this.hasLeft(each));
+    this.#highest = 0;
+    for (const each of left) this.#dial(each);
   }
 
   #dial(node: number): void {
     const place = this.#addresses.get(node);
-    if (place !== undefined && !this.isConnected(node)) this.#transport.dial(parsePlace(place));
+    if (place === undefined || this.isConnected(node)) return;
+    // A member may have the address of a node that has left.
+    const isUnused =
+      this.hasLeft(node) && [...this.#addresses].every(([each, at]) => at !== place || this.hasLeft(each));
+    this.#transport.dial(parsePlace(place), isUnused ? leftPauseMs : undefined);
   }
 
   #sorted(): Order {

@@ -96,7 +96,7 @@ export class ClientNetwork {
       disconnectAll: (why) => {
         for (const endpoint of this.endpoints) this.#transport.disconnect(endpoint, why);
       },
-      recognised: ({ about, endpoint }) => this.nodes.learn(about["nodes"], nodeOf(endpoint)),
+      recognised: ({ about, endpoint }) => this.nodes.learn(about, nodeOf(endpoint)),
     });
     this.#transport = new NetworkTransport({
       endpoint: addressOf("client", this.#firstNumber),
@@ -282,7 +282,8 @@ export class ClientNetwork {
   }
 
   #isSettled(node: number): boolean {
-    return this.nodes.isConnected(node) || this.#failures.has(this.nodes.addresses.get(node) ?? "");
+    const { nodes } = this;
+    return nodes.isConnected(node) || nodes.hasLeft(node) || this.#failures.has(nodes.addresses.get(node) ?? "");
   }
 
   #dialFirst(): void {
@@ -312,10 +313,11 @@ export class ClientNetwork {
 
   /** A node reports the addresses of the nodes or revoked keys, or answers a question. */
   #hear(node: number, text: string): void {
-    const { nodes, revoked, ...answer } = readObject(text);
-    if (nodes !== undefined) this.nodes.learn(nodes);
+    const said = readObject(text);
+    const { nodes, revoked } = said;
+    if (nodes !== undefined) this.nodes.learn(said);
     else if (revoked !== undefined) this.#transport.revoke(readRevokedKeys(revoked).map(({ key }) => key));
-    else this.questions.hear(node, answer);
+    else this.questions.hear(node, said);
   }
 }
 
