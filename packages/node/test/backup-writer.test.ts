@@ -4,8 +4,10 @@ import { FileSnapshots, nodeFiles } from "@synod/storage";
 import { cpSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
+import { BackupError } from "../src/backup/continuous/backup-error.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
-import { logFolder, logName, manifestName, snapshotFolder } from "../src/backup/continuous/names.ts";
+import { findMissing } from "../src/backup/continuous/missing-files.ts";
+import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { BackupWriter, type BackupSource } from "../src/backup/continuous/writer.ts";
 import { newFolder } from "./folders.ts";
 
@@ -139,8 +141,9 @@ const yearMs = 365 * 86_400_000;
 async function leaderAfter(...timesMs: readonly number[]) {
   const folder = newFolder();
   const earlier = new Archive(new FolderTarget(folder), "cluster", []);
+  const manifest = Buffer.from(JSON.stringify({ machine: "kv/1", parts: 0 }));
   for (const [at, atMs] of timesMs.entries())
-    await earlier.write(manifestName(snapshotFolder({ slot: at + 1, revision: at + 1, atMs })), Uint8Array.of());
+    await earlier.write(manifestName(snapshotFolder({ slot: at + 1, revision: at + 1, atMs })), manifest);
   const leader = leaderOf(folder);
   for (let slot = 0; slot <= timesMs.length; slot++) leader.apply();
   return leader;
@@ -176,4 +179,67 @@ test("a snapshot that is dated next year does not delay the next one", async () 
   const { source } = await leaderAfter(Date.now() + yearMs);
   const making = vi.spyOn(source.snapshots, "makeSnapshot");
   await expect.poll(() => making.mock.calls.length).toBeGreaterThan(0);
+});
+
+/** A leader whose backup has a snapshot of slot 1 in two parts, and files of the log: the folder, the first and the last slot of each. */
+async function leaderWithFiles(lost: RegExp | undefined, ...logs: (readonly [number, number, number])[]) {
+  const folder = newFolder();
+  const earlier = new Archive(new FolderTarget(folder), "cluster", []);
+  const write = async (name: string, text = "") => lost?.test(name) === true || earlier.write(name, Buffer.from(text));
+  const snapshot = snapshotFolder({ slot: 1, revision: 1, atMs: Date.now() });
+  for (const index of [0, 1]) await write(partName(snapshot, index));
+  await write(manifestName(snapshot), JSON.stringify({ machine: "kv/1", parts: 2 }));
+  for (const [inFolder, first, slot] of logs)
+    await write(logName(logFolder(inFolder), { first, last: { slot, revision: slot, atMs: Date.now() }, since: 1 }));
+  const leader = leaderOf(folder);
+  const { source } = leader;
+  const slot = Math.max(1, ...logs.map(([, , last]) => last));
+  const report = { leader: 1, slot, revision: slot, snapshotSlot: 0, snapshotBytes: 0, records: undefined };
+  vi.spyOn(source, "tail").mockResolvedValue(report);
+  Object.assign(source.snapshots, { about: { machine: "kv/1" } });
+  const making = vi.spyOn(source.snapshots, "makeSnapshot").mockImplementation(async () => {
+    const snapshots = new FileSnapshots(source.snapshots.folder, nodeFiles());
+    const file = snapshots.begin(slot);
+    file.append(Uint8Array.of(1));
+    file.commit(() => undefined);
+    snapshots.close();
+  });
+  return { ...leader, making, notices: vi.spyOn(source, "onNotice") };
+}
+
+test.each([
+  ["the last part of the snapshot", /000001\.part/, /000001\.part is missing/, []],
+  [
+    "a file of the log",
+    /\/0+3-/,
+    /the file with slot 3 is missing/,
+    [
+      [1, 1, 2],
+      [1, 3, 4],
+      [5, 5, 6],
+    ],
+  ],
+] as const)("a backup that has lost %s gets one new snapshot", async (_, lost, why, logs) => {
+  const { archive, writer, making, notices } = await leaderWithFiles(lost, ...logs);
+  await expect.poll(() => notices.mock.calls.map(([, event]) => event)).toEqual(["backupFailed", "backup"]);
+  expect(notices.mock.calls[0]?.[0]).toMatch(why);
+  expect(await archive.snapshots()).toHaveLength(2);
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 600_000);
+  onTestFinished(() => clock.mockRestore());
+  await expect.poll(() => writer.status).toMatchObject({ behindSeconds: 0, failure: undefined });
+  expect(making).toHaveBeenCalledOnce();
+});
+
+test("a log is complete if its files are in the folders of several nodes that wrote at the same time", async () => {
+  const { archive } = await leaderWithFiles(undefined, [1, 1, 3], [2, 2, 2], [3, 3, 3], [1, 4, 6], [7, 7, 7]);
+  const [snapshot] = await archive.snapshots();
+  expect(snapshot && (await findMissing(archive, { ...snapshot, slot: 3 }, 7))).toBeUndefined();
+  expect(snapshot && (await findMissing(archive, { ...snapshot, slot: 3 }, 8))).toContain("slot 8 is missing");
+});
+
+test("a snapshot that the node may not read does not count as missing", async () => {
+  const { archive } = await leaderWithFiles(undefined);
+  const [snapshot] = await archive.snapshots();
+  vi.spyOn(archive, "read").mockRejectedValue(new BackupError("access denied"));
+  expect(snapshot && [await findMissing(archive, snapshot, 1)]).toEqual([undefined]);
 });

@@ -16,7 +16,8 @@ import type { BackupsOptions } from "../backups.ts";
 import { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { CautiousClock } from "./cautious-clock.ts";
-import { logFolder, logName, snapshotFolder, type LogEntry } from "./names.ts";
+import { findMissing } from "./missing-files.ts";
+import { logFolder, logName, snapshotFolder, type LogEntry, type SnapshotEntry } from "./names.ts";
 import { keysOf, openTarget } from "./open.ts";
 import { otherClusterRemedy, requireOwnLog } from "./own-log.ts";
 import { removeOldFiles } from "./retention.ts";
@@ -58,6 +59,8 @@ const filesPerFolder = 1000;
 const [logFactor, minLogBytes] = [4, 256 * 1024 * 1024];
 /** The time between two removals of old files, and after one has failed. */
 const [tidyMs, tidyAgainMs] = [60_000, 10_000];
+/** The time between two searches for missing files. Each lists the whole log since the last snapshot. */
+const checkMs = 600_000;
 /** The roles write snapshots for the backup in at most this share of the time, even if the target fails or cannot keep up. */
 const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
@@ -78,11 +81,14 @@ interface Position {
   snapshot: { readonly slot: number; readonly atMs: number } | undefined;
   /** The slot of a state that the node has from a snapshot, without the log before it. */
   unloggedSlot: number;
+  /** Whether a file of the newest snapshot, or of the log after it, has disappeared. */
+  isIncomplete: boolean;
   bytesSinceSnapshot: number;
   /** All that was applied before this time is in the log, and all before that time can be restored. */
   loggedAtMs: number;
   restorableAtMs: number | undefined;
   tidiedAtMs: number;
+  checkedAtMs: number;
 }
 
 export class BackupWriter {
@@ -203,7 +209,7 @@ export class BackupWriter {
     const snapshot = await archive.newestSnapshot();
     const position = {
       ...{ archive, newest, folder: undefined, filesInFolder: 0, bytesSinceSnapshot: 0, loggedAtMs: 0, tidiedAtMs: 0 },
-      ...{ snapshot, unloggedSlot: 0, isOwnLog: false },
+      ...{ snapshot, unloggedSlot: 0, isOwnLog: false, isIncomplete: false, checkedAtMs: 0 },
     };
     const restorable = isRestorable(position) ? newest?.last : snapshot;
     return { ...position, restorableAtMs: restorable?.atMs };
@@ -308,6 +314,7 @@ export class BackupWriter {
         throw failure;
       });
       position.snapshot = point;
+      position.isIncomplete = false;
       position.bytesSinceSnapshot -= bytesBefore;
       this.#tell(`has backed up a snapshot of slot ${point.slot} to ${position.archive.show()}`, "backup");
     } finally {
@@ -325,9 +332,22 @@ export class BackupWriter {
 
   /** Also notices if somebody has emptied the target. */
   async #tidy(position: Position): Promise<void> {
-    position.snapshot = await position.archive.newestSnapshot();
+    const snapshot = await position.archive.newestSnapshot();
+    position.snapshot = snapshot;
     const { keepHours = defaultKeepHours, snapshotHours = defaultSnapshotHours } = this.#config;
     await removeOldFiles(position.archive, this.#clock.now(), keepHours * hourMs, snapshotHours * hourMs);
+    if (snapshot !== undefined && Math.abs(Date.now() - position.checkedAtMs) >= checkMs)
+      await this.#checkFiles(position, snapshot);
+  }
+
+  async #checkFiles(position: Position, snapshot: SnapshotEntry): Promise<void> {
+    if (!isRestorable(position)) return;
+    const { archive, newest } = position;
+    const missing = await findMissing(archive, snapshot, newest?.last.slot ?? 0);
+    position.checkedAtMs = Date.now();
+    if (missing === undefined) return;
+    position.isIncomplete = true;
+    this.#tell(`continues the backup with a new snapshot, because ${missing}`, "backupFailed");
   }
 
   #tell(what: string, event: NoticeEvent): void {
@@ -336,8 +356,8 @@ export class BackupWriter {
 }
 
 /** Whether the log continues the newest snapshot without a gap. */
-function isRestorable({ snapshot, newest, unloggedSlot }: Omit<Position, "restorableAtMs">): boolean {
-  return snapshot !== undefined && snapshot.slot >= Math.max(unloggedSlot, (newest?.since ?? 0) - 1);
+function isRestorable({ snapshot, newest, unloggedSlot, isIncomplete }: Omit<Position, "restorableAtMs">): boolean {
+  return snapshot !== undefined && !isIncomplete && snapshot.slot >= Math.max(unloggedSlot, (newest?.since ?? 0) - 1);
 }
 
 /** Writes the backup until the scope closes. */
