@@ -155,6 +155,11 @@ test("the remedy for a lost disk depends on the kind of cluster", () => {
   expect(remedy({ all: view })).toContain("--joining true");
 });
 
+test("a node that may not open its files needs another owner, not another disk", () => {
+  const [problem] = diagnose(findings(third({ failed: { acceptor: "log: EACCES: permission denied" } }))).problems;
+  expect(problem?.remedy).toContain("chown -R");
+});
+
 test("what an earlier release or a silent store does not report is named, not assumed to be well", () => {
   const { roles = [] } = up(3).status ?? {};
   const earlier = { ...down(3), status: { cluster: "c", node: 3, roles, abilities: [] } };

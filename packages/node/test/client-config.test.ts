@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { newAuthority, newCertificate } from "../src/certificates/authority.ts";
+import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 
 const cluster = "0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10";
@@ -99,4 +100,15 @@ test("without any configuration, the message says what is needed", async () => {
 test("a list of endpoints in one text may end with a comma", async () => {
   const file = join(folderWith("endpoints: a:1, b:2,\ntls: plain\n"), "synod.yaml");
   expect(await loadClientConfigPromise({ file, environment: {} })).toMatchObject({ endpoints: ["a:1", "b:2"] });
+});
+
+test("a working directory that the user cannot enter has no configuration, but an unreadable file is an error", async () => {
+  const sources = { environment: {}, flags: { endpoints: "10.0.0.1:4400", tls: "plain" } };
+  for (const name of ["openSync", "readFileSync"] as const) failFiles(name, /synod\.yaml$/, "EACCES");
+  const before = process.cwd();
+  onTestFinished(() => process.chdir(before));
+  process.chdir(folderWith(endpoints));
+  expect(await faultOf(sources)).toContain("synod.yaml: cannot be read");
+  failFiles("lstatSync", /synod\.yaml$/, "EACCES");
+  expect(await loadClientConfigPromise(sources)).toMatchObject({ endpoints: ["10.0.0.1:4400"] });
 });

@@ -1,5 +1,5 @@
 import * as Effect from "effect/Effect";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { renameFile, replaceFiles, writeNewFolder } from "../src/init/folders.ts";
@@ -28,4 +28,14 @@ test("replacing and renaming a file fail if the folder cannot be synced", async 
   failFiles("openSync", /node1$/, "EIO");
   for (const change of [replaceFiles(folder, { a: "" }), renameFile(folder, "a", "b")])
     await expect(Effect.runPromise(change)).rejects.toThrow("cannot sync");
+});
+
+test("a key of root stays readable for the group of its service, and never for others", async () => {
+  const folder = newFolder();
+  const key = join(folder, "key.pem");
+  writeFileSync(key, "old", { mode: 0o644 });
+  const isRoot = process.getuid?.() === 0;
+  if (isRoot) chownSync(key, 0, 1001);
+  await Effect.runPromise(replaceFiles(folder, { "key.pem": "new" }));
+  expect(statSync(key)).toMatchObject(isRoot ? { gid: 1001, mode: 0o100640 } : { mode: 0o100600 });
 });

@@ -30,6 +30,7 @@ import { print, shellWord } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { showing } from "../recover/command.ts";
 import { markBegun } from "../recover/mark-begun.ts";
+import { warnOfOtherOwners } from "../recover/other-owner.ts";
 import { showKept, showNext, showPlan } from "../recover/report.ts";
 import { targetFlags, targetOf } from "../recover/target-flags.ts";
 import { writeBackup } from "../remote/write-backup.ts";
@@ -69,6 +70,7 @@ export const restoreCommand = Command.make(
     const named = output === undefined ? yield* showing(() => targetOf(given)) : undefined;
     const cluster = named && (yield* showing(() => clusterOfTarget(named)));
     const { backup, ...code } = yield* configOf(given.settings, given.config[0] ?? firstConfigIn(given.dir, named));
+    if (named !== undefined) yield* warnOfOtherOwners(named);
     if (named !== undefined && !given.isDryRun) yield* markBegun(named);
 
     // The state goes through a file, so that its memory is free again when the data folders are written.

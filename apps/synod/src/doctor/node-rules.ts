@@ -11,6 +11,8 @@ function remedyOfStop(why: string, isPeer: boolean): string {
   if (why.includes("lacks its code")) return "Start it with the code of that version of the machine.";
   if (/ of the state machine .* failed: /.test(why))
     return 'Keep its data, and correct the code of the machine. For a command, follow "A command has halted the replicas" in docs/drills.md.';
+  if (/\bEACCES\b/.test(why))
+    return "Give all files of its data folder to the user that runs the node, with chown -R. A command with sudo may have written some.";
   const replace = isPeer ? "start the peer with an empty folder" : "replace the node";
   return `Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, ${replace}.`;
 }

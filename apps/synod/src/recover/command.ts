@@ -10,6 +10,7 @@ import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { openLine } from "@synod/cli/progress-line";
 import { markBegun } from "./mark-begun.ts";
+import { warnOfOtherOwners } from "./other-owner.ts";
 import { showFindings, showKept, showNext, showPlan } from "./report.ts";
 import { targetFlags, targetOf } from "./target-flags.ts";
 
@@ -43,6 +44,7 @@ export const recoverCommand = Command.make(
   Effect.fnUntraced(function* (flags) {
     const tell = (lines: readonly string[]) => (flags.json ? Effect.void : print(lines.join("\n")));
     const named = yield* showing(() => targetOf(flags));
+    yield* warnOfOtherOwners(named);
     // Without --from, the folders have the data already.
     if (flags.from.length > 0 && !flags.isDryRun) yield* markBegun(named);
     const { findings, backup, target, former, latestGeneration } = yield* showing((onProgress) =>

@@ -2,7 +2,7 @@
  * Reads settings from a file, the environment and flags. A flag replaces a variable, and a variable replaces the file.
  */
 import { errorCode, errorMessage } from "@synod/storage";
-import { readdirSync } from "node:fs";
+import { lstatSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { nearest } from "@synod/client/internal";
 import { Settings, SettingsFile, variableName, type Variable } from "./settings.ts";
@@ -91,10 +91,20 @@ function readFile(path: string, mayBeMissing: boolean): SettingsFile | string | 
   try {
     return new SettingsFile(path);
   } catch (cause) {
-    if (mayBeMissing && errorCode(cause) === "ENOENT") return undefined;
+    if (mayBeMissing && (errorCode(cause) === "ENOENT" || isInClosedFolder(path))) return undefined;
     const names = errorCode(cause) === "EISDIR" ? readdirSync(path) : [];
     const inside = ["synod.yaml", "node.yaml"].find((name) => names.includes(name));
     return `${path}: cannot be read: ${showCause(cause)}${inside === undefined ? "" : `; did you mean ${join(path, inside)}?`}`;
+  }
+}
+
+/** After `sudo -u`, the user may not be allowed to look into the working directory. */
+function isInClosedFolder(path: string): boolean {
+  try {
+    lstatSync(path);
+    return false;
+  } catch (cause) {
+    return errorCode(cause) === "EACCES";
   }
 }
 

@@ -2,7 +2,7 @@
 import { ConfigurationError } from "@synod/cluster";
 import { errorCode, isThere, nodeFiles } from "@synod/storage";
 import * as Effect from "effect/Effect";
-import { lchown, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm, stat, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { showCause } from "../config/sources.ts";
 
@@ -40,8 +40,14 @@ export function replaceFiles(folder: string, files: Files): Effect.Effect<void, 
       const path = join(folder, name);
       // A file that exists would keep its mode, which may let others read a key.
       await rm(`${path}.new`, { force: true });
-      await writeFile(`${path}.new`, text, { flag: "wx", mode: modeOf(name), flush: true });
-      await keepOwner(path, `${path}.new`);
+      const file = await open(`${path}.new`, "wx", modeOf(name));
+      try {
+        await file.writeFile(text);
+        await keepOwner(path, file);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
     }
     for (const name of Object.keys(files)) await rename(join(folder, `${name}.new`), join(folder, name));
     nodeFiles().syncFolder(folder);
@@ -49,13 +55,18 @@ export function replaceFiles(folder: string, files: Files): Effect.Effect<void, 
 }
 
 /** After `sudo`, a key would belong to root, and its node could not read it. A new file gets the owner of its folder. */
-async function keepOwner(path: string, replacement: string): Promise<void> {
+async function keepOwner(path: string, replacement: FileHandle): Promise<void> {
   if (process.getuid?.() !== 0) return;
-  const { uid, gid } = await stat(isThere(path) ? path : dirname(path));
-  if (uid === 0) return;
-  await lchown(replacement, uid, gid).catch((cause: unknown) =>
-    process.emitWarning(`${path} now belongs to root: ${showCause(cause)}; give it back to its owner`, "SynodWarning"),
-  );
+  const isNew = !isThere(path);
+  const { uid, gid, mode } = await stat(isNew ? dirname(path) : path);
+  if (uid === 0 && gid === 0) return;
+  try {
+    await replacement.chown(uid, gid);
+    // A service may read a file of root through its group.
+    if (uid === 0 && !isNew) await replacement.chmod(modeOf(path) | (mode & 0o040));
+  } catch (cause) {
+    process.emitWarning(`${path} now belongs to root: ${showCause(cause)}; give it back to its owner`, "SynodWarning");
+  }
 }
 
 export function renameFile(folder: string, from: string, to: string): Effect.Effect<void, ConfigurationError> {

@@ -62,9 +62,10 @@ function holdersIn(dir: string): Effect.Effect<readonly string[], ConfigurationE
   return Effect.try({
     try: () =>
       readdirSync(dir)
-        .filter((name) => name !== "authority" && holdsCertificate(join(dir, name)))
+        .filter((name) => name !== "authority" && name !== "lost+found" && holdsCertificate(join(dir, name)))
         .map((name) => join(dir, name)),
-    catch: (cause) => new ConfigurationError({ message: `${dir}: cannot be read: ${showCause(cause)}` }),
+    catch: (cause) =>
+      new ConfigurationError({ message: `${Object(cause).path ?? dir}: cannot be read: ${showCause(cause)}` }),
   });
 }
 
