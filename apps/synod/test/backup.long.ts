@@ -3,11 +3,21 @@
  */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node/client";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { writeBackup } from "../src/remote/write-backup.ts";
 import { beginCluster } from "./one-node-cluster.ts";
 import { newFolder } from "./program.ts";
@@ -67,6 +77,19 @@ test("if the file cannot be written, the cluster is not asked for a backup", asy
   await once(server, "listening");
   await expect(writeBackup(pipe, twoParts())).rejects.toThrow(`${pipe} is a device or a pipe`);
   await expect(writeBackup(join(folder, "no", "file"), twoParts())).rejects.toThrow("file cannot be written: ENOENT");
+});
+
+test("a backup does not replace a link to the output of its process, such as /dev/stdout", async () => {
+  const folder = newFolder();
+  const [link, output] = [join(folder, "stdout"), join(folder, "output")];
+  const descriptor = openSync(output, "w");
+  onTestFinished(() => closeSync(descriptor));
+  symlinkSync(output, link);
+  const source = JSON.stringify(new URL("../src/remote/write-backup.ts", import.meta.url));
+  const script = `await (await import(${source})).writeBackup(${JSON.stringify(link)}, [])`;
+  const { stderr } = spawnSync(process.execPath, ["-e", script], { stdio: ["ignore", descriptor, "pipe"] });
+  expect(String(stderr)).toContain(`${link} leads to the output of this command`);
+  expect(readlinkSync(link)).toBe(output);
 });
 
 test("a backup removes the unfinished files of its name that nobody writes any more", async () => {

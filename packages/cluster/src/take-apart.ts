@@ -83,7 +83,13 @@ async function takeApart(
   for (const [node, target] of folders) {
     const name = `node-${node}`;
     nodeFiles().createFolder(target);
-    await cp(join(folder, name), join(target, name), { recursive: true, force: false, errorOnExist: true });
+    // The folder of a node or a role may be a link to another disk.
+    await cp(join(folder, name), join(target, name), {
+      recursive: true,
+      dereference: true,
+      force: false,
+      errorOnExist: true,
+    });
     for (const file of [versionFile, `${name}.start`])
       if (isThere(join(folder, file))) await cp(join(folder, file), join(target, file));
     await syncTree(target);

@@ -34,6 +34,9 @@ test("each node gets a folder of its own, and the old folder cannot start again"
   const marker: unknown = JSON.parse(readFileSync(join(data, "cluster.json"), "utf8"));
   const folders = new Map([1, 2, 3].map((node) => [node, join(newFolder(), "data")]));
   writeFileSync(join(data, "machine-version"), "version 1\n");
+  const otherDisk = join(newFolder(), "node");
+  fs.renameSync(join(data, "node-2"), otherDisk);
+  fs.symlinkSync(otherDisk, join(data, "node-2"));
   await takeApart(data, folders);
   for (const [node, folder] of folders) {
     for (const name of ["machine-version", `node-${node}.start`])

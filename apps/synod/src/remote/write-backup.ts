@@ -3,7 +3,7 @@
  */
 import { errorCode, errorMessage, nodeFiles } from "@synod/storage";
 import { randomUUID } from "node:crypto";
-import { rmSync } from "node:fs";
+import { fstatSync, lstatSync, rmSync, type Stats } from "node:fs";
 import { open, readdir, rename, rm, stat, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { ShellError } from "@synod/client/prompt";
@@ -69,7 +69,14 @@ async function create(path: string, unfinished: string): Promise<FileHandle> {
   });
   if (there?.isDirectory() === true) throw new ShellError(`${path} is a folder: name a file in it`);
   if (there?.isFile() === false) throw new ShellError(`${path} is a device or a pipe: name a file`);
+  // The new file would replace a link such as /dev/stdout.
+  if (there !== undefined && lstatSync(path).isSymbolicLink() && isOutput(there))
+    throw new ShellError(`${path} leads to the output of this command: name a file`);
   return open(unfinished, "wx", 0o600);
+}
+
+function isOutput({ dev, ino }: Stats): boolean {
+  return [1, 2].map((output) => fstatSync(output)).some((output) => output.dev === dev && output.ino === ino);
 }
 
 /** Writes all parts. Returns the size in bytes when they are on the disk. */
