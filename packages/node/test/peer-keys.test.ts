@@ -1,6 +1,6 @@
 import { runPromise } from "@synod/actors";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -35,6 +35,7 @@ test("a peer whose folder is emptied while it runs makes its keys again", async 
   rmSync(join(data, "tls"), { recursive: true });
   expect(keys.refresh()).toBe(true);
   expect(readdirSync(join(data, "tls")).toSorted()).toEqual(["authority.pem", "certificate.pem", "key.pem"]);
+  expect(statSync(join(data, "tls", "key.pem")).mode & 0o077).toBe(0);
 });
 
 test("a peer does not create its folder again while that is moved away", async () => {

@@ -79,7 +79,8 @@ export class PeerKeys {
     nodeFiles().createFolder(join(data, "tls"));
     chmodSync(join(data, "tls"), 0o700);
     // If the disk fills up meanwhile, the old key and certificate must still belong together.
-    for (const name of names) writeFileSync(`${files[name]}.new`, made[name] ?? "", { flush: true });
+    for (const name of names)
+      writeFileSync(`${files[name]}.new`, made[name] ?? "", { flush: true, mode: name === "key" ? 0o600 : 0o644 });
     for (const name of names) renameSync(`${files[name]}.new`, files[name]);
     nodeFiles().syncFolder(join(data, "tls"));
     this.#made = { secret, at: Date.now() };
