@@ -29,3 +29,10 @@ test.each([0, 1])("each folder above a file is synced, also if a failed write ha
   await expect(target.write("b/c/1", [])).rejects.toThrow("EIO");
   await expectSyncs("b/c/1", ["root", "root/b", "root/b/c"]);
 });
+
+test("a folder is removed although a file server has put a folder of its own into it", async () => {
+  const target = new FolderTarget(newFolder());
+  for (const name of ["log/1/a", "log/1/@eaDir/a", "log/2/a"]) await target.write(name, []);
+  await target.removeFolder("log/1");
+  expect(await target.list("log")).toEqual(["2"]);
+});

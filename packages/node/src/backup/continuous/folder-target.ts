@@ -50,7 +50,9 @@ export class FolderTarget implements Target {
   }
 
   async removeFolder(folder: string): Promise<void> {
-    for (const name of await this.list(folder)) await this.remove(`${folder}/${name}`);
+    // A file server may have put a folder of its own there, such as @eaDir.
+    for (const name of await this.list(folder))
+      await this.#ifThere(`${folder}/${name}`, "removed", (path) => rm(path, { recursive: true }));
     await this.#ifThere(folder, "removed", (path) => rmdir(path));
   }
 
