@@ -3,9 +3,11 @@ import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
 import { Cancelled, KeyValue, KeyValueClient, LockLost, Timeout, UnreadableReply, type Lock } from "../src/index.ts";
+import { tellHolders } from "../src/key-value/lock-holder.ts";
 import { placeIn, queueOf } from "../src/key-value/lock-record.ts";
 import { lockStoreOf, type LockStore } from "../src/key-value/lock-store.ts";
-import { promiseOf } from "../src/base/routine.ts";
+import { pause } from "../src/base/pause.ts";
+import { nextOf, promiseOf } from "../src/base/routine.ts";
 import { takeLock } from "../src/key-value/take-lock.ts";
 import { takeEarlierLock } from "./earlier-lock.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
@@ -260,4 +262,43 @@ test("a holder whose confirmation was lost in a recovery does not write the same
   expect(await next()).toBe(kept);
   expect([kept, lost]).not.toContain(await next());
   expect(lock.isHeld).toBe(true);
+});
+
+test("a lock that was not held for a moment stays lost, although its confirmation is answered afterwards", async () => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const held: boolean[] = [];
+  let blockedMs = 0;
+  function* cas(...call: Parameters<LockStore["cas"]>) {
+    const isStored = yield* own.cas(...call);
+    if (held.length !== 1) return isStored;
+    // The process is blocked, so no timer runs before it gets the answer.
+    blockedMs = 0.8 * ttlMs;
+    held.push(lock.isHeld);
+    return isStored;
+  }
+  const time = { ...heldTime, now: () => heldTime.now() + blockedMs };
+  const lock: Lock = await answerTo(promiseOf(takeLock({ ...own, cas }, time, "jobs", { ttlMs })));
+  held.push(lock.isHeld);
+  await after(ttlMs);
+  expect([...held, lock.isHeld, lock.signal.reason]).toEqual([true, false, false, new LockLost({ key: "jobs" })]);
+});
+
+test("a client that gets the answer to a read very late does not take a living holder for dead", async () => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const lock = await answerTo(promiseOf(takeLock(own, heldTime, "jobs", { ttlMs: 6 * ttlMs, holder: "one" })));
+  const delaysMs: number[] = [];
+  function* entries(...call: Parameters<LockStore["entries"]>) {
+    const answer = yield* own.entries(...call);
+    for (const ms of delaysMs.splice(0)) yield* pause({ time: heldTime }, ms, undefined);
+    return answer;
+  }
+  const holders = tellHolders({ ...own, entries }, heldTime, "jobs");
+  expect(await answerTo(promiseOf(nextOf(holders)))).toMatchObject({ by: { holder: "one" } });
+  // After a slow reader, the key is read again at once, and it has not changed yet.
+  await after(1.1 * ttlMs);
+  delaysMs.push(7 * ttlMs);
+  const next = promiseOf(nextOf(holders));
+  expect(await answerTo(Promise.race([next, after(10 * ttlMs)]))).toBeUndefined();
+  await answerTo(lock.release());
+  expect(await answerTo(next)).toEqual({ by: undefined });
 });

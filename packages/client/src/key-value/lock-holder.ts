@@ -38,12 +38,13 @@ export function* tellHolders(store: LockStore, time: Time, key: string, signal?:
   /** The token of the last reported holder; 0 when the lock was free. */
   let told: number | undefined;
   for (;;) {
+    const askedAt = time.now();
     const { slot, text } = yield* textAt(store, key, asking);
     const { id, holder, token } = readRecord(key, text);
     // An earlier text that has come back is no sign of life.
     if (sightings.forgetUnlessOf(store.generation?.())) last = undefined;
     const seenAt = time.now();
-    const restMs = sightings.restMs(key, text, seenAt);
+    const restMs = sightings.restMs(key, text, askedAt, seenAt);
     if (restMs === 0) {
       // Records that the lock is free, so that the next question need not wait as long.
       if (text !== undefined && id !== undefined) run(store.cas(key, text, JSON.stringify({ token })), ignore, ignore);

@@ -74,14 +74,17 @@ export class Sightings {
   /**
    * How much longer a record must remain unchanged until its client counts as dead; 0 when it already does, or when the
    * record names no client.
+   *
+   * @param askedAt when the read was sent. Its answer shows nothing about a later time, and this process may have been blocked since
    */
-  restMs(key: string, text: string | undefined, now: number): number {
+  restMs(key: string, text: string | undefined, askedAt: number, now: number): number {
     const { id, ttlMs = usualTtlMs } = readRecord(key, text);
     if (text === undefined || id === undefined) return 0;
     const seen = this.#seen.get(key);
     const since = seen?.text === text ? seen.since : now;
     this.#seen.set(key, { text, since });
-    return Math.max(0, since + patience * Math.min(ttlMs, mostTtlMs) - now);
+    const deadAt = since + patience * Math.min(ttlMs, mostTtlMs);
+    return Math.max(since, askedAt) >= deadAt ? 0 : Math.max(1, deadAt - now);
   }
 }
 

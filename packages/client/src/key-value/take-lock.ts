@@ -112,6 +112,7 @@ class Contender {
   *#try(): Routine<Lock | undefined> {
     const store = this.#store;
     yield* this.#sayThatItWaits();
+    const askedAt = this.#time.now();
     const [{ slot, text }, queue] = yield* both(
       textAt(store, this.#key, this.#asking),
       store.entries(this.#queue, this.#limit, this.#asking),
@@ -122,11 +123,11 @@ class Contender {
     const record = readRecord(this.#key, text);
     // An earlier write of this client has taken the lock, but its answer was lost.
     if (record.id === this.#id) return yield* this.#take(slot, text, record, now);
-    const restMs = this.#sightings.restMs(this.#key, text, now);
+    const restMs = this.#sightings.restMs(this.#key, text, askedAt, now);
     const before = queue.entries
       .map((entry) => ({ place: decodeText(entry.key, "getBytes"), text: decodeText(entry.value, "getBytes") }))
       .filter(({ place }) => this.#place === undefined || place < this.#place)
-      .map((entry) => ({ ...entry, restMs: this.#sightings.restMs(entry.place, entry.text, now) }));
+      .map((entry) => ({ ...entry, restMs: this.#sightings.restMs(entry.place, entry.text, askedAt, now) }));
     const next = before.findLast((entry) => entry.restMs > 0);
     if (next === undefined && before.length > 0) {
       for (const { place } of before) yield* store.delete(place, this.#asking);

@@ -108,7 +108,8 @@ export class Tenure {
     try {
       const lasts = yield* confirm({ ...lasting(this.signal), deadlineMs: this.#until - now });
       if (lasts === undefined) return;
-      if (!lasts) return this.lose();
+      // The user may already have seen that it is not held, and would then never release it.
+      if (!lasts || !this.isHeld) return this.lose();
       this.#until = now + ttlMs;
       this.#nextBeat = now + ttlMs / beatsOfTtl;
     } catch (failure) {
