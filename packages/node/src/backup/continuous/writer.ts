@@ -334,10 +334,11 @@ export class BackupWriter {
   async #tidy(position: Position): Promise<void> {
     const snapshot = await position.archive.newestSnapshot();
     position.snapshot = snapshot;
-    const { keepHours = defaultKeepHours, snapshotHours = defaultSnapshotHours } = this.#config;
-    await removeOldFiles(position.archive, this.#clock.now(), keepHours * hourMs, snapshotHours * hourMs);
+    // This comes first, because some targets refuse all removals.
     if (snapshot !== undefined && Math.abs(Date.now() - position.checkedAtMs) >= checkMs)
       await this.#checkFiles(position, snapshot);
+    const { keepHours = defaultKeepHours, snapshotHours = defaultSnapshotHours } = this.#config;
+    await removeOldFiles(position.archive, this.#clock.now(), keepHours * hourMs, snapshotHours * hourMs);
   }
 
   async #checkFiles(position: Position, snapshot: SnapshotEntry): Promise<void> {
