@@ -11,7 +11,11 @@ import { beganWithRevisions, newClusterName } from "./legacy/cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
+import { syncCopiedFolder } from "./sync-copy.ts";
 import { unfinishedRecovery } from "./unfinished-recovery.ts";
+
+/** What the folder of a node contains before its first start. */
+const ownFiles = /^(node-\d+|machine-version|(cluster|generation|places|revoked)\.json)$/;
 
 /** The versions of the folder. They have the same layout, but in version 4 the store has revisions from its first slot. */
 const formats = { earlier: 3, current: 4 };
@@ -110,7 +114,11 @@ export const openFolder = Effect.fnUntraced(function* (
     // The disk gets its name at the first start. So if an unused folder was copied, the other nodes notice the second copy.
     const isNameless = own?.isNew === false && found.disk === undefined;
     const named = isNameless ? { ...found, disk: newDisk() } : found;
-    if (isNameless) writeMarker(folder, named);
+    if (isNameless) {
+      // The folder may just have been copied here. It may also have files of others, and closing those of the lock would release it.
+      syncCopiedFolder(folder, (name) => ownFiles.test(name));
+      writeMarker(folder, named);
+    }
     return begun(keeper(folder, partOf(plan, own), named, false), plan, own);
   });
 });

@@ -5,13 +5,14 @@
 import { isThere, lockFolder, nodeFiles, StorageError } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { cp, open, readdir, rm } from "node:fs/promises";
+import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { attempt, readMarker, takenApartFormat, writeMarker } from "./folder.ts";
 import { ConfigurationError } from "./errors.ts";
 import { versionFile } from "./machine-version.ts";
 import type { Marker } from "./marker.ts";
 import { nodesOf } from "./roster.ts";
+import { syncCopiedFile, syncCopiedFolder } from "./sync-copy.ts";
 
 /** The folder of a cluster, locked against other users. */
 export interface WholeFolder {
@@ -92,14 +93,15 @@ async function takeApart(
     });
     for (const file of [versionFile, `${name}.start`])
       if (isThere(join(folder, file))) await cp(join(folder, file), join(target, file));
-    await syncTree(target);
+    syncCopiedFolder(target);
   }
   // The log knows the members, so the folder of a single node names no others.
   const { joined: _joined, left: _left, ...ofOne } = marker;
   // A full disk has no room to write the old marker again, but a copy can still be renamed.
   const [path, earlier] = [join(folder, "cluster.json"), join(folder, "cluster.json.whole")];
   await cp(path, earlier);
-  await syncFile(earlier);
+  syncCopiedFile(earlier);
+  nodeFiles().syncFolder(folder);
   try {
     // The old folder is marked first, so that the nodes can never be started from both places.
     writeMarker(folder, { ...marker, format: takenApartFormat, takenApart: where });
@@ -111,19 +113,4 @@ async function takeApart(
     nodeFiles().syncFolder(folder);
     throw cause;
   }
-}
-
-/** Makes everything in a folder durable. */
-async function syncTree(folder: string): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) await syncTree(path);
-    else await syncFile(path);
-  }
-  nodeFiles().syncFolder(folder);
-}
-
-async function syncFile(path: string): Promise<void> {
-  await using file = await open(path, "r+");
-  await file.sync();
 }

@@ -2,7 +2,7 @@ import * as Effect from "effect/Effect";
 import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { renameFile, replaceFiles, writeNewFolder } from "../src/init/folders.ts";
+import { removeFile, renameFile, replaceFiles, writeNewFolder } from "../src/init/folders.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 
@@ -22,11 +22,18 @@ test.each([/node1$/, /parent$/])("a new folder is removed again if %s cannot be 
   expect(existsSync(folder)).toBe(false);
 });
 
-test("replacing and renaming a file fail if the folder cannot be synced", async () => {
+test("the parent of a new folder is durable, too", async () => {
+  const above = join(newFolder(), "above");
+  mkdirSync(above);
+  failFiles("openSync", /above$/, "EIO");
+  await expect(Effect.runPromise(writeNewFolder(join(above, "D", "node1"), {}))).rejects.toThrow("cannot sync");
+});
+
+test("replacing, renaming and removing a file fail if the folder cannot be synced", async () => {
   const folder = join(newFolder(), "node1");
   mkdirSync(folder);
   failFiles("openSync", /node1$/, "EIO");
-  for (const change of [replaceFiles(folder, { a: "" }), renameFile(folder, "a", "b")])
+  for (const change of [replaceFiles(folder, { a: "" }), renameFile(folder, "a", "b"), removeFile(folder, "b")])
     await expect(Effect.runPromise(change)).rejects.toThrow("cannot sync");
 });
 

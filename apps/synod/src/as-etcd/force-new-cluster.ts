@@ -44,7 +44,11 @@ export const forceOnce = Effect.fnUntraced(function* (peer: PeerConfig, tell: (n
 /** Only for a peer that has started. After a refused start, the next restart with the old manifest would lose writes. */
 export function allowForcingAgain(peer: PeerConfig): Effect.Effect<void, ProgramError> {
   return Effect.mapError(
-    onDisk(() => rmSync(markerOf(peer), { force: true })),
+    onDisk(() => {
+      if (!isThere(markerOf(peer))) return;
+      rmSync(markerOf(peer));
+      nodeFiles().syncFolder(peer.data);
+    }),
     asFailureOfFlag,
   );
 }

@@ -3,7 +3,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { errorCode, isThere, nodeFiles } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import { mkdir, open, readdir, rename, rm, stat, writeFile, type FileHandle } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { showCause } from "../config/sources.ts";
 
 /** File names and their contents. */
@@ -14,7 +14,7 @@ const notOverwritten = "it exists, and is not overwritten; if a killed command h
 /** Fails when the folder exists. */
 export function writeNewFolder(folder: string, files: Files): Effect.Effect<void, ConfigurationError> {
   return attempt(folder, async () => {
-    await mkdir(dirname(folder), { recursive: true });
+    await makeParents(resolve(folder));
     await mkdir(folder);
     try {
       for (const [name, text] of Object.entries(files)) {
@@ -26,6 +26,15 @@ export function writeNewFolder(folder: string, files: Files): Effect.Effect<void
       throw cause;
     }
   });
+}
+
+/** A new folder is durable only after a sync of its parent. */
+async function makeParents(path: string): Promise<void> {
+  const parent = dirname(path);
+  if (parent === path || isThere(parent)) return;
+  await makeParents(parent);
+  await mkdir(parent, { recursive: true });
+  nodeFiles().syncFolder(dirname(parent));
 }
 
 /** Replaces a file completely or not at all: a concurrent reader gets the old text or the new one. */
@@ -84,7 +93,10 @@ export function namesIn(folder: string): Effect.Effect<readonly string[], Config
 }
 
 export function removeFile(folder: string, name: string): Effect.Effect<void, ConfigurationError> {
-  return attempt(folder, () => rm(join(folder, name), { force: true }));
+  return attempt(folder, async () => {
+    await rm(join(folder, name), { force: true });
+    nodeFiles().syncFolder(folder);
+  });
 }
 
 /** Cleans up after another error, which a second one must not hide. */

@@ -149,7 +149,9 @@ export class PeerFolder {
 
   /** The present node is a member, and has the state. */
   dropFormer(): void {
+    if (!isThere(join(this.#path, "former"))) return;
     rmSync(join(this.#path, "former"), { recursive: true, force: true });
+    nodeFiles().syncFolder(this.#path);
   }
 
   get #nodeFolders(): readonly string[] {
