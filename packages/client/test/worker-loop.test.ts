@@ -14,6 +14,8 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
     readonly reject: (failure: unknown) => void;
   }[] = [];
   const ends = new Map<string, () => void>();
+  const checks = new Map<string, () => boolean>();
+  const clock = { nowMs: 0 };
   const link: Link = {
     session: {
       submitCommand(encode, _decode, resolve, reject) {
@@ -27,7 +29,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
       },
       submitQuery: (_encode, _decode, resolve) => resolve({ outcome: { answer: true } } as never),
     },
-    time: { now: () => 0, every: () => () => undefined },
+    time: { now: () => clock.nowMs, every: () => () => undefined },
     isClosed: () => false,
     *requireRunning() {},
     soon: (run) => run(),
@@ -35,10 +37,12 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   };
   const loop = new WorkerLoop(link, {
     ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError },
-    start: ({ id }, _lost, ended) => void ends.set(id, ended),
+    start: ({ id }, _lost, ended, mayStart) => void (ends.set(id, ended), checks.set(id, mayStart)),
   });
   return {
     loop,
+    clock,
+    mayStart: (id: string) => checks.get(id)?.(),
     fail: (failure: unknown) => sent.shift()?.reject(failure),
     end: (id: string) => ends.get(id)?.(),
     /** Returns the report that it answers. */
@@ -101,4 +105,20 @@ test.each([
   generation = generationAfter;
   fail(new SessionExpired());
   expect(errors.filter((error) => error instanceof JobLost)).toHaveLength(lostJobs);
+});
+
+test("a job does not start if an earlier handler has blocked the worker beyond the visibility timeout", () => {
+  const errors: unknown[] = [];
+  const { answer, clock, end, mayStart } = scriptedWorker(
+    () => 0,
+    (error) => void errors.push(error),
+  );
+  answer(7, "a", "b");
+  clock.nowMs = 29_999;
+  expect(mayStart("a")).toBe(true);
+  clock.nowMs = 30_000;
+  expect([mayStart("b"), mayStart("b")]).toEqual([false, false]);
+  expect(errors).toMatchObject([{ _tag: "JobLost", id: "b" }]);
+  for (const id of ["a", "b"]) end(id);
+  expect([answer(7), answer(0)]).toMatchObject([{ failed: [["b", expect.any(String)]] }, { completed: ["a"] }]);
 });

@@ -141,13 +141,15 @@ export class Queue<Data, Input = Data> {
     requireWhole("concurrency", concurrency, 1, 10_000);
     requireWhole("visibilityTimeoutMs", visibilityTimeoutMs, 100);
     const onError = reporterOf(`a worker of the queue ${this.name}`, options.onError);
-    const attempt = async (taken: TakenJob, lost: AbortController): Promise<string | undefined> => {
+    const attempt = async (
+      taken: TakenJob,
+      lost: AbortController,
+      mayStart: () => boolean,
+    ): Promise<string | undefined> => {
       let job: Job<Data> | undefined;
       try {
         job = jobOf(taken, await this.#read(taken), lost);
-        // A schema may take long.
-        if (this.#schema !== undefined) lost.signal.throwIfAborted();
-        requireDone(await handler(job));
+        if (mayStart()) requireDone(await handler(job));
         return undefined;
       } catch (failure) {
         if (!lost.signal.aborted) onError(failure, job);
@@ -158,7 +160,7 @@ export class Queue<Data, Input = Data> {
       queue: this.name,
       concurrency,
       visibilityTimeoutMs,
-      start: (taken, lost, ended) => void attempt(taken, lost).then(ended),
+      start: (taken, lost, ended, mayStart) => void attempt(taken, lost, mayStart).then(ended),
       onError,
     });
     const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));

@@ -13,8 +13,16 @@ export interface WorkerSettings {
   readonly queue: string;
   readonly concurrency: number;
   readonly visibilityTimeoutMs: number;
-  /** Starts a job, and calls `ended` once, with the error if it has failed. `lost` aborts if the worker loses the job. */
-  readonly start: (job: TakenJob, lost: AbortController, ended: (error?: string) => void) => void;
+  /**
+   * Starts a job, and calls `ended` once, with the error if it has failed. `lost` aborts if the worker loses the job. A handler that
+   * does not start at once must ask `mayStart` first.
+   */
+  readonly start: (
+    job: TakenJob,
+    lost: AbortController,
+    ended: (error?: string) => void,
+    mayStart: () => boolean,
+  ) => void;
   /** Receives lost jobs and failed calls. The worker continues. */
   readonly onError: (error: unknown) => void;
 }
@@ -218,11 +226,20 @@ export class WorkerLoop {
   #start(attempt: Attempt): void {
     this.#running.add(attempt);
     this.#handlers.busy += 1;
-    this.#settings.start(attempt.job, attempt.lost, (error) => {
+    const ended = (error?: string): void => {
       this.#handlers.busy -= 1;
       this.#end(attempt, error?.slice(0, jobLimits.errorLength));
       this.#handlers.returned?.();
-    });
+    };
+    this.#settings.start(attempt.job, attempt.lost, ended, () => this.#mayStart(attempt));
+  }
+
+  /** Earlier handlers may have blocked the process, so that no tick has noticed the end of the lease. */
+  #mayStart(attempt: Attempt): boolean {
+    if (!this.#running.has(attempt)) return false;
+    if (this.#leaseAge < this.#settings.visibilityTimeoutMs) return true;
+    this.#giveUp(attempt, tooSlow);
+    return false;
   }
 
   #end(attempt: Attempt, error: string | undefined): void {
