@@ -3,8 +3,10 @@ import { StoreError } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { admit, lasting } from "../src/base/admission.ts";
+import { passed } from "../src/base/pause.ts";
 import { answerTo as asRoutine, promiseOf } from "../src/base/routine.ts";
 import { KeyValueClient, MachineHalted, Overloaded, SessionExpired } from "../src/index.ts";
+import { keepLease } from "../src/key-value/keep-lease.ts";
 import { LeasedKey } from "../src/key-value/leased-key.ts";
 import { lockStoreOf } from "../src/key-value/lock-store.ts";
 import { takeLock } from "../src/key-value/take-lock.ts";
@@ -95,4 +97,17 @@ test("a registration and the renewals of a lease continue when halted replicas r
   expect(await answerTo(client.leases())).toContain(lease.id);
   stop.abort();
   await answerTo(keeping);
+});
+
+test("a lease is renewed three times in its time to live, even if the answers are late", async () => {
+  const stop = new AbortController();
+  const sentAt: number[] = [];
+  const renew = async () => {
+    if (sentAt.push(heldTime.now()) === 2) stop.abort();
+    else await passed(1900, heldTime);
+    return { ttlSeconds: 6 };
+  };
+  const { connection } = connectToOneNode(heldTime);
+  await answerTo(keepLease(renew, connection, stop.signal));
+  expect((sentAt[1] ?? 0) - (sentAt[0] ?? 0)).toSatisfy((ms: number) => ms >= 2000 && ms < 2100);
 });

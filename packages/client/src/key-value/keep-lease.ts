@@ -21,8 +21,9 @@ export async function keepLease(
     while (!over.signal.aborted) {
       let pauseMs = retryMs;
       try {
+        const sentAt = connection.time.now();
         const { ttlSeconds } = await renew(lasting(signal));
-        pauseMs = (1000 * ttlSeconds) / renewalsOfTtl;
+        pauseMs = Math.max(1, sentAt + (1000 * ttlSeconds) / renewalsOfTtl - connection.time.now());
       } catch (failure) {
         if (failure instanceof Cancelled || failure instanceof Closed) return;
         if (!mayPass.some((each) => failure instanceof each)) throw failure;

@@ -76,14 +76,15 @@ export class RenewedLeases implements Disposable {
 
   async #renew(id: bigint): Promise<void> {
     if (this.#isClosed) return;
+    const sentAt = performance.now();
     const renewed = await this.#target.renew(id);
     if (!this.has(id)) return;
     if (renewed === undefined) throw new Error(`the copy of the lease ${hexOf(id)} has ended too early`);
-    this.#schedule(renewed);
+    this.#schedule(renewed, sentAt);
   }
 
-  #schedule({ id, ttlSeconds }: Lease): void {
-    this.#renewAt.set(id, performance.now() + (1000 * ttlSeconds) / renewalsPerTtl);
+  #schedule({ id, ttlSeconds }: Lease, since = performance.now()): void {
+    this.#renewAt.set(id, since + (1000 * ttlSeconds) / renewalsPerTtl);
   }
 }
 
