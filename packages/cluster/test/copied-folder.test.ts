@@ -13,7 +13,15 @@ test("a node syncs its own files at its first start, because they may just have 
   const open = (isNew: boolean) => Effect.runPromise(Effect.scoped(openFolder(data, plan, "kv/1", { ...own, isNew })));
   await open(true);
   const names = ["generation.json", join("node-1", "learner", "snapshot"), "notes.txt"];
-  fs.mkdirSync(join(data, "node-1", "learner"), { recursive: true });
+  const otherDisk = newFolder();
+  fs.mkdirSync(join(otherDisk, "lost+found"));
+  fs.rmSync(join(data, "node-1", "learner"), { recursive: true, force: true });
+  fs.symlinkSync(otherDisk, join(data, "node-1", "learner"));
+  const { readdirSync } = fs;
+  using _list = vi.spyOn(fs, "readdirSync").mockImplementation((...given: unknown[]) => {
+    if (String(given[0]).endsWith("lost+found")) throw Object.assign(new Error("closed"), { code: "EACCES" });
+    return Reflect.apply(readdirSync, fs, given);
+  });
   for (const name of names) fs.writeFileSync(join(data, name), "{}");
   const synced = new Set<number>();
   using _sync = vi.spyOn(fs, "fdatasyncSync").mockImplementation((file) => void synced.add(fs.fstatSync(file).ino));
