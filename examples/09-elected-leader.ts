@@ -11,16 +11,20 @@ const ran: string[] = [];
 async function runInstance(name: string) {
   const store = cluster.client();
   const leadership = await store.election("jobs/leader").campaign({ holder: name });
-  for (let count = 0; count < 2 && leadership.isHeld; count++) {
-    const done = Number(await store.get("jobs/done")) || 0;
-    const job = jobs[done];
-    if (job === undefined) break;
-    console.log(`${name} runs the ${job}`);
-    ran.push(job);
-    // The store refuses this write if another instance leads by now.
-    await store.put("jobs/done", String(done + 1), { lock: leadership });
+  try {
+    for (let count = 0; count < 2 && leadership.isHeld; count++) {
+      const done = Number(await store.get("jobs/done")) || 0;
+      const job = jobs[done];
+      if (job === undefined) break;
+      console.log(`${name} runs the ${job}`);
+      ran.push(job);
+      // The store refuses this write if another instance leads by now.
+      await store.put("jobs/done", String(done + 1), { lock: leadership });
+    }
+  } finally {
+    // Otherwise the client would stay the leader after an error.
+    await leadership.release();
   }
-  await leadership.release();
 }
 
 await Promise.all(["Ada", "Grace", "Barbara"].map(runInstance));

@@ -20,14 +20,15 @@ const working = { concurrency: 4, visibilityTimeoutMs: 5000 };
 const worker = parcels.work(({ data }) => console.log(`shipped ${data}`), working);
 const reports = await cluster.schedule("report", { everyMs: 1000, ...patiently }, async ({ scheduledAt }) => {
   const lock = await store.lock("report/lock", { ttlMs: 3000 }); // the run before may still be going
-  await store.put("report", `${await orders.count()} orders`, { lock }).finally(() => lock.release());
+  const report = async () => store.put("report", `${await orders.count()} orders`, { lock });
+  await report().finally(() => lock.release());
   console.log(`reported ${scheduledAt.toISOString()}`);
 });
 
 const server = createServer(async ({ url = "/" }, response) => {
   try {
     const number = await orders.order(url.slice(1), patiently);
-    await parcels.add(number, patiently);
+    await parcels.add(number, patiently); // after a crash before this line, the order has no parcel and no answer
     response.end(String(number));
   } catch (error) {
     response.writeHead(503).end(String(error));

@@ -38,7 +38,10 @@ export interface StoreEffects {
   readonly compact: Write<[revision: number], number, StoreFailure>;
   /** Limits the number and the size of earlier changes that the store keeps. */
   retain(retention: Retention, options?: Pick<Writing, "deadlineMs">): Effect.Effect<void, StoreFailure>;
-  /** A lease that is renewed until the scope closes. Then it ends, and its keys are deleted. An interruption waits for the grant. */
+  /**
+   * A lease that is renewed until the scope closes. Then it ends, and its keys are deleted. An interruption waits for the grant. If it
+   * expires earlier, that is only logged; `register` makes its key again.
+   */
   lease(terms: LeaseTerms): Effect.Effect<LeaseRecord, StoreFailure, Scope.Scope>;
 }
 
