@@ -230,6 +230,15 @@ test.each([
   expect(making).toHaveBeenCalledOnce();
 });
 
+test("a missing file is found although the target refuses to remove old ones", async () => {
+  const { archive, notices } = await leaderWithFiles(/000001\.part/);
+  // A removal begins with this list, and the search for the newest snapshot does not use it here.
+  const newest = await archive.newestSnapshot();
+  vi.spyOn(archive, "newestSnapshot").mockResolvedValue(newest);
+  vi.spyOn(archive, "snapshots").mockRejectedValue(new BackupError("access denied"));
+  await expect.poll(() => notices.mock.calls.join()).toMatch(/000001\.part is missing.*cannot remove old files/);
+});
+
 test("a log is complete if its files are in the folders of several nodes that wrote at the same time", async () => {
   const { archive } = await leaderWithFiles(undefined, [1, 1, 3], [2, 2, 2], [3, 3, 3], [1, 4, 6], [7, 7, 7]);
   const [snapshot] = await archive.snapshots();

@@ -1,6 +1,7 @@
 import { connect, Unreachable } from "@synod/client";
 import { makeNodeFolder } from "@synod/node";
 import { limits } from "@synod/protocol";
+import { NetworkTransport } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { existsSync } from "node:fs";
@@ -40,6 +41,23 @@ test("a store of an earlier release gets revisions without the nodes that were r
   await nodes[2]?.close();
   const range = { key: Buffer.from("city") };
   await vi.waitFor(async () => expect(await cluster.client().range(range, patient)).toMatchObject({ count: 0 }), soon);
+});
+
+test("running and new clients rarely call the node that was removed, although it had the highest number", async () => {
+  await using world = await newThreeNodes();
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  using dials = vi.spyOn(NetworkTransport.prototype, "dial");
+  const pauseOfThird = () => dials.mock.calls.findLast(([{ port }]) => world.endpoints[2]?.endsWith(`:${port}`))?.[1];
+  await cluster.remove(3, patient);
+  await nodes[2]?.close();
+  await vi.waitFor(() => expect(pauseOfThird()).toBe(60_000), soon);
+  await cluster.close();
+  await vi.waitFor(async () => {
+    dials.mockClear();
+    await using _later = await world.connect(world.endpoints.slice(0, 1));
+    expect(pauseOfThird()).toBe(60_000);
+  }, soon);
 });
 
 test("a queue makes an earlier store current, but not while a member runs that release", async () => {

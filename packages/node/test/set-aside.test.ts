@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
+import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 
 test.each([1, 2, 3, 4, 5, 6])("data that a peer sets aside stays, even if rename %i fails", (failing) => {
@@ -49,3 +50,12 @@ test.each(["recovery.begun", "recovery.new", `restored-state-${randomUUID()}`])(
     expect(new PeerFolder(data).record.founders).toHaveLength(1);
   },
 );
+
+test("a peer removes the folder of its former node durably, so that it does not return after a power failure", () => {
+  const data = join(newFolder(), "data");
+  mkdirSync(data);
+  const folder = new PeerFolder(data);
+  mkdirSync(join(data, "former"));
+  failFiles("openSync", /data$/, "EIO");
+  expect(() => folder.dropFormer()).toThrow("cannot sync");
+});
