@@ -1,7 +1,7 @@
 import { newStore as newStoreMachine } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cancelled, KeyValue, KeyValueClient, LockLost, Timeout, UnreadableReply, type Lock } from "../src/index.ts";
 import { tellHolders } from "../src/key-value/lock-holder.ts";
 import { placeIn, queueOf } from "../src/key-value/lock-record.ts";
@@ -301,4 +301,25 @@ test("a client that gets the answer to a read very late does not take a living h
   expect(await answerTo(Promise.race([next, after(10 * ttlMs)]))).toBeUndefined();
   await answerTo(lock.release());
   expect(await answerTo(next)).toEqual({ by: undefined });
+});
+
+test("a client that gets the answer to a read very late does not remove living clients from the queue", async () => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const take = (store: LockStore) => promiseOf(takeLock(store, heldTime, "jobs", { ttlMs: 6 * ttlMs }));
+  const lock = await answerTo(take(own));
+  const earlier = take(own);
+  await after(ttlMs / 2);
+  let reads = 0;
+  function* entries(...call: Parameters<LockStore["entries"]>) {
+    const answer = yield* own.entries(...call);
+    // Each attempt has two reads, and the second attempt follows the first at once.
+    if (++reads === 4) yield* pause({ time: heldTime }, 7 * ttlMs, undefined);
+    return answer;
+  }
+  const removal = vi.fn(own.delete);
+  const later = take({ ...own, entries, delete: removal });
+  await after(10 * ttlMs);
+  expect(removal).not.toHaveBeenCalled();
+  await answerTo(lock.release());
+  for (const waiting of [earlier, later]) await answerTo((await answerTo(waiting)).release());
 });

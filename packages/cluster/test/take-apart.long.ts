@@ -47,6 +47,7 @@ test("each node gets a folder of its own, and the old folder cannot start again"
     });
     const logs = (path: string): readonly Buffer[] => filesOf(path, node, "acceptor").map((file) => readFileSync(file));
     expect(logs(folder)).toEqual(logs(data));
+    expect(fs.lstatSync(join(folder, `node-${node}`)).isDirectory()).toBe(true);
     expect([1, 2, 3].filter((other) => existsSync(join(folder, `node-${other}`)))).toEqual([node]);
   }
   const failure = await refusal(data);
