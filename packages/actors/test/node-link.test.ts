@@ -2,7 +2,7 @@ import { AppliedValues } from "@synod/driver";
 import { encodeClose } from "@synod/machines";
 import { addressOf, everyReplica, leaderAccess } from "@synod/protocol";
 import { clientsOfProcess, freePorts, NetworkTransport } from "@synod/transports/network";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -276,4 +276,18 @@ test("a client's request must be one whole command, because a leader joins it wi
     false,
     false,
   ]);
+});
+
+test("a node stops its roles when it finds an old copy in place of its folder", async () => {
+  const folder = newFolder();
+  mkdirSync(join(folder, "node-1"));
+  const { link, notices } = newLink(1, 0, {}, { folder });
+  await link.open();
+  const starts = join(folder, "node-1", "starts.json");
+  const copy = readFileSync(starts);
+  await link.recordRunning();
+  expect(notices).toEqual([]);
+  writeFileSync(starts, copy);
+  await link.recordRunning();
+  expect(notices).toEqual([expect.stringMatching(/^outdated: .*an old copy has replaced this folder/)]);
 });
