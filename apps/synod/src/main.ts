@@ -15,6 +15,7 @@ import { platform } from "./platform.ts";
 import { requireTextWords } from "./text-words.ts";
 import { version } from "./version.ts";
 import { requireWholeOutput } from "./whole-output.ts";
+import { explainMissingDirectory } from "./working-directory.ts";
 
 // Without a listener, an error of stderr would end the process. Notices are simply lost if nobody reads them. Errors of
 // stdout are reported to the callers that print.
@@ -39,5 +40,6 @@ requireTextWords(typed).pipe(
   Effect.andThen(Effect.promise(() => synodFor(words))),
   Effect.flatMap((program) => Command.runWith(program, { version })(words)),
   Effect.provide(Layer.merge(platform, cliConventions(words))),
+  explainMissingDirectory,
   NodeRuntime.runMain({ teardown }),
 );

@@ -1,0 +1,14 @@
+/** If the working directory was removed, Node resolves no relative path and starts no thread. */
+import { Refused } from "@synod/cli/failure";
+import { showError } from "@synod/client/prompt";
+import * as Console from "effect/Console";
+import * as Effect from "effect/Effect";
+
+const message = "the working directory no longer exists: change to another folder, and run the command again";
+
+/** Reports that in one line. The error can come from any code that resolves a path, and commands without such code still work. */
+export const explainMissingDirectory = Effect.catchDefect((defect) => {
+  const { code, syscall }: NodeJS.ErrnoException = Object(defect);
+  if (code !== "ENOENT" || syscall !== "uv_cwd") return Effect.die(defect);
+  return Effect.andThen(Console.error(showError(message)), Effect.fail(new Refused()));
+});
