@@ -37,12 +37,21 @@ export function newKeyPair(): KeyPair {
 /** Creates a pair of keys and the file with its private key, durably. An existing file is not changed. */
 export function makeKeyPair(file: string): void {
   if (statSync(file, { throwIfNoEntry: false }) !== undefined) return;
-  mkdirSync(dirname(file), { recursive: true });
+  createFolder(dirname(file));
   // The file is created completely or not at all. With half a key, the node could never start again.
   writeFileSync(`${file}.new`, newKeyPair().privateKey, { mode: 0o600, flush: true });
   chmodSync(`${file}.new`, 0o600);
   renameSync(`${file}.new`, file);
   syncFolder(dirname(file));
+}
+
+/** A new folder is durable only after a sync of its parent. */
+function createFolder(folder: string): void {
+  const parent = dirname(folder);
+  if (parent === folder || statSync(folder, { throwIfNoEntry: false }) !== undefined) return;
+  createFolder(parent);
+  mkdirSync(folder, { recursive: true });
+  syncFolder(parent);
 }
 
 /** Errors of file systems that can sync files but not folders. None of them reports a failed write. */

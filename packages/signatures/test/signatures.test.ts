@@ -173,6 +173,22 @@ test("a key is created if the folder cannot be synced, but not if its disk fails
   }
 });
 
+test("each folder with a new name is synced when a key is created", () => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-keys-"));
+  const { fsyncSync } = fs;
+  const synced = new Set<number>();
+  fs.fsyncSync = (descriptor) => void synced.add(fs.fstatSync(descriptor).ino);
+  syncBuiltinESMExports();
+  try {
+    makeKeyPair(join(folder, "a", "b", "key.pem"));
+    for (const each of ["", "a", "a/b"]) expect(synced).toContain(statSync(join(folder, each)).ino);
+  } finally {
+    fs.fsyncSync = fsyncSync;
+    syncBuiltinESMExports();
+    rmSync(folder, { recursive: true });
+  }
+});
+
 test("a node's key is created once, and only its owner can read it", () => {
   const folder = mkdtempSync(join(tmpdir(), "synod-keys-"));
   try {
