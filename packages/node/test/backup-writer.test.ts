@@ -252,3 +252,21 @@ test("a snapshot that the node may not read does not count as missing", async ()
   vi.spyOn(archive, "read").mockRejectedValue(new BackupError("access denied"));
   expect(snapshot && [await findMissing(archive, snapshot, 1)]).toEqual([undefined]);
 });
+
+test("a lost part is noticed by a node that may not read the snapshot", async () => {
+  const { archive } = await leaderWithFiles(/000000\.part/);
+  const [snapshot] = await archive.snapshots();
+  vi.spyOn(archive, "read").mockRejectedValue(new BackupError("access denied"));
+  expect(snapshot && (await findMissing(archive, snapshot, 1))).toMatch(/000000\.part is missing/);
+});
+
+test("a leader warns if its only snapshot has disappeared", async () => {
+  const { archive, notices } = await leaderWithFiles(undefined);
+  const listing = vi.spyOn(Archive.prototype, "filesIn");
+  onTestFinished(() => listing.mockRestore());
+  await expect.poll(() => listing.mock.calls.length).toBeGreaterThan(0);
+  for (const { folder } of await archive.snapshots()) await archive.removeSnapshot(folder);
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 120_000);
+  onTestFinished(() => clock.mockRestore());
+  await expect.poll(() => notices.mock.calls.map(([, event]) => event)).toEqual(["backupFailed", "backup"]);
+});

@@ -93,7 +93,11 @@ function* backupProblems({ answering, witnesses }: Members): Generator<Problem> 
     if (behindSeconds <= backupSeconds && failure === undefined) continue;
     const state = behindSeconds > backupSeconds ? `is ${Math.round(behindSeconds)} seconds behind` : "fails";
     const problem = `the backup of node ${seen.node} in ${target} ${state}${failure === undefined ? "" : `: ${failure}`}`;
-    yield problemOf([seen], problem, "Check that the node reaches the target, may write to it, and that it has room.");
+    yield problemOf(
+      [seen],
+      problem,
+      "Check that the node reaches the target, may list it and write to it, and that it has room.",
+    );
   }
   if (without.length === 0 && !replicas.some(({ status }) => status.backup?.isWriting)) {
     yield problemOf([], "no node that answers writes the backup", "The leader writes it, so check that one works.");

@@ -1,7 +1,7 @@
 /** Finds out whether files have disappeared that a restore of the end of the backup needs. Only `verify` reads their contents. */
 import type { Archive } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
-import type { LogEntry, SnapshotEntry } from "./names.ts";
+import { isPartName, type LogEntry, type SnapshotEntry } from "./names.ts";
 import { partsOf, readManifest } from "./snapshots.ts";
 import { logsAfter } from "./spans.ts";
 
@@ -11,11 +11,12 @@ export async function findMissing(archive: Archive, snapshot: SnapshotEntry, end
 }
 
 async function findMissingPart(archive: Archive, snapshot: SnapshotEntry): Promise<string | undefined> {
-  // The credentials may only permit writing, or the snapshot may have another key.
   const [manifest] = await Promise.allSettled([readManifest(archive, snapshot)]);
-  if (manifest.status === "rejected") return manifest.reason instanceof BadFile ? manifest.reason.message : undefined;
-  const there = new Set(await archive.filesIn(snapshot.folder));
-  const missing = partsOf(snapshot, manifest.value).find(({ name }) => !there.has(name));
+  if (manifest.status === "rejected" && manifest.reason instanceof BadFile) return manifest.reason.message;
+  const there = new Set((await archive.filesIn(snapshot.folder)).filter(isPartName));
+  // The credentials may not permit reading, or the snapshot may have another key. Then only the last parts can go unnoticed.
+  const parts = manifest.status === "fulfilled" ? manifest.value.parts : Math.max(1, there.size);
+  const missing = partsOf(snapshot, { parts }).find(({ name }) => !there.has(name));
   return missing && `${archive.show(missing.name)} is missing`;
 }
 

@@ -39,6 +39,7 @@ function readPoint(name: string): LogPoint | undefined {
 export const snapshotFolder = (point: LogPoint): string => `snapshots/${pointName(point)}`;
 export const manifestName = (folder: string): string => `${folder}.snapshot`;
 export const partName = (folder: string, index: number): string => `${folder}/${String(index).padStart(6, "0")}.part`;
+export const isPartName = (name: string): boolean => /\/\d+\.part$/.test(name);
 export const logFolder = (first: number): string => `log/${padded(first)}`;
 
 export function logName(folder: string, { first, last, since }: Omit<LogEntry, "name">): string {

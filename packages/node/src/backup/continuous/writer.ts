@@ -290,8 +290,7 @@ export class BackupWriter {
     const [known, since] = [position.snapshot?.slot, performance.now()];
     this.#nextSnapshotAt = since + fileMs;
     // An earlier leader may have finished one meanwhile.
-    position.snapshot = await position.archive.newestSnapshot();
-    if (position.snapshot?.slot !== known) position.bytesSinceSnapshot = 0;
+    if ((await this.#findSnapshot(position))?.slot !== known) position.bytesSinceSnapshot = 0;
     if (!this.#isSnapshotDue(position)) return;
     const bytesBefore = position.bytesSinceSnapshot;
     const beganAt = performance.now();
@@ -330,10 +329,17 @@ export class BackupWriter {
     }
   }
 
-  /** Also notices if somebody has emptied the target. */
+  /** Looks up the newest snapshot in the target, and warns if somebody has removed the known one. */
+  async #findSnapshot(position: Position): Promise<SnapshotEntry | undefined> {
+    const found = await position.archive.newestSnapshot();
+    if ((found?.slot ?? 0) < (position.snapshot?.slot ?? 0))
+      this.#tell(`finds that the newest snapshot has disappeared from ${position.archive.show()}`, "backupFailed");
+    position.snapshot = found;
+    return found;
+  }
+
   async #tidy(position: Position): Promise<void> {
-    const snapshot = await position.archive.newestSnapshot();
-    position.snapshot = snapshot;
+    const snapshot = await this.#findSnapshot(position);
     // This comes first, because some targets refuse all removals.
     if (snapshot !== undefined && Math.abs(Date.now() - position.checkedAtMs) >= checkMs)
       await this.#checkFiles(position, snapshot);
