@@ -210,6 +210,9 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   await eventually(() => expect(members.logs.get("cp1")).toContain("recovered without this peer"));
   await plane.ctl(2, `member add cp1 --peer-urls=${first.peer}`);
   await plane.votes(1, 2);
+  // As in etcd, an operator who cleans up after a lost member must not remove a new one.
+  for (const lost of [listed[0]?.[0], voter])
+    await expect(plane.ctl(2, `member remove ${lost}`)).rejects.toThrow("member not found");
   // A start that is refused does not count as a start without the flag.
   await refuse(`--listen-client-urls=${third.local}`, "in use by process");
   await force();

@@ -17,6 +17,8 @@ export interface SeenMember {
 export interface SeenCluster {
   /** The unique name of the cluster. The ids of the cluster and its members are derived from it. */
   readonly name: string;
+  /** Replaces `name` in the ids of the members. It must change whenever their keys are given out again, as after a recovery. */
+  readonly membersName?: string | undefined;
   /** The member that answers. */
   readonly node: number;
   readonly key?: string | undefined;
@@ -37,8 +39,9 @@ export interface SeenCluster {
 }
 
 export function clusterSource(seen: SeenCluster): ClusterSource {
-  const { name, node, status, memberOf = (of) => of, administration, membership } = seen;
-  const idOf = (member: Pick<SeenMember, "node" | "key">): bigint => idFrom(`${name}/${member.key ?? member.node}`);
+  const { name, membersName = name, node, status, memberOf = (of) => of, administration, membership } = seen;
+  const idOf = (member: Pick<SeenMember, "node" | "key">): bigint =>
+    idFrom(`${membersName}/${member.key ?? member.node}`);
   const withId = (member: SeenMember) => ({ ...member, id: idOf(member) });
   return {
     clusterId: idFrom(name),

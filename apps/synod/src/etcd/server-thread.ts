@@ -210,5 +210,6 @@ function sourceOf(
     settings.maxLearners,
   );
   const key = String(peer.announced.id);
-  return clusterSource({ ...seen, key, members: (isForClient) => membership.members(isForClient), membership });
+  const members = (isForClient: boolean) => membership.members(isForClient);
+  return clusterSource({ ...seen, membersName: peer.cluster, key, members, membership });
 }
