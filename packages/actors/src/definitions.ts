@@ -1,5 +1,5 @@
 /** Imports the modules with defined machines into a worker thread. */
-import { setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
+import { builtInMachines, setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
 import { realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -53,13 +53,14 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
     });
     return all?.length === machines?.length ? all : undefined;
   };
-  const started = Promise.withResolvers<Record<string, unknown>>();
+  const started = Promise.withResolvers<object>();
   setDefinitionLoader<MachineDefinition>({
     defined(definition) {
       defined.push(definition);
       if (isProgram === true && wanted() !== undefined) throw enough;
     },
-    starts: () => started.resolve({}),
+    // A program stops here, before its exports can be read. So all its machines count, except the built-in ones.
+    starts: () => started.resolve(defined.filter(({ name }) => builtInMachines.every((each) => each.name !== name))),
   });
   const exports = await Promise.race([importMachine({ url, factory: "" }), started.promise]).catch(
     (failure: unknown) => {

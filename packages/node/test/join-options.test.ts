@@ -1,3 +1,4 @@
+import { importDefinitions } from "@synod/actors";
 import { freePorts } from "@synod/transports/network";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { joinCluster } from "../src/peers/join.ts";
@@ -20,3 +21,13 @@ test("a secret beside plain connections causes a warning", async () => {
   await using _ = await joinCluster({ ...(await optionsOfOnePeer()), settings });
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("the secret secures nothing"), "SynodWarning");
 }, 60_000);
+
+test("synod recover and synod backup find the machine of a service, without its settings", async () => {
+  const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
+  const code = `import { defineMachine } from ${urlOf("../../machines/src/index.ts")};
+    import { joinCluster } from ${urlOf("../src/peers/join.ts")};
+    export const shop = defineMachine(import.meta, { name: "shop", version: 1, initial: () => ({}), commands: {} });
+    await joinCluster({ machines: [shop] });`;
+  const url = `data:text/javascript,${encodeURIComponent(code)}`;
+  expect(await importDefinitions([{ url }])).toMatchObject([{ name: "shop" }]);
+});

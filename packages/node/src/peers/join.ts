@@ -2,6 +2,7 @@
 import { runPromise } from "@synod/actors";
 import { connect, type RemoteCluster } from "@synod/client";
 import { requireKnown, type Known } from "@synod/client/internal";
+import { inProgramOnly } from "@synod/machines/internal";
 import { loadPeerConfig } from "../config/load-peer-config.ts";
 import { decodeText } from "../config/text-file.ts";
 import { nodeVariables, type NodeFlag } from "../config/variables.ts";
@@ -42,6 +43,8 @@ const knownSettings = Object.fromEntries(nodeVariables.map(({ name }) => [name, 
  * const cluster = await joinCluster({ peers: "a.example,b.example,c.example", secret, data: "./data" });
  */
 export async function joinCluster(options: JoinOptions = {}): Promise<RemoteCluster> {
+  // A command that imports the service for its machines lacks the service's settings.
+  await inProgramOnly();
   requireKnown("joinCluster", options, known);
   const { peers, secret, data, listen, size, settings, signal, ...ofNode } = options;
   requireKnown("settings", settings, knownSettings);
