@@ -214,6 +214,17 @@ test("an import into a new store keeps all revisions, continues within a revisio
   expect(store.all()).toEqual(["c 50 50 1"]);
 });
 
+test.for([
+  [9n, 0n, ["a 2 3 2"]],
+  [0n, 9n, []],
+] as const)("an imported key that goes from lease %s to %s ends only with the last one", ([first, last, left]) => {
+  const store = new Store();
+  store.import("etcd", 3, change("a", 2, 2, 1, first), change("a", 2, 3, 2, last));
+  store.grant(9n);
+  store.apply((c) => calls.encodeRevoke(c, 9n), calls.readStoreRevision);
+  expect(store.all()).toEqual(left);
+});
+
 test("an import into a store with data goes above both, and keeps the order of creation", () => {
   const store = new Store();
   for (const key of ["own", "own", "own"]) store.put(key, 1);

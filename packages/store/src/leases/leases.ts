@@ -20,7 +20,7 @@ export class Leases {
   readonly records = new LeaseRecords();
   readonly #byId = new Map<bigint, Lease>();
   /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
-  readonly #waiting = new Map<bigint, EntrySet>();
+  readonly waiting = new Map<bigint, EntrySet>();
   /** The number of the last renewal of any lease. */
   renewals = 0;
   /** The number of leases. Each put reads it. */
@@ -44,12 +44,12 @@ export class Leases {
 
   /** Adds a lease, which must not exist yet. */
   add(id: bigint, ttlSeconds: number, renewal = (this.renewals += 1)): void {
-    const entries = this.#waiting.get(id) ?? new EntrySet();
+    const entries = this.waiting.get(id) ?? new EntrySet();
     const lease = { id, ttlSeconds, renewal, entries, endsAtMs: 0, second: 0, isExtended: false };
     this.#byId.set(id, lease);
     this.size = this.#byId.size;
     this.records.set(id, ttlSeconds, renewal);
-    this.#waiting.delete(id);
+    this.waiting.delete(id);
     this.times.renewed(lease);
   }
 
@@ -70,13 +70,13 @@ export class Leases {
     if (id === 0n) return;
     const lease = this.#byId.get(id);
     if (lease !== undefined) lease.entries.add(entry);
-    else this.#waiting.set(id, (this.#waiting.get(id) ?? new EntrySet()).add(entry));
+    else this.waiting.set(id, (this.waiting.get(id) ?? new EntrySet()).add(entry));
   }
 
   detach(id: bigint, entry: number): void {
     this.#byId.get(id)?.entries.delete(entry);
-    const waiting = this.#waiting.get(id);
-    if (waiting?.delete(entry) === true && waiting.size === 0) this.#waiting.delete(id);
+    const waiting = this.waiting.get(id);
+    if (waiting?.delete(entry) === true && waiting.size === 0) this.waiting.delete(id);
   }
 }
 

@@ -210,7 +210,9 @@ export class Revisions {
     if (found === absent) return this.#created(this.state.add(bytes, keyStart, keyEnd, value, valueStart, valueEnd));
     const replaced = this.state.entries.supersede(found, value, valueStart, valueEnd, stamp);
     this.log.addPut(stamp.modified, replaced);
-    if (this.leases.size > 0) this.#changeLease(found, replaced, leaseLow, leaseHigh);
+    // An imported key may have a lease that does not exist.
+    const mayChangeLease = this.leases.size > 0 || this.leases.waiting.size > 0 || leaseLow !== 0 || leaseHigh !== 0;
+    if (mayChangeLease) this.#changeLease(found, replaced, leaseLow, leaseHigh);
     return found;
   }
 
