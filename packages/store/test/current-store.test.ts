@@ -102,6 +102,25 @@ test("old history goes first, then writes that add data are refused, and the ala
   expect(store.status().isFull).toBe(false);
 });
 
+test("neither a nested put, a put that keeps its value nor a lease gets around the quota", () => {
+  const store = new Store();
+  store.setQuota(mebibyte);
+  store.put("a", 600_000);
+  const put = { kind: "put", key: bytes("b"), value: new Uint8Array(600_000) } as const;
+  const nested = { kind: "transaction", transaction: { compare: [], success: [put], failure: [] } } as const;
+  expect(() => store.transact(nested)).toThrow(noSpace);
+  expect(() => store.transact({ kind: "put", key: bytes("a"), value: bytes(""), keepValue: true }, put)).toThrow(
+    noSpace,
+  );
+  store.put("a", 600_000 + mebibyte - store.status().sizeBytes);
+  expect(() => store.grant()).toThrow(noSpace);
+});
+
+test("a key and a value that fit by themselves may be too large together", () => {
+  const [key, value] = [new Uint8Array(mebibyte), new Uint8Array(mebibyte)];
+  expect(() => new Store().transact({ kind: "put", key, value })).toThrow(String(2 * mebibyte));
+});
+
 test("a write that is larger than the whole quota does not make the store count as full", () => {
   const store = new Store();
   store.setQuota(mebibyte);
@@ -212,6 +231,16 @@ test("an import into a new store keeps all revisions, continues within a revisio
   store.grant(9n);
   expect(store.apply((c) => calls.encodeRevoke(c, 9n), calls.readStoreRevision)).toBe(3049);
   expect(store.all()).toEqual(["c 50 50 1"]);
+});
+
+test("a lease whose id has no low bits forgets a deleted key", () => {
+  const store = new Store();
+  const { id } = store.grant(2n ** 32n);
+  store.transact({ kind: "put", key: bytes("leased"), value: bytes(""), lease: id });
+  store.delete("leased");
+  store.put("other", 1);
+  store.apply((c) => calls.encodeRevoke(c, id), calls.readStoreRevision);
+  expect(store.all()).toEqual(["other 4 4 1"]);
 });
 
 test.for([
@@ -398,6 +427,19 @@ test("a snapshot has the leases of its first moment, in several parts", () => {
   copy.machine.restore(parts);
   run((c) => calls.encodeExpire(c, 3n, 12_001), copy.machine);
   expect(copy.query(calls.encodeLeases, calls.readLeases).slice(0, 3)).toEqual([1n, 2n, 5n]);
+});
+
+test.for(["success", "failure"])("a query cannot write in its list %s, because only one replica runs it", (list) => {
+  const transaction = { compare: [], success: [], failure: [], [list]: [{ kind: "delete", key: bytes("a") }] };
+  const write: Write = (query) => calls.encodeTransaction(query, transaction);
+  expect(() => new Store().query(write, calls.readTransactionReply)).toThrow("no writes in a query");
+});
+
+test("a store that lacks a revision refuses a read from within it", () => {
+  const request = { key: bytes("a"), revision: 1, changes: 1 };
+  expect(() => new Store().query((query) => calls.encodeRange(query, request), calls.readRangePage)).toThrow(
+    expect.objectContaining({ reason: "futureRevision" }),
+  );
 });
 
 test("a store that lacks a revision keeps a watch's place within it", () => {
