@@ -1,10 +1,13 @@
 /** The accounts of a current store, and its signed tokens. */
 import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { Access, type AccessOptions } from "../src/auth/access.ts";
+import { InternalAccounts } from "../src/auth/account-storage.ts";
 import { encodeAccounts } from "../src/auth/accounts-format.ts";
-import { noAccounts } from "../src/auth/accounts.ts";
+import { addRole, noAccounts } from "../src/auth/accounts.ts";
 import { clusterSource, EtcdServer } from "../src/index.ts";
 import { resetAccounts } from "../src/internal.ts";
+import type { Call } from "../src/server/method.ts";
 import { enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
@@ -74,7 +77,50 @@ test("another node learns by itself that a user was deleted", async () => {
   await expect.poll(() => readError(other, own)).toBe(invalidToken);
 });
 
-test("readable accounts are replaced only by force", async () => {
+function newAccess(options?: AccessOptions): Access {
+  const access = new Access(server.store, options);
+  onTestFinished(() => access.close());
+  return access;
+}
+
+const certifiedRoot = { header: () => undefined, peer: { certificate: {}, commonName: "root" } } as unknown as Call;
+
+test("a write certificate does not allow root to administer the cluster", async () => {
+  await newAccess({ permissionOf: () => "administer" }).requireAdministration(certifiedRoot);
+  const writing = newAccess({ permissionOf: () => "write" });
+  await expect(writing.requireAdministration(certifiedRoot)).rejects.toThrow("permission denied");
+});
+
+test("a certificate names no user for a member without --client-cert-auth", async () => {
+  const access = newAccess({ certificatesNameUsers: false });
+  await expect(access.requireAdministration(certifiedRoot)).rejects.toThrow(needsLogin);
+});
+
+test("two nodes that change the accounts at once keep both changes", async () => {
+  const names = ["one", "two"];
+  await Promise.all(names.map((name) => newAccess().change((now) => addRole(now, name))));
+  expect(await post(server, "auth/role/list", {}, token)).toMatchObject({ roles: expect.arrayContaining(names) });
+});
+
+test("a late answer does not bring back earlier accounts", async () => {
+  const storage = new InternalAccounts(internals());
+  const [access, earlier] = [newAccess({ storage }), await storage.read()];
+  await access.change((now) => addRole(now, "later"));
+  vi.spyOn(storage, "read").mockResolvedValueOnce(earlier);
+  expect((await access.refresh()).roles).toHaveProperty("later");
+});
+
+test("a node that has failed to follow the accounts does not keep using its copy", async () => {
+  const storage = new InternalAccounts(internals());
+  vi.spyOn(storage, "follow").mockThrowOnce(new Error("overloaded"));
+  const access = newAccess({ storage });
+  await access.ready();
+  await post(server, "auth/role/add", { name: "missed" }, token);
+  await expect.poll(async () => (await access.ready(), access.accounts.roles)).toHaveProperty("missed");
+});
+
+test("readable accounts are replaced only by force, and root gets no empty password", async () => {
+  await expect(resetAccounts(server.store, { rootPassword: "", force: true })).rejects.toThrow("is empty");
   await expect(resetAccounts(server.store, { rootPassword: undefined })).rejects.toThrow("add --force");
   await resetAccounts(server.store, { rootPassword: "secret", force: true });
   await expect.poll(() => readError(server, token)).toBe(invalidToken);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { addUser, enable, grantRole, noAccounts } from "../src/auth/accounts.ts";
+import { addRole, addUser, enable, grantPermission, grantRole, merge, noAccounts } from "../src/auth/accounts.ts";
 import { Caller } from "../src/auth/caller.ts";
 import { GuardedStore } from "../src/auth/guarded-store.ts";
 import { storeForKey } from "../src/services/turns.ts";
@@ -36,4 +36,18 @@ test.for([
 ] as const)("with a %s certificate, an unlock without a key fails with %s", async ([permission, message]) => {
   const backing = { access: { of: async () => new Caller(noAccounts, undefined, permission) } };
   await expect(storeForKey(backing as never, Buffer.alloc(0), {} as never)).rejects.toThrow(message);
+});
+
+test("a lease is not revoked if its keys could not be checked", async () => {
+  const caller = new Caller(addUser(enabled, "user", undefined), "user", "administer");
+  const unchecked = { lease: () => Promise.reject(new Error("overloaded")), revokeLease: async () => 1 };
+  await expect(new GuardedStore(unchecked as never, caller).revokeLease(1n)).rejects.toThrow("overloaded");
+});
+
+test("an import changes no user or role that exists, and leaves logins on", () => {
+  const own = addRole(addUser(enabled, "both", "own"), "both");
+  const others = addRole(addUser(addUser(noAccounts, "both", "imported"), "new", "imported"), "both");
+  const merged = merge(own, grantPermission(others, "both", { type: "READ", key: btoa("a"), end: "" }));
+  expect(merged).toMatchObject({ isEnabled: true, users: { ...own.users, new: { password: "imported" } } });
+  expect(merged.roles).toEqual(own.roles);
 });

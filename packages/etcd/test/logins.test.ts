@@ -1,6 +1,7 @@
 /** Passwords, logins and the permission of each method. The expected errors are those of etcd 3.7. */
 import { hashSync } from "bcryptjs";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { Passwords } from "../src/auth/passwords.ts";
 import { base64, enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
@@ -136,6 +137,37 @@ test("a missing lease in the list of a transaction that does not run is no error
   expect(await post(server, "kv/txn", transaction, await login(server, user))).toMatchObject({ succeeded: true });
 });
 
+test("a grant replaces the one for the same range, and a revocation leaves others with the same first key", async () => {
+  const [single, range] = [{ key }, { key, range_end: base64("c") }];
+  const grant = (perm: object) => asRoot("auth/role/grant", { name: "ranges", perm });
+  const granted = async () => (await asRoot("auth/role/get", { role: "ranges" }))["perm"];
+  await asRoot("auth/role/add", { name: "ranges" });
+  for (const permType of ["READWRITE", "WRITE"]) await grant({ ...range, permType });
+  expect(await granted()).toEqual([{ ...range, permType: "WRITE" }]);
+  await grant(single);
+  await asRoot("auth/role/revoke", { role: "ranges", ...single });
+  expect(await granted()).toEqual([{ ...range, permType: "WRITE" }]);
+  expect((await grant({ key, range_end: key })).error).toBe("etcdserver: invalid auth management");
+});
+
+test("a user that was added without a password never gets one", async () => {
+  const user = { name: "certified", password: "" };
+  const refusal = "password was given for no password user";
+  await asRoot("auth/user/add", { ...user, options: { no_password: true } });
+  await expect(login(server, user)).rejects.toThrow(refusal);
+  await asRoot("auth/user/changepw", { name: user.name, hashedPassword: hashed("new") });
+  await expect(login(server, { ...user, password: "new" })).rejects.toThrow(refusal);
+});
+
+test("an administrator that loses its role while a password is hashed adds no user", async () => {
+  const user = await newUser("dismissed");
+  await asRoot("auth/user/grant", { user: user.name, role: "root" });
+  const own = await login(server, user);
+  using hash = vi.spyOn(Passwords.prototype, "hash");
+  hash.mockImplementation(async () => (await asRoot("auth/user/revoke", { name: user.name, role: "root" }), ""));
+  expect((await post(server, "auth/user/add", { name: "accomplice", password: "new" }, own)).error).toBe(denied);
+});
+
 test("a hashed password can be added and changed, and never sets the empty password", async () => {
   const { name } = await newUser("hashed");
   await expect(login(server, { name, password: "" })).rejects.toThrow(failed);
@@ -181,8 +213,11 @@ test("150 users can be added at once, and log in at once", async () => {
   expect(new Set(await Promise.all(tokens.map((each) => readError(server, each))))).toEqual(new Set([denied]));
 });
 
-test("tokens end when logins are turned off", async () => {
+test("tokens end when logins are turned off, and only a root with its role lets them be turned on again", async () => {
   await asRoot("auth/disable", {});
+  await post(server, "auth/user/revoke", { name: "root", role: "root" });
+  expect((await post(server, "auth/enable")).error).toBe("etcdserver: root user does not have root role");
+  await post(server, "auth/user/grant", { user: "root", role: "root" });
   await post(server, "auth/enable");
   expect(await readError(server, token)).toBe(invalidToken);
   token = await login(server);

@@ -1,24 +1,25 @@
-/** A user reaches other keys neither through streams nor through leases. The expected errors are those of etcd 3.7. */
+/** A user reaches other keys through no transaction, stream or lease. The expected errors are those of etcd 3.7. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { base64, enableLogins, login, post } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
 const denied = "etcdserver: permission denied";
-const [own, other] = [base64("a"), base64("b")];
+const [own, other, readable, writable] = [base64("a"), base64("b"), base64("r"), base64("w")];
 
 let server: SynodServer;
 let token: string;
 
-/** The user may read and write its own key, which has lease 1. The other key has lease 2. */
+/** The keys have the leases 1 to 4. The user may read and write its own key, and only read or write the last two. */
 beforeAll(async () => {
   server = await startSynod();
   const user = { name: "user", password: "secret" };
-  for (const [index, key] of [own, other].entries()) {
+  for (const [index, key] of [own, other, readable, writable].entries()) {
     await post(server, "lease/grant", { ID: index + 1, TTL: 600 });
     await post(server, "kv/put", { key, lease: index + 1 });
   }
   await post(server, "auth/role/add", { name: "owner" });
-  await post(server, "auth/role/grant", { name: "owner", perm: { permType: "READWRITE", key: own } });
+  for (const [permType, key] of Object.entries({ READWRITE: own, READ: readable, WRITE: writable }))
+    await post(server, "auth/role/grant", { name: "owner", perm: { permType, key } });
   await post(server, "auth/user/add", user);
   await post(server, "auth/user/grant", { user: user.name, role: "owner" });
   await enableLogins(server);
@@ -69,8 +70,37 @@ test.for([
 
 test("a lease without keys can be neither renewed nor revoked without a login", async () => {
   const message = "etcdserver: user name is empty";
-  await post(server, "lease/grant", { ID: 3, TTL: 600 }, token);
-  expect(await post(server, "lease/keepalive", { ID: 3 })).toMatchObject({ error: { message } });
-  expect(await post(server, "lease/revoke", { ID: 3 })).toMatchObject({ message });
-  expect(await post(server, "lease/revoke", { ID: 3 }, token)).toHaveProperty("header");
+  await post(server, "lease/grant", { ID: 5, TTL: 600 }, token);
+  expect(await post(server, "lease/keepalive", { ID: 5 })).toMatchObject({ error: { message } });
+  expect(await post(server, "lease/revoke", { ID: 5 })).toMatchObject({ message });
+  expect(await post(server, "lease/revoke", { ID: 5 }, token)).toHaveProperty("header");
 });
+
+test("the keys of a lease are shown to their readers, and only their writers end it", async () => {
+  expect(await post(server, "lease/timetolive", { ID: 3, keys: true }, token)).toMatchObject({ keys: [readable] });
+  expect(await post(server, "lease/timetolive", { ID: 4, keys: true }, token)).toMatchObject({ message: denied });
+  expect(await post(server, "lease/revoke", { ID: 3 }, token)).toMatchObject({ message: denied });
+});
+
+const ownAndOther = { key: own, range_end: base64("c") };
+
+test.for([
+  [{ compare: [{ key: readable }] }, undefined],
+  [{ compare: [ownAndOther] }, denied],
+  [{ success: [{ request_range: { key: readable } }] }, undefined],
+  [{ success: [{ request_range: { key: writable } }] }, denied],
+  [{ success: [{ request_range: ownAndOther }] }, denied],
+  [{ success: [{ request_put: { key: writable } }] }, undefined],
+  [{ success: [{ request_put: { key: writable, prev_kv: true } }] }, denied],
+  [{ success: [{ request_put: { key: own, lease: 2 } }] }, denied],
+  [{ success: [{ request_delete_range: { key: writable } }] }, undefined],
+  [{ success: [{ request_delete_range: { key: writable, prev_kv: true } }] }, denied],
+  [{ success: [{ request_delete_range: ownAndOther }] }, denied],
+] as const)(
+  "the transaction %j gets the error %s, also if it is nested or does not run",
+  async ([transaction, error]) => {
+    const nested = [{ request_txn: transaction }];
+    for (const body of [transaction, { success: nested }, { failure: nested }])
+      expect((await post(server, "kv/txn", body, token)).error).toBe(error);
+  },
+);
