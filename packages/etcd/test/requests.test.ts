@@ -78,6 +78,46 @@ test.each(["kv/range", "kv/compaction", "maintenance/hashkv"])(
   },
 );
 
+test("the answers in a transaction have the new revision from its first change on", async () => {
+  const revision = Number(Object((await post("kv/range", { key: btoa("a") }))["header"]).revision);
+  const [read, missed] = [{ request_range: { key: btoa("a") } }, { request_delete_range: { key: btoa("missing") } }];
+  const nested = { request_txn: { success: [{ request_put: { key: btoa("nested") } }] } };
+  const [before, after] = [revision, revision + 1].map((each) => ({ header: { revision: String(each) } }));
+  expect(await post("kv/txn", { success: [read, missed, nested, read] })).toMatchObject({
+    responses: [{ response_range: before }, { response_delete_range: before }, {}, { response_range: after }],
+  });
+});
+
+test.for(["compare", "success", "failure"])("a nested %s counts together with the outer list", async (list) => {
+  const read = { request_range: { key: btoa("a") } };
+  const errorWith = async (count: number) => {
+    const request_txn = { [list]: Array(count).fill(list === "compare" ? read.request_range : read) };
+    return (await post("kv/txn", { [list === "failure" ? list : "success"]: [read, { request_txn }] }))["message"];
+  };
+  expect([await errorWith(126), await errorWith(127)]).toEqual([
+    undefined,
+    "etcdserver: too many operations in txn request",
+  ]);
+});
+
+test("the longest lease has 9,000,000,000 seconds", async () => {
+  expect(await post("lease/grant", { TTL: 9e9 + 1 })).toMatchObject({ message: "etcdserver: too large lease TTL" });
+  expect(await post("lease/grant", { ID: 9, TTL: 9e9 })).toMatchObject({ TTL: "9000000000" });
+  await post("lease/revoke", { ID: 9 });
+});
+
+test("a lease is not promised more time than it has left", async () => {
+  using lease = vi.spyOn(server.store, "lease");
+  lease.mockResolvedValue({ id: 9n, ttlSeconds: 60, remainingSeconds: 1.9, keys: [] });
+  expect(await post("lease/timetolive", { ID: 9 })).toMatchObject({ TTL: "1", grantedTTL: "60" });
+});
+
+test("a renewal that finds no majority does not say that the lease has ended", async () => {
+  using renewLease = vi.spyOn(server.renewals, "renewLease");
+  renewLease.mockRejectedValue(Object.assign(new Error("no majority"), { _tag: "NoQuorum" }));
+  expect(await post("lease/keepalive", { ID: 9 })).toMatchObject({ error: { code: 14 } });
+});
+
 test("a lease may have a negative id", async () => {
   expect(await post("lease/timetolive", { ID: -1 })).toMatchObject({ ID: "-1", TTL: "-1" });
   expect(await post("lease/grant", { ID: -5, TTL: 60 })).toMatchObject({ ID: "-5" });

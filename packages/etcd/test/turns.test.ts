@@ -212,6 +212,27 @@ test("the key of a negative lease has a sign, as Go writes it", async () => {
   expect(leader).toMatchObject({ key: base64("signs/-1a"), lease: "-26" });
 });
 
+test("an observer is told of the next leader when the first one resigns", async () => {
+  const name = base64("succession");
+  const campaign = async (value: string) =>
+    post(server, "election/campaign", { name, lease: await grant(), value: base64(value) });
+  const { leader } = await campaign("one");
+  const next = campaign("two");
+  await queued("succession", 2);
+  const over = new AbortController();
+  onTestFinished(() => over.abort());
+  const request = { method: "POST", body: JSON.stringify({ name }), signal: over.signal };
+  const { body } = await fetch(`http://127.0.0.1:${server.port}/v3/election/observe`, request);
+  let told = "";
+  for await (const part of body ?? []) {
+    told += Buffer.from(part).toString();
+    if (told.includes(base64("two"))) break;
+    await post(server, "election/resign", { leader });
+  }
+  await next;
+  expect(told.match(/(?<="value":")[^"]*/g)).toEqual(["one", "two"].map(base64));
+});
+
 test("an observer continues after a compaction, and is told each proclamation once", async () => {
   const name = base64("observed");
   const { leader } = await post(server, "election/campaign", { name, lease: await grant(), value: base64("one") });
