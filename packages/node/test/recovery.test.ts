@@ -1,24 +1,25 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { readGeneration } from "@synod/actors";
-import { encodeActivate, encodeTime, queues } from "@synod/machines/internal";
-import { addressOf, leaderAccess, unchanged } from "@synod/protocol";
+import { keyValueModule, readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors";
+import { encodeActivate, encodeTime, queues, Replica } from "@synod/machines/internal";
+import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
-import { FileLog } from "@synod/storage";
+import { FileLog, FileSnapshots, lockFolder, nodeFiles } from "@synod/storage";
 import { encodePut } from "@synod/store";
 import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/network";
 import { ByteWriter, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
-import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import fs, { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { withCluster } from "../src/peers/peer-node.ts";
 import { lineageOf, replaces } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
-import { finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
+import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
+import { loadMachine } from "../src/recovery/replay.ts";
 import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
@@ -34,14 +35,22 @@ const accept = (slot: number, ballot: number, key: string, commitPoint = 0): Ent
 });
 
 /** A node whose acceptor has logged these segments. */
-async function nodeWith(node: number, ...segments: readonly (readonly Entry[])[]): Promise<NodeConfig> {
+function nodeWith(node: number, ...segments: readonly (readonly Entry[])[]): Promise<NodeConfig> {
+  return configuredNodeWith({ node }, ...segments);
+}
+
+async function configuredNodeWith(
+  settings: Partial<NodeConfig>,
+  ...segments: readonly (readonly Entry[])[]
+): Promise<NodeConfig> {
   const config: NodeConfig = {
-    ...{ cluster, node, data: join(newFolder(), "data"), joining: false, protocol: "multi", tls: "plain" },
+    ...{ cluster, node: 1, data: join(newFolder(), "data"), joining: false, protocol: "multi", tls: "plain" },
     ...{ nodes: { 1: place, 2: place, 3: place }, listen: place, advertise: place, observe: place },
     clients: { tokens: [] },
+    ...settings,
   };
   await Effect.runPromise(makeNodeFolder(config));
-  const log = new FileLog(logOf(config), `${cluster} node ${node} acceptor`);
+  const log = new FileLog(logOf(config), `${config.cluster} node ${config.node} acceptor`);
   log.recover(() => undefined);
   for (const [index, entries] of segments.entries()) {
     if (index > 0) log.rotate([]);
@@ -108,6 +117,77 @@ test("the time of a recovered state counts the commands of machines", async () =
   expect(findings.last.atMs).toBe(1_234_567);
 });
 
+/** Changes the text of a key in the log of a node. */
+function damage(node: NodeConfig, key: string): void {
+  for (const path of readdirSync(logOf(node)).map((name) => join(logOf(node), name)))
+    writeFileSync(path, readFileSync(path, "latin1").replace(key, key.toUpperCase()), "latin1");
+}
+
+test("a damaged log does not count for a quorum, because its lost vote may have chosen a value", async () => {
+  const damaged = await nodeWith(1, [accept(1, 1, "a"), accept(2, 1, "lost")], []);
+  damage(damaged, "lost");
+  const { findings } = await plan(damaged, await nodeWith(2, [accept(1, 1, "a")]));
+  expect(findings).toMatchObject({ isComplete: false, gaps: [] });
+});
+
+test("the folder of a node that runs is not read as a survivor", async () => {
+  const node = await nodeWith(1, [accept(1, 1, "a")]);
+  const lock = lockFolder(node.data);
+  onTestFinished(() => lock.release());
+  await expect(plan(node)).rejects.toThrow("in use by");
+});
+
+test("the log of the store is not replayed on another state machine", async () => {
+  const machine = { url: new URL("../../cluster/test/machines.ts", import.meta.url).href, factory: "newCounter" };
+  const node = await nodeWith(1, [accept(1, 1, "a")]);
+  await expect(plan({ ...node, machine })).rejects.toThrow(`${node.data} has the state of`);
+});
+
+test("a quorum of survivors promises nothing if their log has a gap", async () => {
+  const entries = [accept(1, 1, "a"), accept(3, 1, "c")];
+  const { findings } = await plan(await nodeWith(1, entries), await nodeWith(2, entries));
+  expect(findings).toMatchObject({ isComplete: false, gaps: [[2, 2]] });
+});
+
+test("survivors must also be a quorum of the members that they may have chosen", async () => {
+  const change = encodeMembership(membershipOf([1, 3, 4], majority(3), { number: 1 }));
+  const entries = [accept(1, 1, "a"), { ...accept(2, 1, ""), value: change }];
+  const [one, two, three] = [await nodeWith(1, entries), await nodeWith(2, entries), await nodeWith(3, entries)];
+  expect((await plan(one, two)).findings.isComplete).toBe(false);
+  expect((await plan(one, three)).findings.isComplete).toBe(true);
+});
+
+test("a majority of survivors may lack writes that needed only one vote", async () => {
+  const survivor = (node: number) =>
+    configuredNodeWith({ node, quorums: { phase1: 3, phase2: 1 } }, [accept(1, 1, "a")]);
+  expect((await plan(await survivor(1), await survivor(2))).findings.isComplete).toBe(false);
+});
+
+test("survivors that have heard of a later recovery lack its writes", async () => {
+  const nodes = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2, [accept(1, 1, "a")])] as const;
+  writeGeneration(nodes[1].data, { generation: 0, isReplaced: true });
+  expect((await plan(...nodes)).findings).toMatchObject({ isComplete: false, isOutdated: true });
+});
+
+test("the logs of two clusters are not mixed", async () => {
+  const own = await nodeWith(1, [accept(1, 1, "a")]);
+  const other = await configuredNodeWith({ node: 2, cluster: cluster.replace("6", "7") }, [accept(2, 1, "b")]);
+  const recovering = Effect.runPromise(planRecovery({ nodes: [own] }, { from: [own.data, other.data] }));
+  await expect(recovering).rejects.toThrow(`${other.data} belongs to another cluster than ${own.data}`);
+});
+
+test("keys stay revoked that only a survivor or only the replaced folder knows", async () => {
+  const [survivor, replaced] = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2)];
+  const keys = [survivor, replaced].map(({ node, data }) => {
+    const key = { key: String(node).repeat(64), name: `client ${node}`, atMs: 1 };
+    writeRevokedFile(data, [key]);
+    return key;
+  });
+  const { backup, target } = await Effect.runPromise(planRecovery({ nodes: [replaced] }, { from: [survivor.data] }));
+  await Effect.runPromise(writeNewCluster(backup, target));
+  expect(JSON.parse(readFileSync(join(replaced.data, revokedFile), "utf8"))).toEqual(keys);
+});
+
 test("a damaged segment is named, and the later ones are still taken", async () => {
   const node = await nodeWith(1, [accept(1, 1, "a")], [accept(2, 1, "lost", 1)], [accept(3, 1, "c", 2)]);
   const file = readdirSync(logOf(node))
@@ -130,10 +210,7 @@ test.each(["last", "older"])(
     const entries = keys.map((key, index) => accept(index + 1, 1, key));
     const damagedAt = async (number: number, lost: readonly string[]): Promise<NodeConfig> => {
       const node = await nodeWith(number, entries, ...(which === "older" ? [[]] : []));
-      for (const path of readdirSync(logOf(node)).map((name) => join(logOf(node), name))) {
-        const text = lost.reduce((all, key) => all.replace(key, key.toUpperCase()), readFileSync(path, "latin1"));
-        writeFileSync(path, text, "latin1");
-      }
+      for (const key of lost) damage(node, key);
       return node;
     };
     const [one, two] = [await damagedAt(1, ["second", "fourth", "fifth"]), await damagedAt(2, ["first", "third"])];
@@ -167,6 +244,23 @@ test("survivors from before an earlier recovery lack the writes since then", asy
   const next = await plan(...nodes);
   expect(next.findings).toMatchObject({ isComplete: false, isOutdated: false, lostNodes: [1, 2] });
   expect(next.latestGeneration).toBe(generation);
+});
+
+test("the state begins with the newest snapshot of any survivor", async () => {
+  const survivor = async (node: number, slot: number) => {
+    const config = await nodeWith(node, [{ kind: "Trim", slot, memberships: unchanged }]);
+    const replica = new Replica({ machine: await loadMachine(keyValueModule), node });
+    for (let next = 1; next <= slot; next++) replica.apply(next, put("a"), () => undefined);
+    const snapshots = new FileSnapshots(join(config.data, `node-${node}`, "learner", "snapshots"), nodeFiles());
+    const file = snapshots.begin(slot);
+    // The length of the history of memberships comes first.
+    for (const part of [new Uint8Array(4), ...replica.snapshot()]) file.append(part);
+    file.commit(() => undefined);
+    snapshots.close();
+    return config;
+  };
+  const { findings } = await plan(await survivor(1, 2), await survivor(2, 5));
+  expect(findings).toMatchObject({ gaps: [], last: { slot: 5 } });
 });
 
 test("a survivor without the beginning of the state is refused", async () => {
@@ -325,6 +419,26 @@ test.each([
   const read = (folder: string) => names.map((name) => readFileSync(join(data, folder, name), "utf8"));
   expect([...read(""), ...read("before-recovery-1")]).toEqual(["new", "new", "old", "old"]);
   expect(readdirSync(data)).not.toContain("recovery.ready");
+});
+
+test("each step of a swap of folders is durable before the next one begins", () => {
+  const data = newFolder();
+  for (const folder of [data, beginSwap(data)]) writeFileSync(join(folder, "cluster.json"), "");
+  const { openSync: open, renameSync: rename } = fs;
+  const unsynced = new Set<string>();
+  // A folder is opened only to sync it.
+  using _opens = vi.spyOn(fs, "openSync").mockImplementation((path, flags) => {
+    unsynced.delete(String(path));
+    return open(path, flags);
+  });
+  using renames = vi.spyOn(fs, "renameSync").mockImplementation((from, to) => {
+    if (process.platform !== "win32") expect([...unsynced]).toEqual([]);
+    for (const path of [from, to]) unsynced.add(dirname(String(path)));
+    rename(from, to);
+  });
+  commitSwap(data);
+  expect(renames).toHaveBeenCalled();
+  if (process.platform !== "win32") expect([...unsynced]).toEqual([]);
 });
 
 const reads = [
