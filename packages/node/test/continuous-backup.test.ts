@@ -1,6 +1,9 @@
-import { encodeCheck, LogTail } from "@synod/machines/internal";
-import { encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol";
-import { ByteWriter } from "@synod/wire";
+import { newStore } from "@synod/machines";
+import { builtInMachines, encodeCheck, LogTail, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { addressOf, encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol";
+import { encodeDue } from "@synod/replica/internal";
+import { encodePut } from "@synod/store";
+import { ByteWriter, crc32c } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { cpSync, globSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -15,13 +18,13 @@ import { lastMembership } from "../src/backup/continuous/last-membership.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
 import { requireOwnLog } from "../src/backup/continuous/own-log.ts";
-import { newestFirst } from "../src/backup/continuous/replay.ts";
+import { newestFirst, replay } from "../src/backup/continuous/replay.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
 import { checkFiles } from "../src/backup/continuous/verify.ts";
 import { loadBackupConfig } from "../src/config/load-backup-config.ts";
-import { lastRecorded } from "../src/recovery/recorded-digests.ts";
+import { compare as compareState, lastRecorded } from "../src/recovery/recorded-digests.ts";
 import { newFolder } from "./folders.ts";
 
 const cluster = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11";
@@ -49,6 +52,87 @@ test("old files are removed, and all of the kept period stays restorable", async
   expect(await left(4, 7)).toEqual({ snapshots: [5, 15, 25, 35], logs: [1, 11, 21, 31], spans: [[5, 40]] });
   expect(await left(4, 2)).toEqual({ snapshots: [15, 25, 35], logs: [11, 21, 31], spans: [[15, 40]] });
   expect(await left(400, 1)).toEqual({ snapshots: [25, 35], logs: [21, 31], spans: [[25, 40]] });
+});
+
+test("nothing is removed that a kept snapshot needs, or that a node may still be writing", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const addLog = (folder: number, first: number, last: number) =>
+    archive.write(logName(logFolder(folder), { first, last: pointOf(last), since: 1 }), body);
+  const left = async () => {
+    await removeOldFiles(archive, 4 * dayMs, dayMs / 100, dayMs);
+    const { snapshots, logs } = await archive.catalog();
+    return [snapshots.map(({ slot }) => slot), logs.map(({ first }) => first)];
+  };
+  for (const slot of [10, 20]) await archive.write(manifestName(snapshotFolder(pointOf(slot))), body);
+  await archive.write(partName(snapshotFolder(pointOf(39)), 0), body);
+  await addLog(1, 1, 10);
+  expect(await left()).toEqual([[10, 20, 39], [1]]);
+  await addLog(1, 11, 11);
+  await addLog(12, 12, 40);
+  expect(await left()).toEqual([
+    [10, 20, 39],
+    [1, 11, 12],
+  ]);
+});
+
+test("a span begins at a complete snapshot, includes the files of overlapping leaders, and ends at a missing slot", () => {
+  const logOf = (first: number, last: number) => ({ name: "", first, last: pointOf(last), since: 1 });
+  const logs = [logOf(1, 20), logOf(8, 12), logOf(21, 30), logOf(32, 40)];
+  const snapshots = [5, 35].map((slot) => ({ ...pointOf(slot), folder: "", isComplete: slot === 5 }));
+  expect(spansOf({ logs, snapshots })).toEqual([{ from: pointOf(5), to: pointOf(30) }]);
+});
+
+const newReplica = () => new Replica({ machine: new StoreWithMachines(newStore(), builtInMachines), node: 1 });
+
+/**
+ * A backup with one put in each slot, and one file for each. Resolves with a function that restores it, and gives its last slot.
+ *
+ * @param times when the slots from 1 on were applied
+ * @param snapshots the slots that have one
+ */
+async function backupWith(times: readonly number[], snapshots: readonly number[], lostSlot?: number) {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  const [replica, log] = [newReplica(), new LogTail(2 ** 20)];
+  const value = encodeDue(addressOf("learner", 1), [(command) => encodePut(command, "key", "")]);
+  for (const [before, atMs] of times.entries()) {
+    const [slot, revision] = [before + 1, before + 2];
+    replica.apply(slot, value, () => undefined);
+    log.add(slot, value, revision, atMs);
+    const { first, last, bytes } = log.read(before, 0) ?? expect.unreachable();
+    if (slot !== lostSlot) await archive.write(logName(logFolder(1), { first, last, since: 1 }), bytes);
+    if (!snapshots.includes(slot)) continue;
+    const contents = new ByteWriter();
+    contents.bytes(Uint8Array.of());
+    for (const part of replica.snapshot()) contents.raw(part);
+    const file = { info: { slot, sizeBytes: contents.length }, read: () => contents.view() };
+    await uploadSnapshot(archive, file, { revision, atMs, machine: replica.machine.name });
+  }
+  return async (atMs?: number) => (await replay(archive, { goal: { atMs } })).point.slot;
+}
+
+test("a restore as of a time has all slots up to that time, and no later snapshot", async () => {
+  const slotAt = await backupWith([10, 20, 30, 40], [1, 4]);
+  expect([await slotAt(29), await slotAt(30), await slotAt(40)]).toEqual([2, 3, 4]);
+});
+
+test("a slot that is dated in the future does not hide the later ones from a restore", async () => {
+  const slotAt = await backupWith([10, Date.now() + 365 * dayMs, 30, 40], [1]);
+  expect(await slotAt(30)).toBe(3);
+});
+
+test("a restore does not take a lost log for the end of a backup that has a later snapshot", async () => {
+  const slotAt = await backupWith([10, 20, 30], [1, 3], 3);
+  expect(await slotAt(20)).toBe(2);
+  await expect(slotAt(25)).rejects.toThrow("the log after slot 2 is missing");
+});
+
+test("a restored state counts as right only if most of the nodes had it", () => {
+  const replica = newReplica();
+  const own = crc32c(Buffer.concat([...replica.machine.snapshot(true)]));
+  const differenceWith = (...digests: number[]) =>
+    compareState(replica, { slot: 0, changedAt: 1, digests: new Map(digests.entries()) })?.difference;
+  expect(differenceWith(own, own, 0)).toBeUndefined();
+  expect(differenceWith(own, 0, 0)).toContain("differs from that of node 1 and 2");
 });
 
 test("files that are removed as old during a check are no problem, and other missing files are", async () => {

@@ -1,6 +1,7 @@
+import { existsSync } from "node:fs";
 import files from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { newFolder } from "./folders.ts";
@@ -28,6 +29,18 @@ test.each([0, 1])("each folder above a file is synced, also if a failed write ha
   open.mockRejectedValueOnce(new Error("EIO"));
   await expect(target.write("b/c/1", [])).rejects.toThrow("EIO");
   await expectSyncs("b/c/1", ["root", "root/b", "root/b/c"]);
+});
+
+test("a file gets its name only after its contents are synced", async () => {
+  const folder = newFolder();
+  const target = new FolderTarget(folder);
+  await target.write("first", []);
+  await using file = await files.open(join(folder, "first"));
+  const wasNamed: boolean[] = [];
+  using sync = vi.spyOn(Object.getPrototypeOf(file), "sync");
+  sync.mockImplementation(() => void wasNamed.push(existsSync(join(folder, "second"))));
+  await target.write("second", [Uint8Array.of(1)]);
+  expect(wasNamed[0]).toBe(false);
 });
 
 test("a folder is removed although a file server has put a folder of its own into it", async () => {
