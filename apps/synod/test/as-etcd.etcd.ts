@@ -193,6 +193,8 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
     expect(await members.start(reason, `${usual} ${flags}`.replaceAll("https", "http").split(" "))).toBe(1);
     expect(members.logs.get(reason)).toContain(reason);
   };
+  const term = async () => Number(/"raft_term":(\d+)/.exec(await plane.ctl(2, "member list -w json"))?.[1]);
+  const termBefore = await term();
   await members.stop("cp2");
   const record = readFileSync(members.path("cp2/peer.json"), "utf8");
   await refuse(`--force-new-cluster --listen-client-urls=${first.client}`, "is in use");
@@ -206,6 +208,8 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
   await force();
   await plane.votes(2, 1);
   expect(await plane.ctl(2, "get city")).toBe("city\nGraz\n");
+  // Patroni refuses a cluster whose id is the same, but whose term is lower.
+  expect(await term()).toBeGreaterThan(termBefore);
   plane.start(1);
   await eventually(() => expect(members.logs.get("cp1")).toContain("recovered without this peer"));
   await plane.ctl(2, `member add cp1 --peer-urls=${first.peer}`);

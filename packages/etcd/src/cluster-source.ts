@@ -19,6 +19,8 @@ export interface SeenCluster {
   readonly name: string;
   /** Replaces `name` in the ids of the members. It must change whenever their keys are given out again, as after a recovery. */
   readonly membersName?: string | undefined;
+  /** A number that is added to the term. A recovered cluster keeps its id but not its ballots, and Patroni refuses a lower term. */
+  readonly generation?: (() => number) | undefined;
   /** The member that answers. */
   readonly node: number;
   readonly key?: string | undefined;
@@ -42,6 +44,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
   const { name, membersName = name, node, status, memberOf = (of) => of, administration, membership } = seen;
   const idOf = (member: Pick<SeenMember, "node" | "key">): bigint =>
     idFrom(`${membersName}/${member.key ?? member.node}`);
+  const termFrom = (ballot: number): number => (seen.generation?.() ?? 0) + Math.max(1, ballot);
   const withId = (member: SeenMember) => ({ ...member, id: idOf(member) });
   return {
     clusterId: idFrom(name),
@@ -54,7 +57,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
     term: async () => {
       const own = termOf((await seen.ownRoles?.()) ?? []);
       // A node that has just started has not heard of a leader yet.
-      return own > 0 ? own : Math.max(1, termOf((await status()).roles));
+      return termFrom(own > 0 ? own : termOf((await status()).roles));
     },
     view: async () => {
       const [{ leader: elected, roles }, members] = await Promise.all([status(), seen.members(false)]);
@@ -69,7 +72,7 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
       const storedBytes = own.reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
         leader: leader === 0 ? 0n : idAt(leader),
-        term: Math.max(1, termOf(roles)),
+        term: termFrom(termOf(roles)),
         index: most("commitPoint"),
         appliedIndex: most("delivered", own),
         storedBytes,

@@ -1,7 +1,7 @@
 /** The server for clients of etcd, as a service in the thread of a node's roles. It is a client of the cluster. */
 import type { LocalNode, Remote, Service } from "@synod/actors/internal";
 import type { RemoteCluster } from "@synod/client";
-import { connectWith } from "@synod/client/internal";
+import { connectWith, generationOf } from "@synod/client/internal";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
 import type { NodeConfig } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
@@ -199,7 +199,8 @@ function sourceOf(
       const report = { node, role, thread: threadId, status: local.statusOf(role) };
       return { node, role, running: true, failure: undefined, report };
     });
-  const seen = { name: config.cluster, node, electionTimeoutMs, status, ownRoles, administration: cluster };
+  const generation = () => generationOf(cluster);
+  const seen = { name: config.cluster, generation, node, electionTimeoutMs, status, ownRoles, administration: cluster };
   if (peer?.announced === undefined)
     return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
   const membership = new AnnouncedMembers(

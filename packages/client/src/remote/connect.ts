@@ -78,6 +78,13 @@ export async function connectWith(
   return new RemoteCluster(await ClientNetwork.open(settings));
 }
 
+const networks = new WeakMap<RemoteCluster, ClientNetwork>();
+
+/** 0 until the cluster is recovered or restored. Then it is at least the time of that, in microseconds. */
+export function generationOf(cluster: RemoteCluster): number {
+  return networks.get(cluster)?.generation ?? 0;
+}
+
 type RemoteClient = AttachedClient & { readonly isClosed: boolean };
 
 export class RemoteCluster implements AsyncDisposable {
@@ -95,6 +102,7 @@ export class RemoteCluster implements AsyncDisposable {
 
   constructor(network: ClientNetwork) {
     this.#network = network;
+    networks.set(this, network);
     network.watchPaths((endpoint, isOpen) => {
       for (const client of this.#clients) {
         if (isOpen) client.connect(endpoint);
