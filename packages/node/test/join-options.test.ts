@@ -22,6 +22,14 @@ test("a secret beside plain connections causes a warning", async () => {
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("the secret secures nothing"), "SynodWarning");
 }, 60_000);
 
+test("the setting etcd causes a warning", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const settings = { observe: "127.0.0.1:0", etcd: `127.0.0.1:${(await freePorts(1))[0]}` };
+  await using _ = await joinCluster({ ...(await optionsOfOnePeer()), settings });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("the setting etcd has no effect"), "SynodWarning");
+}, 60_000);
+
 test("synod recover and synod backup find the machine of a service, without its settings", async () => {
   const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
   const code = `import { defineMachine } from ${urlOf("../../machines/src/index.ts")};

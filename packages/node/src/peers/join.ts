@@ -21,7 +21,7 @@ export interface JoinOptions extends Pick<NodeOptions, "machines" | "onNotice" |
   readonly listen?: string | undefined;
   /** The number of instances. Set it if `peers` is one name with several addresses. */
   readonly size?: number | undefined;
-  /** Any other setting of `synod node`, by the name of its flag. */
+  /** Any other setting of `synod node`, by the name of its flag. Those for clients of etcd have no effect. */
   readonly settings?: Readonly<Partial<Record<NodeFlag, string>>> | undefined;
   /** Ends the wait for the other instances. */
   readonly signal?: AbortSignal | undefined;
@@ -58,6 +58,11 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   const config = await runPromise(loadPeerConfig({ flags }, text));
   if (secret !== undefined && config.tls === "plain")
     process.emitWarning("the secret secures nothing, because the setting tls is plain; see SYNOD_TLS", "SynodWarning");
+  if (config.etcd !== undefined)
+    process.emitWarning(
+      "the setting etcd has no effect, because only synod node serves clients of etcd",
+      "SynodWarning",
+    );
   const peer = await Peer.start(config, ofNode);
   const stop = (): void => void peer.close();
   signal?.addEventListener("abort", stop);
