@@ -32,7 +32,11 @@ process.once("SIGTERM", () => {
  * The exit code is 130 after SIGINT and 143 after SIGTERM, as in a shell. Both signals first stop the cluster properly.
  */
 const teardown: Runtime.Teardown = (exit, onExit) =>
-  Runtime.defaultTeardown(exit, (code) => onExit(code === 130 && terminated ? 143 : code));
+  Runtime.defaultTeardown(exit, (code) => {
+    onExit(code === 130 && terminated ? 143 : code);
+    // A service that was imported for its machines may have left a timer or a server.
+    setTimeout(() => process.stdout.write("", () => process.exit()), 1000).unref();
+  });
 
 const [, name = "", ...typed] = process.argv;
 const words = wordsAsEtcd(name, typed) ?? withEtcdPlace(separateCommand(typed));

@@ -1,6 +1,8 @@
-/** Imports the modules with defined machines into a worker thread. */
-import { builtInMachines, setDefinitionLoader, variantOf, type MachineDefinition } from "@synod/machines/internal";
+/** Imports the modules with defined machines into a worker thread, or into a command that replays a log. */
+import { builtInMachines, setDefinitionLoader, variantOf } from "@synod/machines/internal";
+import type { DefinitionLoader, MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
@@ -12,6 +14,7 @@ const defined: MachineDefinition[] = [];
 const imports = new Map<string, Promise<readonly MachineDefinition[]>>();
 /** Thrown through a program after its last definition, so that the rest of it does not run in this thread. */
 const enough = new Error("this thread has imported the program only for its machines");
+const loaders = new AsyncLocalStorage<DefinitionLoader<MachineDefinition>>();
 let previous: Promise<unknown> = Promise.resolve();
 
 /** The newest version of each machine. Rejects if a module cannot be imported, or lacks its machines. */
@@ -25,8 +28,6 @@ export async function importDefinitions(modules: readonly DefinitionsModule[]): 
     previous = imported;
     found.push(...(await imported));
   }
-  // A command that reads data with these machines may start a client afterwards.
-  if (isMainThread) setDefinitionLoader(undefined);
   return newestOf(found);
 }
 
@@ -53,24 +54,21 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
     });
     return all?.length === machines?.length ? all : undefined;
   };
+  const definedBefore = defined.length;
   const started = Promise.withResolvers<object>();
-  setDefinitionLoader<MachineDefinition>({
+  const imported = importWith(url, {
     defined(definition) {
       defined.push(definition);
       if (isProgram === true && wanted() !== undefined) throw enough;
     },
-    // A program stops here, before its exports can be read. So all its machines count, except the built-in ones.
-    starts: () => started.resolve(defined.filter(({ name }) => builtInMachines.every((each) => each.name !== name))),
+    starts: () => started.resolve({}),
   });
-  const exports = await Promise.race([importMachine({ url, factory: "" }), started.promise]).catch(
-    (failure: unknown) => {
-      // The main thread has imported the same module. So this is code after the definitions that runs only there, such as a test.
-      if (wanted(false) !== undefined) return {};
-      throw isMainThread ? failure : notImported(url, failure);
-    },
-  );
-  const exported = (): readonly MachineDefinition[] => defined.filter((each) => Object.values(exports).includes(each));
-  const found = machines === undefined ? exported() : wanted();
+  const exports = await Promise.race([imported, started.promise]).catch((failure: unknown) => {
+    // The main thread has imported the same module. So this is code after the definitions that runs only there, such as a test.
+    if (wanted(false) !== undefined) return {};
+    throw isMainThread ? failure : notImported(url, failure);
+  });
+  const found = machines === undefined ? machinesOf(exports, defined.slice(definedBefore)) : wanted();
   if (found !== undefined && found.length > 0) return found;
   const names = machines?.map(({ name }) => name).join(", ");
   const alike = wanted(false);
@@ -84,6 +82,23 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
       ? `${url} exports no machine: export the result of defineMachine`
       : `importing ${url} does not define the machine ${names}: call defineMachine at the top level, before Synod is started, and not in a module that is preloaded; if the file has changed, restart the program`,
   );
+}
+
+/**
+ * The loader stays after the import, because a program may start Synod later. In the main thread it applies only to what the
+ * module has begun, because the command may start a client or a node of its own.
+ */
+function importWith(url: string, loader: DefinitionLoader<MachineDefinition>): Promise<object> {
+  setDefinitionLoader(() => (isMainThread ? loaders.getStore() : loader));
+  const load = () => importMachine({ url, factory: "" });
+  return isMainThread ? loaders.run(loader, load) : load();
+}
+
+/** A program need not export its machines, and its exports cannot be read if it waits for the start of Synod. */
+function machinesOf(exports: object, definedByImport: readonly MachineDefinition[]): readonly MachineDefinition[] {
+  const exported = defined.filter((each) => Object.values(exports).includes(each));
+  if (exported.length > 0) return exported;
+  return definedByImport.filter(({ name }) => builtInMachines.every((each) => each.name !== name));
 }
 
 /** Two URLs of a file may differ by symbolic links, or by a query. */

@@ -4,7 +4,7 @@ export { builtInMachines, firstBuiltInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
 export { timeEntryFor, type TimeSource } from "./defined/log-time.ts";
-export { inProgramOnly, setDefinitionLoader, variantOf } from "./defined/registry.ts";
+export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export type { MachineState } from "./defined/running-machine.ts";
 export { StoreWithMachines, type MachinesHost } from "./defined/store-with-machines.ts";
 export type { Timer } from "./defined/timers.ts";

@@ -11,8 +11,9 @@ export interface DefinitionLoader<Definition = object> {
 
 const loaderKey = Symbol.for("synod.definitionLoader");
 
-export function setDefinitionLoader<Definition>(loader: DefinitionLoader<Definition> | undefined): void {
-  Reflect.set(globalThis, loaderKey, loader);
+/** @param get returns the loader of the code that runs, or undefined if that code was not imported for its machines */
+export function setDefinitionLoader<Definition>(get: () => DefinitionLoader<Definition> | undefined): void {
+  Object.defineProperty(globalThis, loaderKey, { get, configurable: true });
 }
 
 function loader(): DefinitionLoader | undefined {
@@ -43,7 +44,7 @@ export function variantOf(definition: object): number {
   return Reflect.get(definition, variantKey) ?? 0;
 }
 
-/** Never resolves in a thread that imports the program only for its machines, so that the program runs only once. */
+/** Never resolves if the program was imported only for its machines, so that the program runs only once. */
 export function inProgramOnly(): Promise<void> {
   const present = loader();
   return present === undefined ? Promise.resolve() : new Promise(() => present.starts());
