@@ -1,6 +1,7 @@
 /** The quota, the history, the accounts and imports. After each command, a copy from a snapshot must be equal. */
 import { RequestWriter, QueryWriter } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import * as calls from "../src/internal.ts";
 
@@ -252,6 +253,43 @@ test.for([
   store.grant(9n);
   store.apply((c) => calls.encodeRevoke(c, 9n), calls.readStoreRevision);
   expect(store.all()).toEqual(left);
+});
+
+test("after any mix of imports and writes, the end of a lease deletes exactly the keys that name it", () => {
+  const step = fc.record({
+    kind: fc.constantFrom("import", "importDelete", "put", "leased", "delete", "grant", "revoke", "compact"),
+    key: fc.constantFrom("a", "b"),
+    lease: fc.constantFrom(0n, 1n, 2n ** 32n),
+  });
+  const property = fc.property(fc.array(step, { maxLength: 16, size: "max" }), (steps) => {
+    const [store, leaseOfKey, granted] = [new Store(), new Map<string, bigint>(), new Set<bigint>()];
+    for (const [index, { kind, key, lease }] of steps.entries()) {
+      const imported = change(key, 2, index + 2, 1, lease);
+      if (kind === "import") {
+        store.import("etcd", index + 2, imported);
+        leaseOfKey.set(key, lease);
+      } else if (kind === "importDelete" || kind === "delete") {
+        if (kind === "delete") store.delete(key);
+        else store.import("etcd", index + 2, { ...imported, kind: "delete" });
+        leaseOfKey.delete(key);
+      } else if (kind === "put") {
+        store.put(key, 1);
+        leaseOfKey.set(key, 0n);
+      } else if (kind === "leased" && granted.has(lease)) {
+        store.transact({ kind: "put", key: bytes(key), value: bytes(""), lease });
+        leaseOfKey.set(key, lease);
+      } else if (kind === "grant" && lease !== 0n && !granted.has(lease)) {
+        granted.add(store.grant(lease).id);
+      } else if (kind === "revoke" && granted.delete(lease)) {
+        store.apply((c) => calls.encodeRevoke(c, lease), calls.readStoreRevision);
+        for (const [name, own] of leaseOfKey) if (own === lease) leaseOfKey.delete(name);
+      } else if (kind === "compact" && store.status().revision > store.status().compacted) {
+        store.apply((c) => calls.encodeCompact(c, store.status().revision), calls.readStoreRevision);
+      }
+      expect(store.all().map((each) => each[0])).toEqual([...leaseOfKey.keys()].sort());
+    }
+  });
+  fc.assert(property, { numRuns: 300 });
 });
 
 test("an import into a store with data goes above both, and keeps the order of creation", () => {
