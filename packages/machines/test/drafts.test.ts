@@ -211,3 +211,42 @@ test("timers come in the order of their times and ids, without the cancelled one
   });
   fc.assert(check, runs);
 });
+
+test("an array has undefined where its elements were removed or skipped, and cannot grow without limit", () => {
+  const kept = [1, 2, 3];
+  const change = new Change();
+  const list = change.view(kept);
+  list.length = 2;
+  list.length = 4;
+  Reflect.deleteProperty(list, 0);
+  expect(() => (list[5 + 2 ** 20] = 1)).toThrow(RangeError);
+  change.commit(() => undefined);
+  expect(kept).toStrictEqual([undefined, 2, undefined, undefined]);
+});
+
+test("bytes change only with the commit, and a set can be cleared", () => {
+  const kept = { bytes: Uint8Array.of(1, 2), set: new Set([1]) };
+  const change = new Change();
+  change.view(kept).bytes[1] = 3;
+  change.view(kept).set.clear();
+  expect(kept).toEqual({ bytes: Uint8Array.of(1, 2), set: new Set([1]) });
+  change.commit(() => undefined);
+  expect(kept).toEqual({ bytes: Uint8Array.of(1, 3), set: new Set() });
+});
+
+test("the state has copies of new dates and bytes", () => {
+  const [date, bytes, kept] = [new Date(0), Uint8Array.of(0), [] as unknown[]];
+  const change = new Change();
+  change.view(kept).push(date, bytes);
+  change.commit(() => undefined);
+  date.setTime(1);
+  bytes[0] = 1;
+  expect(kept).toEqual([new Date(0), Uint8Array.of(0)]);
+});
+
+test("timers keep their order when thousands are cancelled", () => {
+  const timers = new Timers();
+  for (let id = 1; id <= 3000; id++) timers.add({ id, at: -id, command: "", input: new Uint8Array(0) });
+  for (let id = 2; id < 3000; id++) timers.remove(id);
+  expect(timers.earliest?.id).toBe(3000);
+});
