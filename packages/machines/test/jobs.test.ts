@@ -1,0 +1,124 @@
+/** The rules of docs/jobs.md, for the commands that workers and instances send. */
+import { describe, expect, test } from "vitest";
+import { queues, type Assignment, type NewJob, type WorkerReport } from "../src/jobs/queues.ts";
+import { schedules } from "../src/jobs/schedules.ts";
+import { oneReplica } from "./one-replica.ts";
+
+const hourMs = 3_600_000;
+const queue = "mails";
+
+function newQueue() {
+  const replica = oneReplica(queues);
+  const settings = { delayMs: 0, attempts: 1, backoffMs: 0, keepIdMs: 0, maxJobs: 100, maxBytes: 2 ** 22 };
+  const nothing = { lease: 0, timeoutMs: hourMs, completed: [], failed: [], released: [], wanted: 0 };
+  return {
+    ...replica,
+    add: (id: string, job?: Partial<NewJob>) => replica.command("add", { queue, id, data: "x", ...settings, ...job }),
+    work: (report: Partial<WorkerReport>) => replica.command("work", { queue, ...nothing, ...report }) as Assignment,
+    counts: () => replica.query("counts", queue),
+  };
+}
+
+describe("a queue", () => {
+  test("gives the jobs that a worker has not started to the next one, first and with all their attempts", () => {
+    const { add, work } = newQueue();
+    for (const id of ["a", "b", "c"]) add(id);
+    work({ lease: work({ wanted: 2 }).lease, released: ["a", "b"] });
+    expect(work({ wanted: 3 }).jobs).toEqual(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
+  });
+
+  test("leaves an active job to its worker", () => {
+    const { add, work, command, counts } = newQueue();
+    for (const id of ["a", "b"]) add(id);
+    work({ wanted: 1 });
+    work({ lease: work({ wanted: 1 }).lease, completed: ["a"] });
+    expect(command("remove", { queue, id: "a" })).toBe(false);
+    expect(counts()).toMatchObject({ active: 2 });
+  });
+
+  test("doubles the pause with each attempt, up to an hour, and makes it longer by at most half", () => {
+    const { add, work, setTime, counts } = newQueue();
+    add("a", { attempts: 6, backoffMs: hourMs / 4 });
+    let nowMs = 0;
+    for (const pauseMs of [hourMs / 4, hourMs / 2, hourMs, hourMs, hourMs]) {
+      work({ lease: work({ wanted: 1 }).lease, failed: [["a", "error"]] });
+      setTime(nowMs + pauseMs - 1);
+      expect(counts()).toMatchObject({ delayed: 1 });
+      setTime((nowMs += 1.5 * pauseMs));
+      expect(counts()).toMatchObject({ waiting: 1 });
+    }
+  });
+
+  test("counts the bytes of the ids, data and errors that it still has", () => {
+    const { add, work, command } = newQueue();
+    const expectBytes = (count: number): void => {
+      // The probe has two bytes itself.
+      expect(() => add("p", { maxBytes: count + 1 })).toThrow("(maxBytes)");
+      add("p", { maxBytes: count + 2 });
+      command("remove", { queue, id: "p" });
+    };
+    for (const id of ["a", "b", "c"]) add(id, { data: "data", keepIdMs: hourMs });
+    const failed = ["b", "c"].map((id) => [id, "error"] as const);
+    work({ lease: work({ wanted: 3 }).lease, completed: ["a"], failed });
+    expectBytes("a".length + "bdataerror".length + "cdataerror".length);
+    command("retry", { queue, id: "b" });
+    command("remove", { queue, id: "c" });
+    expectBytes("a".length + "bdata".length);
+  });
+
+  test("leaves nothing that counts towards the limits of all queues when its jobs are gone", () => {
+    const { add, work, command, timers, state } = newQueue();
+    add("done");
+    add("delayed", { delayMs: hourMs });
+    work({ lease: work({ wanted: 1 }).lease, completed: ["done"] });
+    command("remove", { queue, id: "delayed" });
+    expect([state(), timers()]).toEqual([queues.initial(), 0]);
+  });
+
+  test("gives a worker only as many large jobs as fit into an answer", () => {
+    const { add, work } = newQueue();
+    for (const id of ["a", "b"]) add(id, { data: "x".repeat(512 * 1024) });
+    const { jobs, hasWaiting } = work({ wanted: 2 });
+    expect([jobs.length, hasWaiting]).toEqual([1, true]);
+  });
+});
+
+describe("a schedule", () => {
+  const name = "report";
+
+  /** Its first run is planned for the time 100. */
+  function newSchedule() {
+    const replica = oneReplica(schedules);
+    replica.command("define", { name, rule: "old" });
+    replica.command("plan", { name, rule: "old", at: 0, nextAt: 100 });
+    return replica;
+  }
+
+  test.each([
+    ["the same rule before it is due", 50, "old"],
+    ["another rule after it was missed", 500, "new"],
+  ])("keeps its run if an instance joins with %s", (_, nowMs, rule) => {
+    const { command, setTime } = newSchedule();
+    setTime(nowMs);
+    command("define", { name, rule });
+    setTime(500);
+    expect(command("start", { name, at: 100 })).toBe(true);
+  });
+
+  test("follows the last rule, although an instance still plans with the one before", () => {
+    const { command, query } = newSchedule();
+    for (const rule of ["new", "newest"]) command("define", { name, rule });
+    command("plan", { name, rule: "new", at: 0, nextAt: 200 });
+    command("plan", { name, rule: "newest", at: 0, nextAt: 300 });
+    expect(query("status", name)).toEqual({ rule: "newest", stage: "planned", at: 300 });
+  });
+
+  test("does not start a run again for an instance that asks when the next one is due", () => {
+    const { command, setTime } = newSchedule();
+    setTime(100);
+    command("start", { name, at: 100 });
+    command("plan", { name, rule: "old", at: 100, nextAt: 200 });
+    setTime(200);
+    expect([100, 200].map((at) => command("start", { name, at }))).toEqual([false, true]);
+  });
+});
