@@ -100,3 +100,31 @@ test("a client whose lease ends before its arrival arrives with a new one", asyn
   });
   expect(await answerTo(store.barrier("start", { size: 1, ttlMs }))).toBe(0);
 });
+
+test("a group does not pass if one of its clients leaves just before", async () => {
+  using store = newStore();
+  const giving = new AbortController();
+  const given = store.barrier("start", { size: 2, ttlMs, signal: giving.signal }).catch((failure: unknown) => failure);
+  await after(ttlMs / 2);
+  const transact = store.transact.bind(store);
+  vi.spyOn(store, "transact")
+    .mockImplementationOnce(transact)
+    .mockImplementationOnce((...call) => (giving.abort(), transact(...call)));
+  const waiting = store.barrier("start", { size: 2, ttlMs });
+  expect(await answerTo(given)).toBeInstanceOf(Cancelled);
+  expect(await answerTo(Promise.all([waiting, store.barrier("start", { size: 2, ttlMs })]))).toEqual([0, 1]);
+});
+
+test("a client finds its number in its key if the history is compacted", async () => {
+  using store = newStore();
+  const range = store.range.bind(store);
+  const { promise: isBack, resolve: comeBack } = Promise.withResolvers<void>();
+  vi.spyOn(store, "range").mockImplementationOnce((...given) => isBack.then(() => range(...given)));
+  const away = store.barrier("start", { size: 2 });
+  await after(ttlMs / 2);
+  expect(await answerTo(store.barrier("start", { size: 2 }))).toBe(1);
+  await answerTo(store.put("other", "1"));
+  await answerTo(store.compact((await answerTo(store.range({ key: Buffer.from("other") }))).revision));
+  comeBack();
+  expect(await answerTo(Promise.race([away, after(ttlMs).then(() => "still waiting")]))).toBe(0);
+});

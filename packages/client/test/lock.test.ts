@@ -2,12 +2,13 @@ import { newStore as newStoreMachine } from "@synod/machines";
 import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { Cancelled, KeyValue, KeyValueClient, LockLost, Timeout, UnreadableReply, type Lock } from "../src/index.ts";
+import { Cancelled, KeyValue, KeyValueClient, LockLost, SessionExpired, Timeout } from "../src/index.ts";
+import { UnreadableReply, type Lock } from "../src/index.ts";
 import { tellHolders } from "../src/key-value/lock-holder.ts";
 import { placeIn, queueOf } from "../src/key-value/lock-record.ts";
 import { lockStoreOf, type LockStore } from "../src/key-value/lock-store.ts";
-import { pause } from "../src/base/pause.ts";
-import { nextOf, promiseOf } from "../src/base/routine.ts";
+import { passed, pause } from "../src/base/pause.ts";
+import { nextOf, promiseOf, resultOf, type Routine } from "../src/base/routine.ts";
 import { takeLock } from "../src/key-value/take-lock.ts";
 import { takeEarlierLock } from "./earlier-lock.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
@@ -62,7 +63,8 @@ test("a silent holder loses the lock after its `ttlMs`, and not earlier", async 
   const before = heldTime.now();
   const lock = await answerTo(store.lock("jobs", { ttlMs }));
   expect(lock.token).toBe(8);
-  expect(heldTime.now() - before).toBeGreaterThan(ttlMs);
+  // The tenth allows for clocks that run at different speeds.
+  expect(heldTime.now() - before).toBeGreaterThan(1.1 * ttlMs);
 });
 
 test("the times of many dead waiters run out together", async () => {
@@ -322,4 +324,88 @@ test("a client that gets the answer to a read very late does not remove living c
   expect(removal).not.toHaveBeenCalled();
   await answerTo(lock.release());
   for (const waiting of [earlier, later]) await answerTo((await answerTo(waiting)).release());
+});
+
+test("a lock is taken at once although the session expires before the answer", async () => {
+  const lossy = losing();
+  lossy.next = new SessionExpired();
+  const before = heldTime.now();
+  const lock = await answerTo(promiseOf(takeLock(lossy.store, heldTime, "jobs", { ttlMs })));
+  expect(heldTime.now() - before).toBeLessThan(ttlMs / 2);
+  await answerTo(lock.release());
+});
+
+test("a lock that expires before the answer arrives is taken again", async () => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const delaysMs = [ttlMs];
+  function* cas(...call: Parameters<LockStore["cas"]>) {
+    const isStored = yield* own.cas(...call);
+    if (call[2].includes("beat")) for (const ms of delaysMs.splice(0)) yield* pause({ time: heldTime }, ms, undefined);
+    return isStored;
+  }
+  const lock = await answerTo(promiseOf(takeLock({ ...own, cas }, heldTime, "jobs", { ttlMs })));
+  expect(lock.isHeld).toBe(true);
+  await answerTo(lock.release());
+});
+
+test.each([
+  ["that takes it is answered late", 1, false],
+  ["that confirms it is answered late", 2, false],
+  ["that confirms it gets no answer", 2, true],
+])("a lock ends `ttlMs` after its last write, also if the write %s", async (_, writes, isLost) => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const expired = Promise.withResolvers<void>();
+  let left = writes;
+  function* cas(...call: Parameters<LockStore["cas"]>) {
+    // No later write takes effect.
+    if (left === 0 && (yield* own.get("jobs")) === call[1]) throw new Timeout({ afterMs: 1 });
+    const isStored = yield* own.cas(...call);
+    if (!isStored || !call[2].includes("beat") || --left > 0) return isStored;
+    expired.resolve(passed(ttlMs, heldTime));
+    yield* pause({ time: heldTime }, 0.4 * ttlMs, undefined);
+    if (isLost) throw new Timeout({ afterMs: 1 });
+    return true;
+  }
+  const lock = await answerTo(promiseOf(takeLock({ ...own, cas }, heldTime, "jobs", { ttlMs })));
+  await answerTo(expired.promise);
+  expect(lock.isHeld).toBe(false);
+});
+
+test.each(["releases", "confirms"])("a holder that %s its lock leaves the record of another holder", async (step) => {
+  using store = newStore();
+  const lock = await answerTo(store.lock("jobs", { ttlMs }));
+  const other = JSON.stringify({ token: lock.token + 1, id: "other", ttlMs, beat: 7 });
+  await answerTo(store.put("jobs", other));
+  await (step === "releases" ? answerTo(lock.release()) : after(0.7 * ttlMs));
+  expect([lock.isHeld, await answerTo(store.get("jobs"))]).toEqual([false, other]);
+});
+
+test("tokens grow although the key is deleted and made again between a client's read and its write", async () => {
+  const own = lockStoreOf(connectToOneNode(heldTime).connection.session, () => false);
+  const take = (cas = own.cas) => takeLock({ ...own, cas }, heldTime, "jobs", { ttlMs });
+  function* onlyMakes(...call: Parameters<LockStore["cas"]>): Routine<boolean> {
+    yield* own.cas(...call);
+    throw new Timeout({ afterMs: 1 });
+  }
+  let between: Lock | undefined;
+  function* overtaken(...call: Parameters<LockStore["cas"]>) {
+    if (between === undefined && call[2].includes("beat")) {
+      between = yield* take();
+      yield* between.free();
+      yield* own.delete("jobs");
+      yield* resultOf(promiseOf(take(onlyMakes)).catch(() => undefined));
+    }
+    return yield* own.cas(...call);
+  }
+  const lock = await answerTo(promiseOf(take(overtaken)));
+  expect(lock.token).toBeGreaterThan(between?.token ?? Infinity);
+  await answerTo(lock.release());
+});
+
+test("a lock is not confused with a longer key, and its `ttlMs` is from a second to a day", async () => {
+  using store = newStore();
+  await answerTo(store.put("jobs/1", "data"));
+  expect(await answerTo(store.holder("jobs"))).toBeUndefined();
+  for (const wrong of [999, 86_400_001])
+    await expect(answerTo(store.lock("jobs", { ttlMs: wrong }))).rejects.toThrow(RangeError);
 });

@@ -1,8 +1,8 @@
 import * as Effect from "effect/Effect";
 import { getEventListeners } from "node:events";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cancelled, KeyValue, KeyValueClient, LockLost, UnreadableReply, type Held } from "../src/index.ts";
-import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
+import { after, answerTo, failureOf, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const ttlMs = 1000;
@@ -40,12 +40,12 @@ test("a semaphore has as many holders as its size, and admits the others in the 
   expect(await answerTo(store.leases())).toEqual([]);
 });
 
-test("a client loses its place when the key of this place is deleted", async () => {
+test.each(["is deleted", "loses its lease"])("a client loses its place when the key of this place %s", async (how) => {
   using store = newStore();
   const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
   await after(2 * ttlMs);
   expect(place.isHeld).toBe(true);
-  await answerTo(store.delete(place.key));
+  await answerTo<unknown>(how === "is deleted" ? store.delete(place.key) : store.put(place.key, "other"));
   await after(ttlMs);
   expect([place.isHeld, place.signal.reason]).toEqual([false, new LockLost({ key: place.key })]);
 });
@@ -126,4 +126,21 @@ test("a wait for a place and a renewal that has failed leave no listener on a si
   await answerTo((await answerTo(waiting)).release());
   expect(await failureOf(store.keepLease(12_345n, { signal }))).toMatchObject({ name: "StoreError" });
   expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("a place that expires before the call ends is taken again", async () => {
+  using store = newStore();
+  const transact = store.transact.bind(store);
+  vi.spyOn(store, "transact")
+    .mockImplementationOnce(transact)
+    // The process is blocked before it gets the answer to the write that admits it.
+    .mockImplementationOnce((...given) => transact(...given).finally(() => pass(2 * ttlMs)));
+  expect((await answerTo(store.semaphore("uploads", { size: 1, ttlMs }))).isHeld).toBe(true);
+});
+
+test("the lease of a place lasts at least as long as its client relies on it", async () => {
+  using store = newStore();
+  const grants = vi.spyOn(store, "grantLease");
+  await answerTo(store.semaphore("uploads", { size: 1, ttlMs: 1400 }));
+  expect(grants.mock.calls[0]?.[0]).toMatchObject({ ttlSeconds: 2 });
 });
