@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { BarrierMissed, Cancelled, KeyValueClient, SessionExpired } from "../src/index.ts";
+import { BarrierMissed, Cancelled, Closed, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -127,4 +127,15 @@ test("a client finds its number in its key if the history is compacted", async (
   await answerTo(store.compact((await answerTo(store.range({ key: Buffer.from("other") }))).revision));
   comeBack();
   expect(await answerTo(Promise.race([away, after(ttlMs).then(() => "still waiting")]))).toBe(0);
+});
+
+test("a client that has passed is not refused because of a client with another size", async () => {
+  using store = newStore();
+  const waiting = store.barrier("start", { size: 2 });
+  await after(ttlMs / 2);
+  // The refused client ends before it has removed its key.
+  vi.spyOn(store, "revokeLease").mockRejectedValueOnce(new Closed()).mockRejectedValueOnce(new Closed());
+  expect(await failureOf(store.barrier("start", { size: 3 }))).toBeInstanceOf(RangeError);
+  const last = store.barrier("start", { size: 2 }).catch((failure: unknown) => failure);
+  expect(await answerTo(Promise.all([waiting, last]))).toEqual([0, 1]);
 });

@@ -68,7 +68,9 @@ async function openIfFull(
     // A key that was written once belongs to a client that still waits.
     const all = (await queue.list({ through: token }, untilThere)).records.filter(({ version }) => version === 1);
     const [first] = all;
-    if (first !== undefined && read(first).size !== size) {
+    // A client that has passed must not be refused, because its group counts on it.
+    const isWaiting = all.at(-1)?.createRevision === token;
+    if (isWaiting && first !== undefined && read(first).size !== size) {
       throw new RangeError(`size: another client waits at this barrier with ${read(first).size}, got ${size}`);
     }
     const waiting = all.filter((record) => read(record).size === size);
