@@ -35,7 +35,7 @@ const teardown: Runtime.Teardown = (exit, onExit) =>
   Runtime.defaultTeardown(exit, (code) => {
     onExit(code === 130 && terminated ? 143 : code);
     // A service that was imported for its machines may have left a timer or a server.
-    setTimeout(() => process.stdout.write("", () => process.exit()), 1000).unref();
+    setTimeout(() => process.stdout.write("", () => process.stderr.write("", () => process.exit())), 1000).unref();
   });
 
 const [, name = "", ...typed] = process.argv;
