@@ -2,7 +2,7 @@
 import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
 import { once } from "node:events";
-import { readdirSync } from "node:fs";
+import { cpSync, readdirSync, rmSync } from "node:fs";
 import { createServer } from "node:http2";
 import { createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
@@ -47,6 +47,29 @@ test("it fails if it is stopped while it cannot ask etcd for the last changes", 
   const { code, stdout, stderr } = await following.signal("SIGTERM");
   expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringMatching(/but etcd may have later changes\n$/) });
   expect(stderr).toMatch(/^caught up.*\nlost etcd.*\n$/);
+});
+
+test("it fails if a recovery has lost copied changes, also if etcd has had no change since", async () => {
+  const [one, other, etcdPort] = await freePorts(3);
+  const [source, folder, copy] = [await startNode(one, etcdPort), newFolder(), newFolder()];
+  await runHere(["init", "--dir", folder, "--host", `1=127.0.0.1:${other}`]);
+  const [home, target] = [join(folder, "node1"), ["--config", join(folder, "client", "synod.yaml")]];
+  const start = () => new Program("node", "--config", join(home, "node.yaml"), "--observe", "127.0.0.1:0");
+  let node = start();
+  await node.noticed(/runs at/);
+  const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", ...target);
+  await following.noticed(/caught up/);
+  await node.signal("SIGTERM");
+  cpSync(home, copy, { recursive: true });
+  node = start();
+  await runHere(["put", "city", "Graz", ...source]);
+  await expect.poll(() => runHere(["get", "city", ...target]), { timeout: 20_000 }).toMatchObject({ stdout: "Graz\n" });
+  await node.signal("SIGTERM");
+  rmSync(home, { recursive: true });
+  cpSync(copy, home, { recursive: true });
+  expect(await runHere(["recover", "--dir", folder])).toMatchObject({ code: 0 });
+  await start().noticed(/runs at/);
+  expect(await following.signal("SIGINT")).toMatchObject({ code: 1, stderr: expect.stringContaining("has lost") });
 });
 
 test("it fails if it is stopped before it has reached the cluster", async () => {

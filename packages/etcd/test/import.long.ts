@@ -11,6 +11,7 @@ import { EtcdConnection, EtcdUnreachable, importFromEtcd, NoBoltFile, type EtcdS
 import { Access } from "../src/auth/access.ts";
 import { addUser } from "../src/auth/accounts.ts";
 import { importSnapshot } from "../src/copy/import-from-etcd.ts";
+import { Importer } from "../src/copy/importer.ts";
 import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
@@ -116,6 +117,23 @@ const history: readonly Change[] = [
   [5, "c", "1"],
   [6, "c"],
 ];
+
+test("an import does not continue behind changes that the store has lost", async () => {
+  const store = await newStore();
+  const internals = internalsOf(store);
+  if (internals === undefined) throw new Error("expected the client of a cluster");
+  using importer = new Importer(store);
+  const path = await snapshotOf(history);
+  await importer.copySnapshot(
+    () => open(path),
+    () => undefined,
+  );
+  const earlier = await internals.status();
+  await importer.write([], 7);
+  vi.spyOn(internals, "status").mockResolvedValueOnce(earlier);
+  await expect(importer.write([], 8)).rejects.toThrow("has lost copied changes");
+  expect((await internals.status()).imported?.through).toBe(7);
+});
 
 describe("a new store", () => {
   test("gets the revisions, versions and history of etcd, and a newer snapshot continues", async () => {

@@ -59,6 +59,7 @@ export async function followEtcd(address: EtcdAddress, store: EtcdStore, options
   using importer = new Importer(store, { deadlineMs: Infinity, signal: ended.signal, onNotice: options.onNotice });
   try {
     const hasCaughtUp = await new Follower(importer, options, ended.signal).run(address);
+    if (hasCaughtUp) await importer.requireKept();
     await importer.leases.renewAll();
     return { revision: importer.through, behind: hasCaughtUp ? 0 : undefined };
   } catch (failure) {

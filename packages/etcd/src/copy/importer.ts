@@ -130,6 +130,13 @@ export class Importer implements Disposable {
     onBatch();
   }
 
+  /** Rejects if the store lacks copied changes, as after a recovery. The next batch would hide that. */
+  async requireKept(): Promise<void> {
+    const { imported } = await this.#status();
+    if (imported !== undefined && imported.source !== this.#position.source) throw new ImportRefused(anotherImport);
+    if ((imported?.through ?? 0) < this.through) throw new ImportRefused(lostChanges);
+  }
+
   async #status() {
     const status = await this.#internals.status(this.#options);
     if (status.isCurrent) return status;
@@ -187,6 +194,7 @@ export class Importer implements Disposable {
   }
 
   async #writeBatch(changes: readonly KeyChange[], through: number): Promise<void> {
+    await this.requireKept();
     this.leases.requireAlive();
     const { source, offset } = this.#position;
     const written = await this.#internals
@@ -271,6 +279,7 @@ function shown(names: readonly string[]): string {
 }
 
 const anotherImport = "another import runs in this cluster: stop it first";
+const lostChanges = "the cluster has lost copied changes in a recovery or restore: run the import again";
 const noChecksum =
   "the file has no SHA-256, like a database from a data folder, so damaged values cannot be detected; it may also lack the last writes, which etcdctl snapshot save includes";
 const startsAgain =
