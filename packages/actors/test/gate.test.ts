@@ -1,12 +1,13 @@
-import { leaderAccess } from "@synod/protocol";
-import type { Hello } from "@synod/transports/network";
+import { addressOf, leaderAccess } from "@synod/protocol";
+import { clientsOfProcess, endpointOfNode, type Hello, type Peer } from "@synod/transports/network";
+import { createHash, type X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { MemberFacts } from "../src/member-facts.ts";
 import { AddressBook } from "../src/network/address-book.ts";
-import { NodeGate } from "../src/network/gate.ts";
+import { NodeGate, type NodeGateOptions } from "../src/network/gate.ts";
 import { KnownDisks, newDisk } from "../src/network/known-disks.ts";
 import { NodeStarts } from "../src/node-starts.ts";
 
@@ -15,13 +16,10 @@ function saidInVersion1(name: string): Hello {
   return JSON.parse(readFileSync(new URL(`../../transports/test/wire-1/${name}`, import.meta.url), "utf8"));
 }
 
-test("a node accepts nodes and clients of the first wire version, and understands their greetings", () => {
+function newGate(changes: Partial<NodeGateOptions>): NodeGate {
   const folder = mkdtempSync(join(tmpdir(), "synod-gate-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const book = new AddressBook({});
-  const facts = new MemberFacts(undefined, 1);
-  const gate = new NodeGate({
-    facts,
+  return new NodeGate({
     node: 1,
     protocol: "multi",
     cluster: "orders",
@@ -35,10 +33,17 @@ test("a node accepts nodes and clients of the first wire version, and understand
     nodes: {},
     tls: undefined,
     tokens: [],
-    book,
+    book: new AddressBook({}),
     starts: new NodeStarts(folder, 1),
     outdated: (failure) => expect.unreachable(failure.message),
+    ...changes,
   });
+}
+
+test("a node accepts nodes and clients of the first wire version, and understands their greetings", () => {
+  const book = new AddressBook({});
+  const facts = new MemberFacts(undefined, 1);
+  const gate = newGate({ book, facts });
   const peer = { certificate: undefined, address: "127.0.0.1:50000" };
   const told = { cluster: "orders", protocol: "multi", machine: "kv/1" };
   expect(gate.admit(saidInVersion1("node-hello.txt"), peer, undefined).about).toMatchObject(told);
@@ -80,4 +85,83 @@ test("if lost nodes may join again, a node may return with a declared new disk o
   expect(() => disks.check(2, second)).toThrow("another disk before");
   const others = new KnownDisks({ folder, rejoins: false });
   expect(() => others.check(2, newDisk(true))).toThrow("with a new number");
+});
+
+const [cluster, otherCluster] = ["0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10", "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11"];
+const withTls = { cluster, tls: { authority: "" } };
+const withoutCertificate = { certificate: undefined, address: "127.0.0.1:50000" };
+
+/** The other end shows a certificate of the authority. The gate reads only its alternative names. */
+function showing(subjectAltName: string): Peer {
+  return { ...withoutCertificate, certificate: { subjectAltName } as X509Certificate };
+}
+
+const holder = (path: string, of = cluster): Peer => showing(`URI:synod://${of}/${path}`);
+const withoutIdentity = showing("DNS:localhost");
+
+function helloOf(endpoint: number, about: Hello["about"], instance = "first"): Hello {
+  return { ...saidInVersion1("node-hello.txt"), endpoint, instance, about };
+}
+
+const ofNode = (node: number, changes: Hello["about"] = {}): Hello =>
+  helloOf(endpointOfNode(node), { cluster, protocol: "multi", machine: "kv/1", disk: `disk ${node}`, ...changes });
+const ofClient = (about: Hello["about"] = {}, instance?: string): Hello =>
+  helloOf(addressOf("client", clientsOfProcess), about, instance);
+
+test.each([
+  { end: "calls", node: 3, meet: (gate: NodeGate, peer: Peer) => gate.admit(ofNode(3), peer, undefined) },
+  { end: "is called", node: 1, meet: (gate: NodeGate, peer: Peer) => gate.recognise({ ...ofNode(1), synod: 1 }, peer) },
+])("a node that $end needs the certificate for its number in this cluster", ({ node, meet }) => {
+  const gate = newGate({ ...withTls, node: 2 });
+  for (const peer of [withoutCertificate, withoutIdentity, holder("node/4"), holder("client/admin?may=administer")])
+    expect(() => meet(gate, peer)).toThrow(`it claims to be node ${node}`);
+  expect(() => meet(gate, holder(`node/${node}`, otherCluster))).toThrow(`belongs to the cluster ${otherCluster}`);
+  meet(gate, holder(`node/${node}`));
+});
+
+test("a node refuses a node with another cluster, protocol or state machine, and a client of another cluster", () => {
+  const gate = newGate({ cluster });
+  const admit = (hello: Hello) => () => gate.admit(hello, withoutCertificate, undefined);
+  for (const hello of [ofNode(2, { cluster: otherCluster }), ofClient({ cluster: otherCluster })])
+    expect(admit(hello)).toThrow(`belongs to the cluster ${otherCluster}`);
+  expect(admit(ofNode(2, { protocol: "cheap" }))).toThrow("runs the protocol cheap");
+  expect(admit(ofNode(2, { machine: "kv/2" }))).toThrow("runs the state machine kv/2");
+});
+
+test("a client has the permission of its certificate, and only peers accept one without an identity", () => {
+  const [node, peer] = [newGate(withTls), newGate({ ...withTls, isPeer: true })];
+  const mayOf = (gate: NodeGate, shown: Peer) => gate.admit(ofClient(), shown, undefined).about["may"];
+  for (const gate of [node, peer]) {
+    for (const may of ["read", "write", "administer"]) expect(mayOf(gate, holder(`client/a?may=${may}`))).toBe(may);
+    expect(mayOf(gate, holder("node/2"))).toBe("administer");
+    expect(() => mayOf(gate, holder("client/a?may=read", otherCluster))).toThrow("belongs to the cluster");
+    expect(() => mayOf(gate, withoutCertificate)).toThrow("show a certificate");
+  }
+  expect(mayOf(peer, withoutIdentity)).toBe("administer");
+  expect(() => mayOf(node, withoutIdentity)).toThrow("show a certificate");
+});
+
+test("a client without a certificate has the permission of its token", () => {
+  const sha256Of = (token: string): string => createHash("sha256").update(token).digest("hex");
+  const tokens = (["read", "write"] as const).map((may) => ({ name: may, may, sha256: sha256Of(`to ${may}`) }));
+  const gate = newGate({ ...withTls, tokens });
+  const mayOf = (token: string) => gate.admit(ofClient({ token }), withoutCertificate, undefined).about["may"];
+  expect(["to read", "to write"].map(mayOf)).toEqual(["read", "write"]);
+  for (const token of ["", "to administer", sha256Of("to read")]) expect(() => mayOf(token)).toThrow("not known");
+});
+
+test("a connected client keeps its numbers, and may connect again", () => {
+  const gate = newGate({});
+  gate.admit(ofClient(), withoutCertificate, "first");
+  expect(() => gate.admit(ofClient({}, "second"), withoutCertificate, "first")).toThrow("already use these numbers");
+});
+
+test("only a client that may administer can stop a node by naming a later generation", () => {
+  const replaced = vi.fn();
+  const gate = newGate({ ...withTls, replaced });
+  const admit = (may: string) => gate.admit(ofClient({ generation: 7 }), holder(`client/a?may=${may}`), undefined);
+  admit("write");
+  expect(replaced).not.toHaveBeenCalled();
+  expect(() => admit("administer")).toThrow("recovered without this node");
+  expect(replaced).toHaveBeenCalledOnce();
 });

@@ -291,3 +291,52 @@ test("a node stops its roles when it finds an old copy in place of its folder", 
   await link.recordRunning();
   expect(notices).toEqual([expect.stringMatching(/^outdated: .*an old copy has replaced this folder/)]);
 });
+
+const leaked = { key: "ab".repeat(32), name: "client billing", atMs: 1 };
+
+/** Connects as a client. The result asks a question, and resolves with the answer. */
+async function clientOf(port: number) {
+  const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
+  const answers: unknown[] = [];
+  const events = {
+    said: (_: number, text: string) => void ("id" in JSON.parse(text) && answers.push(JSON.parse(text))),
+  };
+  const endpoint = addressOf("client", clientsOfProcess);
+  const transport = new NetworkTransport({ endpoint, instance: "a client", tls: undefined, gate, events });
+  onTestFinished(() => transport.close());
+  transport.dial({ host: "127.0.0.1", port });
+  await expect.poll(() => transport.connected.size).toBe(1);
+  return async (question: object): Promise<unknown> => {
+    for (const node of transport.connected.keys()) transport.say(node, JSON.stringify({ id: 1, ...question }));
+    await expect.poll(() => answers.length).toBe(1);
+    return answers.pop();
+  };
+}
+
+test("a node that cannot store a revoked key says so, refuses the key, and stores it later", async () => {
+  const [port = 0] = await freePorts(1);
+  const folder = newFolder();
+  const { link } = newLink(1, port, {}, { folder });
+  await link.open();
+  const revoke = vi.spyOn(link.transport, "revoke");
+  const ask = await clientOf(port);
+  const question = { ask: "revoke", revoked: [leaked] };
+  mkdirSync(join(folder, "revoked.json.new"));
+  expect(await ask(question)).toMatchObject({ refused: expect.stringContaining("cannot store them yet") });
+  expect(revoke).toHaveBeenLastCalledWith([leaked.key]);
+  rmSync(join(folder, "revoked.json.new"), { recursive: true });
+  await expect.poll(() => ask(question)).toMatchObject({ answer: true });
+  expect(JSON.parse(readFileSync(join(folder, "revoked.json"), "utf8"))).toEqual([leaked]);
+});
+
+test("a node refuses the keys in its folder from its start, and tells a node that was down", async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  const folder = newFolder();
+  writeFileSync(join(folder, "revoked.json"), JSON.stringify([leaked]));
+  const links = [newLink(1, first, {}, { folder }).link, newLink(2, second, { 1: first }).link];
+  for (const link of links) {
+    const revoke = vi.spyOn(link.transport, "revoke");
+    await link.open();
+    await expect.poll(() => revoke.mock.lastCall).toEqual([[leaked.key]]);
+  }
+});
