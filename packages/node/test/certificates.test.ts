@@ -2,13 +2,14 @@
  * Certificates as ends of a connection see them: over TLS on loopback.
  */
 import { identityOf, type Identity } from "@synod/transports/network";
+import { leadsTo } from "@synod/transports/network/internal";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { expect, test } from "vitest";
 import { newAuthority, newCertificate, renewCertificate, type CertifiedKey } from "../src/certificates/authority.ts";
-import { checkCertificateFiles } from "../src/certificates/certificate-files.ts";
+import { checkCertificateFiles, checkNodeFiles } from "../src/certificates/certificate-files.ts";
 import { newFile } from "./folders.ts";
 
 const cluster = "0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10";
@@ -133,4 +134,28 @@ test("the files of a certificate are checked against each other", () => {
   expect(faultsOf({ key: "/nowhere.pem" })).toEqual([expect.stringContaining("there is no such file")]);
   expect(faultsOf({}, new Date(Date.now() + 731 * dayMs))).toEqual([expect.stringContaining("expired on")]);
   expect(faultsOf({}, new Date(Date.now() - 2 * dayMs))).toEqual([expect.stringContaining("is the clock right?")]);
+});
+
+test("the files of a node must have the certificate for its number in its cluster", () => {
+  const files = {
+    certificate: newFile("certificate.pem", node.certificate),
+    key: newFile("key.pem", node.key),
+    authority: newFile("authority.pem", authority.certificate),
+  };
+  expect(checkNodeFiles(files, { cluster, node: 1 }).faults).toEqual([]);
+  for (const other of [
+    { cluster, node: 2 },
+    { cluster: cluster.replace("0", "1"), node: 1 },
+  ]) {
+    const expected = `expected the certificate of node ${other.node} of ${other.cluster}`;
+    expect(checkNodeFiles(files, other).faults).toEqual([["certificate", expect.stringContaining(expected)]]);
+  }
+});
+
+test("a chain leads to the authority only if each issuer is an authority and has signed the certificate before it", () => {
+  const chainOf = (...all: readonly CertifiedKey[]) => all.map(({ certificate }) => new X509Certificate(certificate));
+  const trusted = chainOf(authority);
+  expect(leadsTo(trusted, chainOf(node, authority))).toBe(true);
+  expect(leadsTo(trusted, chainOf(newCertificate(node, { cluster, node: 2 }), node))).toBe(false);
+  expect(leadsTo(trusted, chainOf(newCertificate(newAuthority(cluster), { cluster, node: 2 }), authority))).toBe(false);
 });

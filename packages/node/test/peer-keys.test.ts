@@ -72,6 +72,20 @@ test("a secret gives the same authority, however its file was saved", () => {
   expect(() => keysFromSecret(saved.toString("utf8"))).toThrow("pass the bytes of the file");
 });
 
+test("a secret gives the same authority, however its accents are encoded", () => {
+  const subjectOf = (secret: string): string => new X509Certificate(keysFromSecret(secret).authority).subject;
+  expect(subjectOf("a secret for the cafe\u0301")).toBe(subjectOf("a secret for the caf\u00e9"));
+});
+
+test("the authority of a secret never changes, because peers of two releases run together", () => {
+  const { subject } = new X509Certificate(keysFromSecret("a secret for this test").authority);
+  expect(subject).toBe("CN=Synod peers ed18b9cfd1695b35");
+});
+
+test("each secret of a file must be long enough, because all are trusted", () => {
+  expect(() => keysFromSecret("a secret for this test\nshort")).toThrow("at least 16 characters");
+});
+
 test("a list of peers may have spaces, capitals and a comma at its end, but no peer twice", async () => {
   const { peers } = await load({ data: "data", peers: " A.example , b.example:4402," });
   expect(peers).toEqual([

@@ -1,5 +1,7 @@
 /** A `NetworkTransport` with invalid keys. These tests are here because this package makes certificates. */
 import { endpointOfNode, NetworkTransport, type TlsKeys } from "@synod/transports/network";
+import { keyIdOf, Trust } from "@synod/transports/network/internal";
+import { X509Certificate } from "node:crypto";
 import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { keysFromSecret } from "../src/index.ts";
@@ -49,4 +51,24 @@ test("an empty authority does not stand for the public authorities", async () =>
   const { caller, place, refusals } = await pair({ ...keys, authority: "" });
   caller.dial(place);
   await expect.poll(() => refusals[0]).toContain("another authority");
+});
+
+test("a removed authority stays refused through later renewals, until it is trusted again", () => {
+  const both = { ...keys, authority: `${keys.authority}${others.authority}` };
+  const trust = new Trust(both);
+  const chain = [new X509Certificate(others.certificate)];
+  const isRefusedAfter = (tls: TlsKeys): boolean => {
+    trust.renew(tls);
+    return trust.objectionTo(chain) !== undefined;
+  };
+  expect([both, keys, keys, both].map(isRefusedAfter)).toEqual([false, true, true, false]);
+});
+
+test("an end whose key is revoked accepts nobody until it has a new one", async () => {
+  const { listener, caller, place, refusals, connected } = await pair(keysFromSecret(secret));
+  listener.revoke([keyIdOf(new X509Certificate(keys.certificate))]);
+  caller.dial(place);
+  await expect.poll(() => refusals[0]).toContain("give it a new key");
+  listener.renew(keysFromSecret(secret));
+  await connected();
 });
