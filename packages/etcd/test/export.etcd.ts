@@ -49,6 +49,20 @@ test("a running etcd gets keys, leases and users, and a second export changes no
   expect(await etcd.ctl('get "" --prefix -w json')).toBe(before);
 });
 
+test("a second export writes a value that has become empty, and a key that has only got a lease", async () => {
+  await using synod = await startSynod();
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  await synod.store.grantLease({ id: 77n, ttlSeconds: 3600 });
+  for (const key of ["emptied", "leased"]) await put(synod, key, "v");
+  await exportToEtcd(synod.store, connection);
+  await put(synod, "emptied", "");
+  await put(synod, "leased", "v", 77n);
+  await exportToEtcd(synod.store, connection);
+  expect(await etcd.ctl("get emptied --print-value-only")).toBe("");
+  expect(await etcd.ctl("lease timetolive 4d --keys")).toContain("attached keys([leased])");
+});
+
 test("a lease that is too long for etcd is exported with etcd's longest time", async () => {
   await using synod = await startSynod();
   await synod.store.grantLease({ id: 77n, ttlSeconds: 9e12 });

@@ -157,6 +157,15 @@ describe("a new store", () => {
     expect(await stateOf(store)).toEqual([2 ** 33, "b=2 2 4 2", "d=1 8 8 1"]);
   });
 
+  test("keeps a key that etcd has changed in the revision that it has compacted to", async () => {
+    const store = await newStore();
+    await imported(store, await snapshotOf(history));
+    expect(await imported(store, await snapshotOf([...history, [7, "d", "1"], [8, "a", "2"]], { compacted: 8 }))).toBe(
+      "",
+    );
+    expect(await stateOf(store)).toEqual([8, "a=2 3 8 2", "b=2 2 4 2", "d=1 7 7 1"]);
+  });
+
   test("is not changed by an import during which another one advances", async () => {
     const store = await newStore();
     const path = await snapshotOf(history);
@@ -247,6 +256,19 @@ describe("a store with data", () => {
     expect(await stateOf(store)).toEqual([54, "a=first 2 2 1", "b=second 4 4 1", "c=third 54 54 1"]);
   });
 
+  test("gets the values of another etcd that has the same keys and revisions", async () => {
+    const store = await newStore();
+    for (const value of ["first", "second"]) await imported(store, await snapshotOf([[2, "a", value]]));
+    expect(await stateOf(store)).toEqual([4, "a=second 4 4 1"]);
+  });
+
+  test("keeps its own history, although etcd is compacted", async () => {
+    const store = await newStore();
+    for (const value of ["1", "2"]) await put(store, "own", value);
+    await imported(store, await snapshotOf(history, { compacted: 6 }));
+    expect(await stateOf(store, 2)).toEqual([2, "own=1 2 2 1"]);
+  });
+
   test("keeps its users and roles, and names those that differ from etcd's", async () => {
     const store = await newStore();
     const access = new Access(store);
@@ -274,6 +296,9 @@ describe("a store with data", () => {
     const other = await snapshotOf([[2, "other", "1", 255n]], { leases: [255n] });
     await expect(imported(store, other)).rejects.toThrow("different leases with the id ff");
     expect(await stateOf(store)).toEqual([2, "own=1 2 2 1"]);
+    await store.grantLease({ id: 254n, ttlSeconds: 600 });
+    const shorter = await snapshotOf([], { leases: [254n] });
+    await expect(imported(store, shorter)).rejects.toThrow("different leases with the id fe");
     await imported(store, await snapshotOf([[2, "own", "2", 255n]], { leases: [255n] }));
     expect((await store.lease(255n, { keys: true })).keys.map(text)).toEqual(["own"]);
   });
@@ -288,6 +313,44 @@ describe("a repeated import", () => {
     await imported(store, await snapshotOf([...puts, [3, "7"], [3, "8"]], { leases: [8n] }));
     expect(new Set(await store.leases())).toEqual(new Set([8n, 9n]));
     expect(await stateOf(store)).toEqual([3]);
+  });
+
+  test("keeps a lease that has ended in etcd while a client of the store has a key on it", async () => {
+    const store = await newStore();
+    const leased: Change = [2, "leased", "1", 7n];
+    await imported(store, await snapshotOf([leased], { leases: [7n] }));
+    await put(store, "own", "1", 7n);
+    await imported(store, await snapshotOf([leased, [3, "leased"]]));
+    expect((await stateOf(store)).slice(1)).toEqual(["own=1 3 3 1"]);
+  });
+
+  test("says that an older snapshot is copied again, even if its keys have not changed", async () => {
+    const store = await newStore();
+    await imported(store, await snapshotOf([...history, [7, "d", "1"]]));
+    expect(await imported(store, await snapshotOf(history))).toContain("everything is copied again");
+  });
+
+  test("names no key of the store if all that etcd has compacted was copied", async () => {
+    const store = await newStore();
+    const path = await snapshotOf(history, { compacted: 6 });
+    await imported(store, path);
+    await put(store, "own", "1");
+    expect(await imported(store, path)).toBe("");
+  });
+
+  test("ends if another import has begun between two of its batches", async () => {
+    const store = await newStore();
+    const internals = internalsOf(store) ?? expect.unreachable();
+    const write = internals.importChanges.bind(internals);
+    vi.spyOn(internals, "importChanges").mockImplementation(async (batch, options) => {
+      if (batch.through === 3) await write({ source: "another", changes: [], through: 0 });
+      return write(batch, options);
+    });
+    const path = await snapshotOf([
+      [2, "a", "x".repeat(300_000)],
+      [3, "b", "1"],
+    ]);
+    await expect(imported(store, path)).rejects.toThrow("another import runs");
   });
 
   test("copies a key again whose lease ends after the keys were compared", async () => {
