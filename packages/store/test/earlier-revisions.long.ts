@@ -117,6 +117,20 @@ test("a watch of most changes reads its page from the log, and a watch of few us
   expect(search).toHaveBeenCalledOnce();
 });
 
+test.for([
+  { what: "a key that is longer than the index keeps it", key: Buffer.alloc(2000, "x"), writes: 1 },
+  { what: "a change that is older than the index", key: Buffer.from("x"), writes: 26 },
+])("a watch that is behind finds $what", ({ key, writes }) => {
+  const store = new Store();
+  store.apply(encoded(calls.encodeRetain, { changes: 200_000, sizeBytes: 2 ** 30 }));
+  const { revision } = store.transact([{ kind: "put", key, value: Buffer.from("v") }]);
+  const others = Array.from({ length: 4000 }, (_, number) => number);
+  for (let count = 0; count < writes; count++) store.write(others, "v");
+  const query = encoded(calls.encodeHistory, { key, from: { slot: revision, index: 0 } });
+  const { changes } = calls.readHistory(encoded((reply) => store.machine.query(query, reply), undefined));
+  expect(changes).toMatchObject([{ kind: "put", revision }]);
+});
+
 test("a write to the index returns the one before it with the same key", () => {
   const writes = new LastWrites();
   const earlier = ["a", "a", "b", "a", "b"].map((key, slot) => writes.add(key, slot, 0));

@@ -385,6 +385,16 @@ test("the deletion of thousands of keys wakes all long polls", () => {
   expect(wake(node, ["k0", "k999", "x"], [deleteRange("k", "l")])).toEqual({ told: ["k0", "k999"], runs: 3 });
 });
 
+test("a put for the case that a comparison fails wakes the long poll of its key", () => {
+  const write: Write = (command) =>
+    encodeTransaction(command, {
+      compare: [{ key: bytes("a"), target: "version", is: "greater", operand: 0 }],
+      success: [],
+      failure: [{ kind: "put", key: bytes("a"), value: bytes("") }],
+    });
+  expect(wake(new Node(new KeyValueMachine(true)), ["a"], [write]).told).toEqual(["a"]);
+});
+
 test("an import wakes the long poll of its key", () => {
   const record = { key: bytes("a"), value: bytes(""), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
   const write: Write = (command) =>
