@@ -80,8 +80,8 @@ export class FileKeys extends RenewableKeys {
   }
 
   override watch(renewed: (keys: TlsKeys) => void): () => void {
-    // The files may have changed since the configuration was loaded.
-    const stops = [watchFiles(this.#paths, () => this.#reload(), warn, true), super.watch(renewed)];
+    // The files may have changed since the configuration was loaded, and the new watcher must hear of that.
+    const stops = [super.watch(renewed), watchFiles(this.#paths, () => this.#reload(), warn, true)];
     return () => stops.forEach((stop) => stop());
   }
 
