@@ -1,10 +1,15 @@
 /** A `NetworkTransport` with invalid keys. These tests are here because this package makes certificates. */
+import { AsnConvert } from "@peculiar/asn1-schema";
+import * as asn1 from "@peculiar/asn1-x509";
 import { endpointOfNode, NetworkTransport, type TlsKeys } from "@synod/transports/network";
 import { keyIdOf, Trust } from "@synod/transports/network/internal";
 import { X509Certificate } from "node:crypto";
 import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
+import { readCrlFile } from "../src/certificates/crl-file.ts";
+import { FileKeys } from "../src/certificates/renewable-keys.ts";
 import { keysFromSecret } from "../src/index.ts";
+import { newFile } from "./folders.ts";
 
 const secret = "a secret that is long enough for these tests";
 const [keys, others] = [keysFromSecret(secret), keysFromSecret(`another one than ${secret}`)];
@@ -71,4 +76,26 @@ test("an end whose key is revoked accepts nobody until it has a new one", async 
   await expect.poll(() => refusals[0]).toContain("give it a new key");
   listener.renew(keysFromSecret(secret));
   await connected();
+});
+
+/** A revocation list in DER with one certificate. Its signature is never checked. */
+function listWith(certificate: string): Uint8Array {
+  const { raw } = new X509Certificate(certificate);
+  const { issuer, signature, serialNumber } = AsnConvert.parse(raw, asn1.Certificate).tbsCertificate;
+  const thisUpdate = new asn1.Time(new Date());
+  const revokedCertificates = [
+    new asn1.RevokedCertificate({ userCertificate: serialNumber, revocationDate: thisUpdate }),
+  ];
+  const tbsCertList = new asn1.TBSCertList({ issuer, signature, thisUpdate, revokedCertificates });
+  return new Uint8Array(AsnConvert.serialize(new asn1.CertificateList({ tbsCertList, signatureAlgorithm: signature })));
+}
+
+test("a client applies a revocation list that has changed since its configuration was loaded", async () => {
+  const own = keysFromSecret(secret);
+  const loaded = { ...own, crl: readCrlFile(newFile("crl", listWith(others.certificate))) };
+  const files = { crl: newFile("crl", listWith(keys.certificate)) };
+  const { caller, place, refusals } = await pair(new FileKeys(loaded, files, () => own));
+  caller.dial(place);
+  await expect.poll(() => caller.connected.size + refusals.length).toBeGreaterThan(0);
+  expect(refusals[0]).toBe("it shows a certificate that its authority has revoked");
 });
