@@ -151,7 +151,9 @@ test("the commands find a node that the configuration of the first client does n
   const swapped = await runHere(replace.with(2, "2").with(3, "1"));
   expect(swapped).toMatchObject({ code: 1, stderr: expect.stringContaining("node 2 has never been a member") });
   await expect.poll(() => runHere(replace)).toMatchObject({ code: 0 });
-  const remove = (node: string) => runHere(["members", "remove", node, ...replace.slice(4)]);
+  // The configuration names only node 1, which stops as soon as it has learned of its removal.
+  const remove = (node: string) =>
+    runHere(["members", "remove", node, ...replace.slice(4), "--endpoints", `127.0.0.1:${second}`]);
   expect(await remove("33")).toMatchObject({ code: 1, stderr: expect.stringContaining("never been a member") });
   expect(await remove("1")).toMatchObject({ code: 0 });
   await replaced?.close();
