@@ -152,11 +152,8 @@ async function unless(refusal: EtcdErrorName, call: Promise<unknown>): Promise<b
 
 /** Comparisons that succeed if the key has this value and this lease. */
 function isThere({ key, value, lease }: KeyRecord): readonly Message<typeof Compare>[] {
-  // In etcd, a comparison with an empty value always succeeds. But only an empty value is less than one zero byte.
-  const held =
-    value.length === 0 ? ({ result: "LESS", value: Uint8Array.of(0) } as const) : ({ result: "EQUAL", value } as const);
   return [
-    { ...Compare.empty, ...held, target: "VALUE", key },
+    { ...Compare.empty, result: "EQUAL", target: "VALUE", key, value },
     { ...Compare.empty, result: "EQUAL", target: "LEASE", key, lease },
   ];
 }
