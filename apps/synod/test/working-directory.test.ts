@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { program } from "./program.ts";
+import { newFolder, program } from "./program.ts";
 
 function inRemovedFolder(...words: string[]) {
-  const script = 'cd "$(mktemp -d)" && rmdir "$PWD" && exec "$@"';
-  return spawnSync("sh", ["-c", script, "sh", process.execPath, ...program(), ...words], { encoding: "utf8" });
+  const script = `"$1" -e "fs.rmdirSync(process.cwd())" && exec "$@"`;
+  const options = { cwd: newFolder(), encoding: "utf8" } as const;
+  return spawnSync("sh", ["-c", script, "sh", process.execPath, ...program(), ...words], options);
 }
 
 test.each([["status"], ["init", "--dir", "D"]])("%s says that the working directory is gone", (...words) => {
