@@ -38,4 +38,6 @@ test("synod recover and synod backup find the machine of a service, without its 
     await joinCluster({ machines: [shop] });`;
   const url = `data:text/javascript,${encodeURIComponent(code)}`;
   expect(await importDefinitions([{ url }])).toMatchObject([{ name: "shop" }]);
+  // The command itself must still be able to start Synod.
+  await expect(joinCluster({ signal: AbortSignal.abort(new Error("reached")) })).rejects.toThrow("reached");
 });
