@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect";
 
 const message = "the working directory no longer exists: change to another folder, and run the command again";
 
-/** Reports that in one line. The error can come from any code that resolves a path, and commands without such code still work. */
+/** Replaces Node's stack trace by one line. The directory is not checked in advance, because some commands work without it. */
 export const explainMissingDirectory = Effect.catchDefect((defect) => {
   const { code, syscall }: NodeJS.ErrnoException = Object(defect);
   if (code !== "ENOENT" || syscall !== "uv_cwd") return Effect.die(defect);

@@ -85,8 +85,8 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
 }
 
 /**
- * The loader stays after the import, because a program may start Synod later. In the main thread it applies only to what the
- * module has begun, because the command may start a client or a node of its own.
+ * Imports a module, and keeps it from starting Synod. That also holds after the import, because a program may start Synod later.
+ * In the main thread, only the module and its callbacks see the loader, because the command must still start its own client or node.
  */
 function importWith(url: string, loader: DefinitionLoader<MachineDefinition>): Promise<object> {
   setDefinitionLoader(() => (isMainThread ? loaders.getStore() : loader));

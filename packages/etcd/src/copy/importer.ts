@@ -130,7 +130,7 @@ export class Importer implements Disposable {
     onBatch();
   }
 
-  /** Rejects if the store lacks copied changes, as after a recovery. The next batch would hide that. */
+  /** Rejects if the store lacks copied changes, as after a recovery. A later batch would move its position past them. */
   async requireKept(): Promise<void> {
     const { imported } = await this.#status();
     if (imported !== undefined && imported.source !== this.#position.source) throw new ImportRefused(anotherImport);
