@@ -89,8 +89,13 @@ const newReplica = () => new Replica({ machine: new StoreWithMachines(newStore()
  *
  * @param times when the slots from 1 on were applied
  * @param snapshots the slots that have one
+ * @param damage a slot whose file is lost, and one whose file has no records
  */
-async function backupWith(times: readonly number[], snapshots: readonly number[], lostSlot?: number) {
+async function backupWith(
+  times: readonly number[],
+  snapshots: readonly number[],
+  damage: { readonly lostSlot?: number; readonly emptySlot?: number } = {},
+) {
   const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
   const [replica, log] = [newReplica(), new LogTail(2 ** 20)];
   const value = encodeDue(addressOf("learner", 1), [(command) => encodePut(command, "key", "")]);
@@ -99,7 +104,8 @@ async function backupWith(times: readonly number[], snapshots: readonly number[]
     replica.apply(slot, value, () => undefined);
     log.add(slot, value, revision, atMs);
     const { first, last, bytes } = log.read(before, 0) ?? expect.unreachable();
-    if (slot !== lostSlot) await archive.write(logName(logFolder(1), { first, last, since: 1 }), bytes);
+    const records = slot === damage.emptySlot ? Uint8Array.of() : bytes;
+    if (slot !== damage.lostSlot) await archive.write(logName(logFolder(1), { first, last, since: 1 }), records);
     if (!snapshots.includes(slot)) continue;
     const contents = new ByteWriter();
     contents.bytes(Uint8Array.of());
@@ -121,9 +127,14 @@ test("a slot that is dated in the future does not hide the later ones from a res
 });
 
 test("a restore does not take a lost log for the end of a backup that has a later snapshot", async () => {
-  const slotAt = await backupWith([10, 20, 30], [1, 3], 3);
+  const slotAt = await backupWith([10, 20, 30], [1, 3], { lostSlot: 3 });
   expect(await slotAt(20)).toBe(2);
   await expect(slotAt(25)).rejects.toThrow("the log after slot 2 is missing");
+});
+
+test("a restore refuses a log file that has fewer slots than its name says", async () => {
+  const slotAt = await backupWith([10, 20, 30], [1], { emptySlot: 3 });
+  await expect(slotAt()).rejects.toThrow("lacks its last slots");
 });
 
 test("a restored state counts as right only if most of the nodes had it", () => {
