@@ -4,8 +4,10 @@ import * as asn1 from "@peculiar/asn1-x509";
 import { endpointOfNode, NetworkTransport, type TlsKeys } from "@synod/transports/network";
 import { keyIdOf, Trust } from "@synod/transports/network/internal";
 import { X509Certificate } from "node:crypto";
-import { getCACertificates, setDefaultCACertificates } from "node:tls";
-import { expect, onTestFinished, test } from "vitest";
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import nodeTls, { createServer, getCACertificates, setDefaultCACertificates } from "node:tls";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { readCrlFile } from "../src/certificates/crl-file.ts";
 import { FileKeys } from "../src/certificates/renewable-keys.ts";
 import { keysFromSecret } from "../src/index.ts";
@@ -29,6 +31,30 @@ test("an address is dialled again after an attempt with invalid keys", async () 
   const { caller, place, connected } = await pair({ ...keys, key: others.key });
   expect(() => caller.dial(place)).toThrow("mismatch");
   caller.renew(keys);
+  caller.dial(place);
+  await connected();
+});
+
+test("a caller tells a server of another authority nothing, even if the process accepts all certificates", async () => {
+  vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { caller, refusals } = await pair(keys);
+  let receivedBytes = 0;
+  await using stranger = createServer({ cert: others.certificate, key: others.key }, (socket) => {
+    socket.on("error", () => undefined).on("data", ({ length }) => (receivedBytes += length));
+  }).listen(0, "127.0.0.1");
+  await once(stranger, "listening");
+  caller.dial({ host: "127.0.0.1", port: (stranger.address() as AddressInfo).port });
+  await expect.poll(() => refusals.length + receivedBytes).toBeGreaterThan(0);
+  caller.close();
+  expect(receivedBytes).toBe(0);
+});
+
+test("ends connect in a process that limits its other connections to TLS 1.2", async () => {
+  const before = nodeTls.DEFAULT_MAX_VERSION;
+  nodeTls.DEFAULT_MAX_VERSION = "TLSv1.2";
+  onTestFinished(() => void (nodeTls.DEFAULT_MAX_VERSION = before));
+  const { caller, place, connected } = await pair(keys);
   caller.dial(place);
   await connected();
 });

@@ -76,7 +76,8 @@ export function secureContextOf(tls: TlsKeys): SecureContext {
 
 export function contextOptionsOf({ authority, certificate: cert, key }: TlsKeys): SecureContextOptions {
   const own = cert === undefined || key === undefined ? {} : { cert, key };
-  return { ca: trustAnchorsOf(authority), ...own, ...oneFullHandshake, minVersion: "TLSv1.3" };
+  // The process may have a lower default for the highest version.
+  return { ca: trustAnchorsOf(authority), ...own, ...oneFullHandshake, minVersion: "TLSv1.3", maxVersion: "TLSv1.3" };
 }
 
 /**
@@ -96,6 +97,8 @@ export async function dialSocket(
     secureContext,
     // The identity within the cluster counts, not the host name, which may change.
     checkServerIdentity: () => undefined,
+    // NODE_TLS_REJECT_UNAUTHORIZED changes the default, and the greeting may contain a token.
+    rejectUnauthorized: true,
   });
   try {
     await once(secured, "secureConnect", { signal });
