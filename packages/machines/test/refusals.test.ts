@@ -353,6 +353,25 @@ test("a replica that runs out of stack halts and reports it, because other repli
   }
 });
 
+test("a refusal just before a replica halts does not replace a reply after its restore", () => {
+  const endless = (n: number): number => endless(n + 1) + 1;
+  const machine = jsonMachine<object, unknown>({
+    name: "deep/1",
+    initial: () => ({}),
+    apply(_state, command) {
+      if (command === "fail") throw new Error("no");
+      return command === "deep" ? endless(0) : 1;
+    },
+  });
+  const { replica, apply } = hostOf(machine);
+  apply(encodeOpen({ client, replyTo: 1 }, 1));
+  const before = [...replica.snapshot()];
+  apply(request(1, "fail", "deep"));
+  expect(replica.halted).toBeDefined();
+  replica.restore(before);
+  expect(apply(request(1, "go"))).toEqual([1]);
+});
+
 describe("asynchronous functions are refused with a remedy:", () => {
   test("an async function, at once", () => {
     expect(() => jsonMachine({ name: "late/1", initial: () => ({}), apply: async () => 1 })).toThrow(

@@ -60,6 +60,12 @@ export class Reasons {
     return told;
   }
 
+  /** Drops the refusals of a reply that is never completed. They would otherwise replace parts of the next one. */
+  discard(): void {
+    this.#reasons.length = 0;
+    this.count = 0;
+  }
+
   /** Returns a remembered reply with its reasons, if these are still known. */
   tellAgain(reply: Uint8Array): Uint8Array {
     return this.#sent.get(reply) ?? reply;

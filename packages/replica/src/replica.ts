@@ -256,6 +256,7 @@ export class Replica {
     try {
       if (this.#halted === undefined) reply = this.#outcome(value);
     } catch (failure) {
+      this.#refusals.reasons.discard();
       if (!halts(failure)) throw failure;
       this.#halted = failure instanceof MachineError ? failure : new MachineError(this.#machine.name, "apply", failure);
     }
