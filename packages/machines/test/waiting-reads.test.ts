@@ -1,6 +1,6 @@
 import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
-import { encodeOpen, QueryWriter, Replica, RequestWriter, type StateMachine } from "../src/index.ts";
+import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
 
 const [reader, writer] = [addressOf("client", 7), addressOf("client", 8)];
 
@@ -34,4 +34,27 @@ test.each([
   request.add(() => undefined);
   replica.apply(2, request.take(), respond);
   expect(answered).toEqual(expected);
+});
+
+test.each([
+  { queries: ["waits twice", "waits twice"], expected: [] },
+  { queries: ["waits twice", "has news"], expected: ["answered", "answered"] },
+  { queries: ["waits twice", "throws"], expected: ["answered", "no"] },
+  { queries: ["waits and throws"], expected: ["no"] },
+])("a read waits only if each of its queries does: $queries", ({ queries, expected }) => {
+  const query: StateMachine["query"] = (asked, _reply, recent) => {
+    const text = asked.text("query");
+    if (text.includes("waits")) recent?.wait("one");
+    if (text.includes("twice")) recent?.wait("other");
+    if (text.includes("throws")) throw new Error("no");
+  };
+  const read = new QueryWriter();
+  read.begin(1);
+  for (const text of queries) read.add((call) => call.text(text));
+  const [replies, outcomes] = [new ReplyReader(), new Array<string>()];
+  new Replica({ machine: { ...machine, query }, node: 1 }).query(reader, read.take(), (_client, bytes) => {
+    replies.read(bytes);
+    replies.visit({ reply: () => outcomes.push("answered"), refused: (_index, reason) => outcomes.push(reason) });
+  });
+  expect(outcomes).toEqual(expected);
 });

@@ -57,10 +57,10 @@ export class Reads {
     const before = due ?? (this.waiting.size === 0 ? undefined : this.waiting.take({ client, sequence }));
     this.#recent.begin(before?.isPostponed === true ? 0 : before && through);
     replies.beginRead(this.#replies, sequence, count);
-    this.#run(count);
     const { awaited: parts } = this.#recent;
+    const waitingQueries = this.#run(count, parts);
     const runs = (due?.runs ?? 0) + 1;
-    const mayWait = count > 0 && parts.length >= count && !isUrgent && runs < maxRuns;
+    const mayWait = count > 0 && waitingQueries === count && !isUrgent && runs < maxRuns;
     if (!mayWait) return this.#refusals.reasons.tell(this.#replies.copy());
     this.waiting.add({ client, sequence, query: new Uint8Array(query), parts, runs });
     return undefined;
@@ -113,10 +113,16 @@ export class Reads {
     this.waiting = new WaitingReads();
   }
 
-  /** Runs the queries of the present read until its budget or its time is spent. `skipAll` has checked that they are complete. */
-  #run(count: number): void {
+  /**
+   * Runs the queries of the present read until its budget or its time is spent. `skipAll` has checked that they are complete.
+   *
+   * @param awaited grows with each call of `wait`, and a query may wait for several parts
+   * @returns the number of queries that wait
+   */
+  #run(count: number, awaited: readonly string[]): number {
     const recent = this.#recent;
     const writer = this.#replies;
+    let waitingQueries = 0;
     this.#counters.commands += count;
     for (let index = 0, end = queryStartBytes, { budget } = recent; index < count; index++) {
       const start = end + 4;
@@ -129,13 +135,16 @@ export class Reads {
         continue;
       }
       this.#query.resetWithin(this.#read, start, end);
+      const partsBefore = awaited.length;
       try {
         this.#machine.query(this.#query, writer, recent);
         replies.endReply(writer, at);
         if (writer.length - at > replyBytes) this.#refusals.tooLarge(at);
+        else if (awaited.length > partsBefore) waitingQueries += 1;
       } catch (failure) {
         this.#refusals.thrown(at, failure, start);
       }
     }
+    return waitingQueries;
   }
 }
