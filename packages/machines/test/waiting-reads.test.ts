@@ -58,3 +58,21 @@ test.each([
   });
   expect(outcomes).toEqual(expected);
 });
+
+test("a machine is asked about writes with the name for which its query waits", () => {
+  const query: StateMachine["query"] = (_query, _reply, recent) => {
+    if (recent?.knownThrough === undefined) recent?.wait("all", true);
+  };
+  const replica = new Replica({ machine: { ...machine, query, mayHaveWritten: (part) => part === "all" }, node: 1 });
+  replica.apply(1, encodeOpen({ client: writer, replyTo: 1 }, 1), () => undefined);
+  const read = new QueryWriter();
+  read.begin(1);
+  read.add(() => undefined);
+  replica.query(reader, read.take(), () => expect.fail("the read must wait"));
+  const request = new RequestWriter();
+  request.begin({ client: writer, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+  request.add(() => undefined);
+  const answered: number[] = [];
+  replica.apply(2, request.take(), (client) => void answered.push(client));
+  expect(answered).toEqual([writer, reader]);
+});

@@ -86,7 +86,7 @@ export class WaitingReads {
 
   /** Whether a read waits for a part that passes the test. */
   hasPart(test: (part: string) => boolean): boolean {
-    for (const part of this.#byPart.keys()) if (test(part)) return true;
+    for (const part of this.#byPart.keys()) if (test(part.endsWith(wholeName) ? part.slice(0, -1) : part)) return true;
     return false;
   }
 
