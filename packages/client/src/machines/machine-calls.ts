@@ -19,6 +19,8 @@ export class MachineCalls {
   readonly #earlier: EarlierStore;
   /** Whether the cluster is known to run a version of the machine. It begins to, a moment after all members have it. */
   #isRunning = false;
+  /** Each of these lets a call continue that waits for that. */
+  readonly #waiting = new Set<() => void>();
   /** Resolves when the last call that waits for that has been sent, or has failed. */
   #lastWaiting: Promise<unknown> | undefined;
 
@@ -110,9 +112,8 @@ export class MachineCalls {
     // The caller may change its input as soon as this returns.
     const call = new ByteWriter();
     write(call);
-    const running = this.#isRunning ? undefined : this.requireVersion(1, options);
+    const running = this.#isRunning ? undefined : this.#untilRunning(options);
     const sent = Promise.all([running, this.#lastWaiting]).then(() => {
-      this.#isRunning = true;
       const deadlineMs = Math.max(0, until - time.now());
       return { reply: send((writer) => writer.raw(call.view()), { ...options, deadlineMs }) };
     });
@@ -121,6 +122,24 @@ export class MachineCalls {
     });
     this.#lastWaiting = waiting;
     return sent.then(({ reply }) => reply);
+  }
+
+  /** One answer counts for all calls. Otherwise a stale query would wait behind a call that needs a majority, beyond its deadline. */
+  #untilRunning(options: CallOptions | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.add(resolve);
+      this.requireVersion(1, options).then(
+        () => {
+          this.#isRunning = true;
+          for (const proceed of this.#waiting) proceed();
+          this.#waiting.clear();
+        },
+        (failure: unknown) => {
+          this.#waiting.delete(resolve);
+          reject(failure);
+        },
+      );
+    });
   }
 }
 
