@@ -72,3 +72,14 @@ test("a call that is cancelled while it waits for the machine does not run, and 
   }
   expect(await second).toMatchObject({ isDuplicate: false });
 });
+
+test("a reader that leaves the dead letters cancels the read for which it waits", async () => {
+  const { cluster, queue, settle } = newQueue();
+  const letters = queue.deadLetters({ deadlineMs: Infinity });
+  const next = letters.next();
+  await settle();
+  void letters.return();
+  await settle();
+  expect(cluster.session.outstanding).toBe(0);
+  expect(await next).toEqual({ done: true, value: undefined });
+});

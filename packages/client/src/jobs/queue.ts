@@ -4,6 +4,7 @@ import type { DeadLetterPage, JobSettings, queues, StandardSchema, TakenJob } fr
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown, type Known } from "../base/known-options.ts";
+import { leavable } from "../base/leavable.ts";
 import { requireWanted } from "../base/shared-call.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
@@ -173,20 +174,8 @@ export class Queue<Data, Input = Data> {
   }
 
   /** The jobs that have used all their attempts, beginning with the oldest. It lists at most as many as there were at its start. */
-  async *deadLetters(options?: QueryOptions): AsyncGenerator<DeadLetter<Input>, void> {
-    requireKnown("deadLetters", options, queryOptions);
-    // A job that the caller retries may fail again, and would then be listed again and again.
-    let { dead: left } = await this.counts(options);
-    for (let from: number | undefined = 0; from !== undefined && left > 0;) {
-      const page: DeadLetterPage = await this.#client.deadLetters({ queue: this.name, from }, options);
-      for (const { id, data, attempt, error } of page.letters.slice(0, left)) {
-        requireWanted(options?.signal);
-        // `add` has stored data of this type.
-        yield { id, data: decodeData(data) as Input, attempts: attempt, error };
-      }
-      left -= page.letters.length;
-      from = page.next;
-    }
+  deadLetters(options?: QueryOptions): AsyncGenerator<DeadLetter<Input>, void> {
+    return leavable((signal) => this.#deadLetters(options, signal), options?.signal);
   }
 
   /** Gives a dead letter all its attempts again. Resolves with false if there is no dead letter with this id. */
@@ -199,6 +188,23 @@ export class Queue<Data, Input = Data> {
   async remove(id: string, options?: CallOptions): Promise<boolean> {
     requireText("id", id);
     return this.#client.remove({ queue: this.name, id }, options);
+  }
+
+  async *#deadLetters(given: QueryOptions | undefined, signal: AbortSignal): AsyncGenerator<DeadLetter<Input>, void> {
+    requireKnown("deadLetters", given, queryOptions);
+    const options = { ...given, signal };
+    // A job that the caller retries may fail again, and would then be listed again and again.
+    let { dead: left } = await this.counts(options);
+    for (let from: number | undefined = 0; from !== undefined && left > 0;) {
+      const page: DeadLetterPage = await this.#client.deadLetters({ queue: this.name, from }, options);
+      for (const { id, data, attempt, error } of page.letters.slice(0, left)) {
+        requireWanted(signal);
+        // `add` has stored data of this type.
+        yield { id, data: decodeData(data) as Input, attempts: attempt, error };
+      }
+      left -= page.letters.length;
+      from = page.next;
+    }
   }
 
   async #read({ id, data }: TakenJob): Promise<Data> {
