@@ -42,7 +42,7 @@ function revisionKey(revision: number, change = 0): Buffer {
 /** The snapshot of an etcd with this history. Its leases last a minute. */
 async function snapshotOf(
   history: readonly Change[],
-  { compacted = 0, leases = [] as readonly bigint[] } = {},
+  { compacted = 0, leases = [] as readonly bigint[], bumped = 0 } = {},
 ): Promise<string> {
   const existing = new Map<string, { create_revision: number; version: number }>();
   const lastCompacted = new Map(history.filter(([at]) => at <= compacted).map(([at, key]) => [key, at]));
@@ -60,6 +60,7 @@ async function snapshotOf(
     const place = Buffer.concat([revisionKey(revision, index), Buffer.from(put ? "" : "t")]);
     return [[place, encode(KeyValue, { key: Buffer.from(key), ...put })] as const];
   });
+  if (bumped > 0) entries.push([revisionKey(bumped), Buffer.alloc(0)]);
   const buckets = new Map([
     ["key", entriesOf(entries)],
     ["lease", entriesOf(leases.map((ID) => [numberBytes(ID), encode(StoredLease, { ID, TTL: 60 })]))],
@@ -423,6 +424,15 @@ test("a damaged file changes nothing, and a database without a checksum is impor
   expect(await stateOf(store)).toEqual([1]);
   expect(await imported(store, fileOf(database))).toContain("the file has no SHA-256");
   expect(await stateOf(store)).toEqual([2, "balance=amount=100 2 2 1"]);
+});
+
+test("an etcd that was restored with --bump-revision is imported with its raised revision", async () => {
+  const [store, restored] = [await newStore(), { compacted: 1006, bumped: 1006 }];
+  await expect(imported(store, await snapshotOf(history, { bumped: 1006 }))).rejects.toThrow("damaged");
+  await imported(store, await snapshotOf(history, restored));
+  expect(await stateOf(store)).toEqual([1006, "a=1 3 3 1", "b=2 2 4 2"]);
+  await imported(store, await snapshotOf([...history, [1007, "a", "2"]], restored));
+  expect(await stateOf(store)).toEqual([1007, "a=2 3 1007 2", "b=2 2 4 2"]);
 });
 
 test("data above the quota is refused, and the import continues when there is room", async () => {

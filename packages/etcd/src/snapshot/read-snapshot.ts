@@ -26,6 +26,8 @@ export class EtcdSnapshot {
     let last = 1;
     for (const { key, value } of this.#file.entries(buckets.keys)) {
       const revision = revisionOf(key);
+      // `etcdutl snapshot restore --bump-revision` adds an empty entry, and marks its revision as compacted.
+      if (value.length === 0 && revision <= this.compacted()) continue;
       const stored = read(KeyValue, value);
       const isPut = !isDeletion(key);
       if (revision < last || !Number.isSafeInteger(revision) || stored.key.length === 0) throw damaged();
