@@ -1,7 +1,9 @@
+import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { addRole, addUser, enable, grantPermission, grantRole, merge, noAccounts } from "../src/auth/accounts.ts";
 import { Caller } from "../src/auth/caller.ts";
 import { GuardedStore } from "../src/auth/guarded-store.ts";
+import { peerOf } from "../src/server/peer.ts";
 import { storeForKey } from "../src/services/turns.ts";
 
 const enabled = enable(grantRole(addUser(noAccounts, "root", undefined), "root", "root"));
@@ -50,4 +52,19 @@ test("an import changes no user or role that exists, and leaves logins on", () =
   const merged = merge(own, grantPermission(others, "both", { type: "READ", key: btoa("a"), end: "" }));
   expect(merged).toMatchObject({ isEnabled: true, users: { ...own.users, new: { password: "imported" } } });
   expect(merged.roles).toEqual(own.roles);
+});
+
+test("as in etcd, a certificate names the user of its last common name, whatever signs that has", () => {
+  // Its subject is /CN=root/O=x+CN=Doe, Jane
+  const certificate = new X509Certificate(`-----BEGIN CERTIFICATE-----
+MIIBATCBtAIBATAFBgMrZXAwLTENMAsGA1UEAwwEcm9vdDEcMAgGA1UECgwBeDAQ
+BgNVBAMMCURvZSwgSmFuZTAeFw0yNzAxMDUyMjA5MTZaFw0yNzAxMDYyMjA5MTZa
+MC0xDTALBgNVBAMMBHJvb3QxHDAIBgNVBAoMAXgwEAYDVQQDDAlEb2UsIEphbmUw
+KjAFBgMrZXADIQDvhGDh0GvAMbOjsig9KDliyEK2IwMjwnrT2lLxYSlMIjAFBgMr
+ZXADQQA0rNyX1IqlEFFzKTffFed7WRnjIMZaTO2izIY0HD5VSwTp5zLmxF9DjwpC
+GNj/tGcxmugdC5uv4wlf5bqZ1JwP
+-----END CERTIFICATE-----`);
+  const socket = { authorized: true, getPeerCertificate: () => certificate.toLegacyObject() };
+  expect(peerOf(socket as never).commonName).toBe("Doe, Jane");
+  expect(peerOf({ ...socket, authorized: false } as never).commonName).toBeUndefined();
 });

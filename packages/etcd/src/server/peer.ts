@@ -22,8 +22,7 @@ export function peerOf(socket: Socket): Peer {
 function readPeer(socket: Partial<TLSSocket>): Peer {
   if (socket.authorized !== true) return { certificate: undefined, commonName: undefined };
   // With `getPeerX509Certificate`, Node would never free the certificates of the issuers.
-  const raw = socket.getPeerCertificate?.()?.raw;
-  const certificate = raw && new X509Certificate(raw);
-  const [, commonName] = /^CN=(.*)$/m.exec(certificate?.subject ?? "") ?? [];
-  return { certificate, commonName };
+  const { raw, subject } = socket.getPeerCertificate?.() ?? {};
+  // As in etcd, the last of several common names counts.
+  return { certificate: raw && new X509Certificate(raw), commonName: [subject?.CN].flat().at(-1) };
 }
