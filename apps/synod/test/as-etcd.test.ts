@@ -174,3 +174,11 @@ test("certificates that plain URLs leave unused are named in the log", () => {
     faults: [],
   });
 });
+
+test("a file that asks for discovery is refused, because each member would form a cluster of its own", () => {
+  const file = join(newFolder(), "etcd.yaml");
+  writeFileSync(file, "discovery-config:\n  token: a\n  client:\n    endpoints: [http://127.0.0.1:2479]");
+  expect(configOf(`--config-file ${file}`).faults).toEqual([expect.stringContaining("no discovery")]);
+  writeFileSync(file, "discovery-config:\n  token: ''\n  client:\n    endpoints: []");
+  expect(configOf(`--config-file ${file}`).faults).toEqual([]);
+});

@@ -94,7 +94,9 @@ function readFile(file: string, { values, notices, faults }: Given): void {
   // etcd ignores the letter case of keys.
   for (const [key, value] of Object.entries(content)) {
     const prefix = sections.get(key.toLowerCase());
-    if (prefix === undefined) take(flagOf(key.toLowerCase()), value, key);
+    if (key.toLowerCase() === "discovery-config")
+      take("discovery-endpoints", fieldOf(fieldOf(value, "client"), "endpoints"), key);
+    else if (prefix === undefined) take(flagOf(key.toLowerCase()), value, key);
     else if (value !== null && !isRecord(value)) faults.push(`${key} in ${file}: expected settings such as cert-file`);
     else
       for (const [inner, each] of Object.entries(value ?? {}))
@@ -114,6 +116,10 @@ function textOf(name: string, value: unknown): string {
 function tlsFlagOf(prefix: string, key: string): string {
   if (key.startsWith("allowed-")) return `${prefix || "client-"}cert-${key}`;
   return key === "crl-file" ? `${prefix || "client-"}${key}` : `${prefix}${key}`;
+}
+
+function fieldOf(section: unknown, name: string): unknown {
+  return isRecord(section) ? Object.entries(section).find(([key]) => key.toLowerCase() === name)?.[1] : undefined;
 }
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
