@@ -3,12 +3,16 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
-import { json } from "node:stream/consumers";
+import { json, text as textOf } from "node:stream/consumers";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { streamJson } from "../src/protobuf/stream-json.ts";
 import { Gateway } from "../src/server/gateway.ts";
+import { serveHttp1 } from "../src/server/http.ts";
+import { answerInOrder } from "../src/server/in-order.ts";
+import { Listener } from "../src/server/listener.ts";
 import { stream } from "../src/server/method.ts";
 import { largeWrites } from "../src/transfers.ts";
 import { base64 } from "./json-calls.ts";
@@ -107,4 +111,26 @@ test.for(["1.1", "2"])("a server that closes completes a list that has begun ove
   const [response] = await once(asked.end(JSON.stringify(range)), "response");
   const [list] = await Promise.all([json(version === "2" ? asked : response), server[Symbol.asyncDispose]()]);
   expect(list).toHaveProperty("kvs.length", 3);
+});
+
+test.for([
+  ["has too many unanswered requests", "{}{}{}"],
+  ["waits for a request", "{}"],
+] as const)("a connection serves the next request after a stream that fails while it %s", async ([, first]) => {
+  const fail = () => nextTurn().then(() => Promise.reject(new Error("no majority")));
+  const method = stream("/watch", ["/v3/watch"], WatchRequest, WatchResponse, (requests, send) =>
+    answerInOrder(requests, fail, send, 2),
+  );
+  const gateway = new Gateway([method], new Map());
+  const listener = await Listener.open({
+    ...{ host: "127.0.0.1", port: 0, onStream: () => undefined },
+    onRequest: (...exchange) => serveHttp1(gateway, ...exchange),
+  });
+  onTestFinished(() => listener.close());
+  const socket = connect(listener.port, "127.0.0.1");
+  const rest = "{}".repeat(250_000);
+  socket.write(`POST /v3/watch HTTP/1.1\r\nhost: a\r\ncontent-length: ${first.length + rest.length}\r\n\r\n${first}`);
+  await once(socket, "readable");
+  socket.write(`${rest}GET / HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n`);
+  expect((await textOf(socket)).match(/HTTP\/1.1 \d+/g)).toEqual(["HTTP/1.1 500", "HTTP/1.1 404"]);
 });

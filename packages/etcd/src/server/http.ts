@@ -54,8 +54,9 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
       return response.write(typeof text === "string" ? text : Buffer.concat(text)) ? undefined : roomIn(response);
     },
     end() {
-      // The next request of the connection comes only after the rest of a refused body.
-      request.resume();
+      // The next request of the connection comes only after the rest of a refused body. The iterator of a stream that has
+      // failed may still listen, and then `resume` would have no effect.
+      request.removeAllListeners("readable").on("data", () => undefined);
       if (awaitsBody) request.once("end", () => response.end());
       else response.end();
     },
