@@ -75,3 +75,9 @@ test("a request may have a header of 20 KB", async () => {
 test("an id with an exponent is refused rather than rounded, although etcd reads it", async () => {
   expect((await send("lease/grant", '{"TTL":60,"ID":1.234567890123456789e18}')).status).toBe(400);
 });
+
+test("a request may name its target by a whole URL (RFC 9112, section 3.2.2)", async () => {
+  const socket = connect(server.port, "127.0.0.1");
+  socket.write("GET http://a:2379/version?a=/b HTTP/1.1\r\nhost: a:2379\r\nconnection: close\r\n\r\n");
+  expect(await text(socket)).toContain("etcdserver");
+});

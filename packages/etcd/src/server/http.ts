@@ -62,11 +62,13 @@ function answerHttp1(gateway: Gateway, request: IncomingMessage, response: Serve
     },
   };
   const { method = "GET", url = "/" } = request;
+  // A proxy may pass on the whole URL (RFC 9112, section 3.2.2).
+  const path = url.replace(/^https?:\/\/[^/?]*/i, "");
   const body = request.iterator({ destroyOnReturn: false });
   const call = new RequestCall(request, response, release);
-  if (release === undefined) return void gateway.serve({ method, path: url, body, call }, answer);
+  if (release === undefined) return void gateway.serve({ method, path, body, call }, answer);
   response.once("close", release).once("close", receive);
-  void gateway.serve({ method, path: url, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
+  void gateway.serve({ method, path, body: bodyAfter(turn, body, call), call, skipTurn: receive }, answer);
 }
 
 /** The body waits at its client, because Node stops reading the socket while nobody reads the body. */
