@@ -116,6 +116,9 @@ test.each([
   ["--peer-client-cert-auth=true", "need https"],
   ["--client-cert-auth false", "expected a flag"],
   ["--listen-client-urls https://127.0.0.1:2379", "needs --cert-file"],
+  ["--listen-client-urls http://127.0.0.1:2379,https://127.0.0.1:2479", "needs --cert-file"],
+  ["--listen-client-urls https://127.0.0.1:2379 --client-cert-auth", "--client-cert-auth needs the authority"],
+  ["--initial-cluster default=http://localhost:2380,b=http://localhost:2380", "listed twice"],
   ["--listen-peer-urls http://127.0.0.1:0", "expected a port other than 0"],
   [
     "--listen-peer-urls https://127.0.0.1:2380 --initial-advertise-peer-urls http://localhost:2380",
@@ -129,6 +132,18 @@ test.each([
   ["--name", "expected a value"],
 ])("%s is refused", (line, reason) => {
   expect(configOf(line).faults.join("\n")).toContain(reason);
+});
+
+test("a flag replaces its variable", () => {
+  expect(configOf("--name flag", { ETCD_NAME: "variable" }).peer.name).toBe("flag");
+});
+
+test.each([
+  ["--auto-compaction-retention 0", { peer: { etcdHistorySeconds: 2 ** 31 - 1 } }],
+  ["--tls-min-version TLS1.3", { etcd: { tls: { minVersion: "TLSv1.3" } } }],
+  ["--client-cert-auth=false", { etcd: { certificatesNameUsers: false } }],
+])("%s means what it means to etcd", (line, expected) => {
+  expect(configOf(line)).toMatchObject({ ...expected, faults: [] });
 });
 
 test("limits beyond those of Synod are lowered with a notice", () => {

@@ -41,6 +41,7 @@ test("synod history and synod restore-prefix", { timeout: 240_000 }, async () =>
     asksFirst,
     keepsLaterWrites,
     noticesRaces,
+    noticesRaceForLongKey,
     leavesLocks,
     takesAnyKey,
     continues,
@@ -168,6 +169,21 @@ async function noticesRaces({ client, synod, now }: Setting): Promise<void> {
   expect(await contents(client, "r/")).toEqual(["r/deleted=old", "r/plain=old", "r/written=later"]);
 }
 
+/** The store cannot compare a long key itself. */
+async function noticesRaceForLongKey({ client, synod, now }: Setting): Promise<void> {
+  const key = `k/${"l".repeat(2000)}`;
+  await client.put(key, "old");
+  const revision = await now();
+  await client.delete(key);
+  const spy = vi.spyOn(KeyValueClient.prototype, "transact").mockImplementation(async (...asked) => {
+    spy.mockRestore();
+    await client.put(key, "later");
+    return client.transact(...asked);
+  });
+  const { outcome } = valueOf(await synod("restore-prefix", "k/", "--revision", revision, "--yes", "--json"));
+  expect([outcome.skipped, await client.get(key)]).toEqual([[{ key, reason: "writtenSince" }], "later"]);
+}
+
 async function leavesLocks({ client, synod, now }: Setting): Promise<void> {
   const [alive, ended] = await Promise.all([600, 601].map((ttlSeconds) => client.grantLease({ ttlSeconds })));
   await client.put("l/alive", "a", { lease: alive });
@@ -233,6 +249,10 @@ async function continues({ client, synod, now, planFile }: Setting): Promise<voi
   expect(other.stderr).toContain("another restore of this prefix was interrupted");
   const elsewhere = await synod(...restore, "--from", "another-backup");
   expect(elsewhere.stderr).toContain("another restore of this prefix was interrupted");
+  expect((await synod(...restore, "--only-missing")).stderr).toContain(
+    "another restore of this prefix was interrupted",
+  );
+  expect((await synod(...restore.with(1, "d/"))).stderr).toContain("is for another cluster or prefix");
   const saved = readFileSync(planFile, "utf8");
   for (const damaged of [saved.slice(0, -100), saved.replace('",0]', '",1]'), ""]) {
     writeFileSync(planFile, damaged);

@@ -37,3 +37,8 @@ test("after Ctrl-Z, a command at a terminal has a second to stop by itself", asy
   expect(kill.mock.calls.map(([, signal]) => signal)).toEqual(["SIGSTOP", "SIGTSTP", "SIGCONT"]);
   expect(await code).toBe(0);
 });
+
+test("a command that succeeds after its lock was lost does not report success", async () => {
+  const lost = { ...lock, isHeld: false };
+  expect(await Effect.runPromise(runHeld(lost, ["sh", "-c", "exit 0"], { graceMs: 100, lingerMs: 100 }))).toBe(1);
+});

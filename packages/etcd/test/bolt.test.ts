@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
+import { metaChecksum } from "../src/snapshot/bolt-format.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
 import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
@@ -47,6 +48,19 @@ test.each([
   const path = await write("short", new Map([["many", entriesOf(entries)]]));
   truncateSync(path, sizeBytes);
   expect(() => new BoltFile(descriptorOf(path))).toThrow(reason);
+});
+
+test("the newer meta page counts, unless it was written only in part", async () => {
+  const inner = entriesOf([[Buffer.from("inner"), Buffer.alloc(1)]]);
+  const path = await write("two transactions", new Map([["bucket", inner]]));
+  const bytes = readFileSync(path);
+  // In the second meta page, the root becomes a page without buckets.
+  const newer = bytes.subarray(4096 + 16);
+  newer.writeBigUInt64LE(3n, 16);
+  const hasBucket = (): boolean => (writeFileSync(path, bytes), new BoltFile(descriptorOf(path)).has("bucket"));
+  expect(hasBucket()).toBe(true);
+  newer.writeBigUInt64LE(metaChecksum(newer), 56);
+  expect(hasBucket()).toBe(false);
 });
 
 /**
@@ -150,6 +164,7 @@ test("keys are sorted by revision, and those of one revision keep their order", 
   const expected = records.toSorted((one, other) => one.modRevision - other.modRevision).map(({ key }) => String(key));
   const found = Array.from(file.entries("key"), ({ value }) => /key \d{5}/.exec(String(Buffer.from(value)))?.[0]);
   expect(found).toEqual(expected);
+  expect(new Set(Array.from(file.entries("key"), ({ key }) => key.toString("hex"))).size).toBe(records.length);
 });
 
 // Pages 3 and 4 are the leaves, with two elements each, and page 5 is their branch.

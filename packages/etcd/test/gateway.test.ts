@@ -35,6 +35,12 @@ test("an operation with two requests is refused", async () => {
   expect(await post(server, "kv/txn", { success })).toMatchObject({ code: 3 });
 });
 
+test("a method is called only by POST", async () => {
+  const body = JSON.stringify({ key: base64("by put"), value: base64("1") });
+  const { status } = await fetch(`http://${server.endpoint}/v3/kv/put`, { method: "PUT", body });
+  expect([status, await server.store.get("by put")]).toEqual([501, undefined]);
+});
+
 test("a connection serves the next request after one that was too large", async () => {
   const socket = connect(server.port, "127.0.0.1");
   await once(socket, "connect");

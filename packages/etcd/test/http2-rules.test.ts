@@ -136,6 +136,23 @@ test.each(["/stream", "/v3/stream", "/v3/unary"])("incomplete messages for %s co
   expect(await errors()).toContainEqual([39, refusedStream]);
 });
 
+test("a stream may send more than its window in all, and holds no memory for what was read", async () => {
+  const { feed, errors, connection } = withMethods();
+  feed(headers(1, post("/stream")));
+  const { heldBytes } = connection;
+  // A message with a value of 16,000 bytes, and the longest padding.
+  const padded = Buffer.concat([Buffer.of(255, 0, 0, 0, 62, 131, 18, 128, 125), zeros(16_000 + 255)]);
+  for (let count = 0; count < 300; count++) feed(data(1, padded, flags.padded));
+  expect([await errors(), connection.heldBytes]).toEqual([[], heldBytes]);
+});
+
+test("a stream refuses a message that is too large before it has arrived", async () => {
+  const { feed, frames } = withMethods();
+  feed(headers(1, post("/stream")), data(1, Buffer.of(0, 0, 32, 0, 1)));
+  const answer = (await frames()).find(({ type }) => type === frameTypes.headers);
+  expect(String(answer?.content)).toContain("larger than max (2097153 vs. 2097152)");
+});
+
 test("a request that was refused for its size has no effect, even if its last part ends it", async () => {
   const { feed, frames, calls } = withMethods();
   // A value of 2 MiB, and its header.
@@ -160,6 +177,7 @@ test("an error that quotes a long path fits into a frame", async () => {
   feed(headers(1, Buffer.concat([block(":method POST", ":scheme http"), path]), flags.endStream));
   const answer = (await frames()).find(({ type }) => type === frameTypes.headers);
   expect(answer?.content.length).toBeLessThanOrEqual(16_384);
+  expect(String(answer?.content)).toContain("unknown service %25%25");
 });
 
 const listening = { host: "127.0.0.1", port: 0, onStream: () => undefined, onRequest: () => undefined };

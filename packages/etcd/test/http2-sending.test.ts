@@ -60,6 +60,32 @@ test.each([
   expect(await sent(frameTypes.data)).toEqual([3]);
 });
 
+test("a short answer stays within the window of its stream", () => {
+  const { opened, feed } = withStreams(2, 10);
+  feed(window(0, 100));
+  expect(opened.map((each, index) => each.answerAtOnce(ok, Buffer.alloc(10 + index), []))).toEqual([true, false]);
+});
+
+test("a part does not overtake those of its stream that wait for their turn", async () => {
+  const { opened, feed, frames } = withStreams(2);
+  const [first, second] = opened;
+  if (first !== undefined)
+    first.reader = { data: () => void second?.write(Buffer.from("later")), end() {}, closed() {} };
+  second?.write(Buffer.from("earlier"));
+  // The streams that wait continue only after all frames that have arrived together.
+  feed(window(0, 100), frame(frameTypes.data, 0, 3, Buffer.of(1)));
+  const parts = (await frames()).filter((each) => each.type === frameTypes.data && each.stream === 5);
+  expect(parts.map(({ content }) => String(content))).toEqual(["earlier", "later"]);
+});
+
+test("a sender that waits for room continues when its stream is cancelled", async () => {
+  const { opened, feed } = withStreams(1);
+  expect(opened[0]?.write(Buffer.alloc(10))).toBe(false);
+  const room = opened[0]?.room();
+  feed(frame(frameTypes.reset, 0, 3, numbers(8)));
+  await expect(room).resolves.toBeUndefined();
+});
+
 test("an error that waited for the socket needs no window, and no headers follow it", async () => {
   const { opened, feed, sent, connection } = withStreams(2);
   await sent(frameTypes.data);

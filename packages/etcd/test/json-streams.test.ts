@@ -79,6 +79,16 @@ test("other work runs between the many requests of one body", async () => {
   expect([takenAtTurn < taken, taken]).toEqual([true, 5000]);
 });
 
+test.for([
+  ["with a quote and braces in a text", String.raw`{"a":"\"}}"} {"b":"\\"}`, 2, undefined],
+  ["that ends within a request", '{}{"a":', 1, 3],
+  ["above 4 MiB", `{"a":"${"a".repeat(4 * 2 ** 20)}"}`, 0, 8],
+] as const)("a body %s gives its whole requests, and an error for the rest", async ([, body, count, code]) => {
+  const documents = await serve((requests, send) => requests(() => send({})), body);
+  const errors = code === undefined ? [] : [{ error: { code } }];
+  expect(documents).toMatchObject([...Array.from({ length: count }, () => ({ result: {} })), ...errors]);
+});
+
 test("each answer of a watch is one chunk, whatever its size", async () => {
   await using server = await startSynod();
   let received = "";

@@ -318,6 +318,26 @@ test("a message in many tiny parts is copied only a few times", () => {
   expect(received.take(50_000).every((byte, index) => byte === index % 256)).toBe(true);
 });
 
+test("parts are joined without writing into the memory behind them", () => {
+  const [received, arrived] = [new Received(), Buffer.from("abcdef")];
+  for (const part of ["1234", "5"]) received.add(Buffer.from(part));
+  received.take(5);
+  for (const part of [arrived.subarray(0, 2), Buffer.from("x")]) received.add(part);
+  expect([String(received.bytes), String(arrived)]).toEqual(["abx", "abcdef"]);
+});
+
+test("fields of a later version of etcd are skipped, whatever their type", () => {
+  const unknown = [Buffer.of(120, 128, 1), Buffer.alloc(9, 121), Buffer.of(122, 2, 255, 255), Buffer.alloc(5, 125)];
+  const read = decode(kv.PutRequest, Buffer.concat([...unknown, Buffer.of(10, 1, 97)]));
+  expect(read).toEqual({ ...kv.PutRequest.empty, key: Buffer.from("a") });
+});
+
+test("in JSON, null means the default, and neither a text is a flag nor a number above 64 bits an id", () => {
+  expect(fromJson(kv.PutRequest, { lease: null, value: null })).toEqual(kv.PutRequest.empty);
+  for (const json of [{ ignore_value: "false" }, { lease: String(2n ** 64n + 1n) }])
+    expect(() => fromJson(kv.PutRequest, json)).toThrow(MalformedMessage);
+});
+
 const folder = mkdtempSync(join(tmpdir(), "synod-parsers-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
