@@ -1,9 +1,11 @@
 /** The quota, the history, the accounts and imports. After each command, a copy from a snapshot must be equal. */
-import { RequestWriter, QueryWriter } from "@synod/replica";
+import { LimitError, RequestWriter, QueryWriter } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { commandKind } from "../src/format/key-value.ts";
 import * as calls from "../src/internal.ts";
+import { recordBytes } from "../src/revisions/transactions.ts";
 
 const bytes = (text: string): Uint8Array<ArrayBuffer> => new Uint8Array(Buffer.from(text, "latin1"));
 const text = (given: Uint8Array): string => Buffer.from(given).toString("latin1");
@@ -78,6 +80,23 @@ test("a new store has revisions and takes the largest value in its first slot", 
   store.put("a", 1536 * 1024);
   expect(store.all()).toEqual(["a 2 2 1"]);
   expect(store.grant()).toMatchObject({ revision: 2 });
+});
+
+test("a snapshot can be read with the longest key that a transaction of another client can write", () => {
+  const store = new Store();
+  const putLongKey = (keyBytes: number) => (command: ByteWriter) => {
+    // `encodeTransaction` would refuse this key.
+    command.u8(commandKind.transaction);
+    for (const count of [0, 1]) command.u32(count);
+    command.u8(0);
+    command.bytes(new Uint8Array(keyBytes).fill(1));
+    // No value, flags, lease, or operations for the failure case.
+    command.raw(new Uint8Array(4 + 1 + 8 + 4));
+  };
+  store.apply(putLongKey(recordBytes), calls.readTransactionReply);
+  store.put("a", 1);
+  expect(store.machine.size).toBe(2);
+  expect(() => store.apply(putLongKey(recordBytes + 1), calls.readTransactionReply)).toThrow(LimitError);
 });
 
 test("old history goes first, then writes that add data are refused, and the alarm ends with its cause", () => {

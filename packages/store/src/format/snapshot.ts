@@ -27,6 +27,7 @@ import { absent } from "../memory/key-table.ts";
 import { KeyValueState } from "../memory/key-value-state.ts";
 import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart, type Steps } from "@synod/replica/internal";
 import { Revisions } from "../revisions/revisions.ts";
+import { recordBytes } from "../revisions/transactions.ts";
 import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
 import { numberOf } from "./transactions.ts";
 import { WrittenEntries } from "./written-entries.ts";
@@ -237,8 +238,8 @@ function* readEntries(reader: StepReader, firstKeyBytes: number, state: KeyValue
 
 /** Reads a key, whose length is already known, and a value. */
 function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): void {
-  if (keyBytes > limits.largeStoredBytes)
-    throw reader.error("key", `at most ${limits.largeStoredBytes} bytes, got ${keyBytes}`);
+  // Our clients send no key that long, but a transaction accepts it.
+  if (keyBytes > recordBytes) throw reader.error("key", `at most ${recordBytes} bytes, got ${keyBytes}`);
   entry.clear();
   entry.raw(reader.raw(keyBytes, "key"));
   const valueBytes = reader.u32("value length");
