@@ -126,7 +126,7 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
 
 /** Describes the first invalid option, for programs without type checks. Options that are undefined are ignored. */
 function faultOf(options: object): string | undefined {
-  if (typeof options !== "object") return `expected options, such as { nodes: 3 }, got ${inspect(options)}`;
+  if (!isObject(options)) return `expected options, such as { nodes: 3 }, got ${inspect(options)}`;
   if (options instanceof Promise) return "expected options, got a promise; await it";
   const known: ReadonlyMap<string, Rule> = new Map(Object.entries(rules));
   for (const [name, value] of Object.entries(options)) {

@@ -27,6 +27,7 @@ async function refusal(options: unknown): Promise<ConfigurationError> {
 }
 
 test.each([
+  [null, /expected options, such as .*, got null/],
   [{ nodes: 0 }, /nodes/],
   [{ nodes: 31 }, /nodes/],
   [{ nodes: 2.5 }, /nodes/],
