@@ -36,7 +36,7 @@ import * as Scope from "effect/Scope";
 import { modulesOf } from "./defined-machines.ts";
 import { openFolder } from "./folder.ts";
 import { volatileIdentity } from "./identity.ts";
-import { writeLastSnapshot } from "./last-snapshot.ts";
+import { writeCompleteSnapshot, writeLastSnapshot } from "./last-snapshot.ts";
 import { recordVersion, releaseVersion, requireVersion } from "./machine-version.ts";
 import { lossesOf } from "./losses.ts";
 import { Members } from "./members.ts";
@@ -140,8 +140,9 @@ export class Cluster implements AsyncDisposable {
     let hasStarted = false;
     const stopsAtSnapshot = Effect.fnUntraced(
       function* () {
-        if (kept === undefined || !hasStarted || !(yield* writeLastSnapshot(supervisor))) return;
-        if (checked.machine !== undefined) yield* releaseVersion(kept.folder.path);
+        if (kept === undefined || !hasStarted) return;
+        if (checked.machine === undefined) yield* writeLastSnapshot(supervisor);
+        else if (yield* writeCompleteSnapshot(supervisor)) yield* releaseVersion(kept.folder.path);
       },
       Effect.catch(({ message }) => Effect.sync(() => onNotice(message))),
     );

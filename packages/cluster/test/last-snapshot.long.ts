@@ -1,5 +1,6 @@
 /** A cluster writes snapshots when it closes, so that the next start may have another version of the machine. */
 import { Cancelled, jsonCodec } from "@synod/client";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
@@ -33,4 +34,24 @@ test.each<[string, (cluster: Cluster) => Promise<unknown>]>([
   await first.close();
   await using second = await start("newCounterAgain");
   expect(await second.machineClient(jsonCodec()).command(3, patient)).toBe(5);
+});
+
+test("a command that is under way when the cluster closes does not run with the next version", async () => {
+  const options = { data: newFolder(), placement: "cluster", onNotice: () => undefined } as const;
+  const start = (factory: string) => Cluster.start({ ...options, machine: { url, factory } });
+  await using first = await start("newCounter");
+  const client = first.machineClient(jsonCodec());
+  await client.command(2, patient);
+  const slotsOfLearners = async () =>
+    (await first.status()).roles.flatMap(({ report }) => report?.status["delivered"] ?? []);
+  await expect.poll(async () => new Set(await slotsOfLearners()).size).toBe(1);
+  const underWay = Promise.allSettled([client.command(1, patient)]);
+  await setImmediate();
+  await first.close();
+  await underWay;
+
+  await using second = await start("newCounterOfTens");
+  const learners = second.recovered.filter(({ recovery }) => recovery.role === "learner");
+  expect(new Set(learners.map(({ recovery }) => recovery.snapshotSlot)).size).toBe(1);
+  expect(await second.machineClient(jsonCodec()).command(0, patient)).toBeOneOf([2, 3]);
 });

@@ -28,6 +28,15 @@ export const newCounterAgain = (): StateMachine =>
     apply: (state, command) => (state.sum += command),
   });
 
+/** A version in which the same commands lead to another state. */
+export const newCounterOfTens = (): StateMachine =>
+  jsonMachine<{ sum: number }, number>({
+    name: "counter/1",
+    version: "tens",
+    initial: () => ({ sum: 0 }),
+    apply: (state, command) => (state.sum += 10 * command),
+  });
+
 /** A counter that makes mistakes on request. */
 export const newCounter = (): StateMachine =>
   jsonMachine<{ sum: number; total?: Total }, CounterCommand, number, CounterQuery, number>({
