@@ -36,7 +36,7 @@ function newNode(voters = [1, 2, 3]) {
       ...equal.map((same, at) => ({ ...blank, step: "digest" as const, node: at + 2, slot, digest: same ? own : 1 })),
     ]);
   const askForSnapshot = (slot: number): void => comparisons.applied(slot, [{ ...blank, step: "snapshot" }]);
-  return { replica, jobs, comparisons, seen, compare, askForSnapshot };
+  return { replica, own, jobs, comparisons, seen, compare, askForSnapshot };
 }
 
 test("a snapshot is sent after a comparison, which begins at once", () => {
@@ -112,6 +112,57 @@ test("a repaired replica never sends the snapshot of its wrong state", () => {
   compare(12, true);
   expect(comparisons.doubt).toBeUndefined();
   expect([comparisons.maySend(5, 3), comparisons.maySend(12, 3)]).toEqual([false, true]);
+});
+
+test("a replica is repaired at most three times an hour", () => {
+  const { comparisons, seen, compare, askForSnapshot } = newNode();
+  for (const slot of [10, 20, 30, 40]) {
+    seen.nowMs += 60_000;
+    compare(slot, false, false);
+    askForSnapshot(slot + 1);
+    comparisons.tick();
+    if (slot < 40) comparisons.installed(slot + 1, slot + 2);
+  }
+  expect(seen.fetchedFrom).toHaveLength(3);
+  seen.nowMs = 61 * 60_000;
+  comparisons.tick();
+  expect(seen.fetchedFrom).toHaveLength(4);
+});
+
+test("a replica that lacked code and has taken a snapshot is silent until it agrees", () => {
+  const { replica, comparisons, compare, askForSnapshot } = newNode();
+  Object.defineProperty(replica, "halted", { value: { method: "code" }, writable: true });
+  comparisons.tick();
+  askForSnapshot(9);
+  Object.assign(replica, { halted: undefined });
+  comparisons.installed(9, 10);
+  expect(comparisons.doubt?.message).toContain("has taken the state of another one");
+  compare(12, true);
+  expect(comparisons.doubt).toBeUndefined();
+});
+
+test("the digest of a state that a snapshot has replaced gives no verdict", () => {
+  const { replica, jobs, comparisons, compare } = newNode();
+  replica.machine.snapshot = () => Array.from({ length: 10 }, () => Uint8Array.of(1));
+  compare(6, false, false);
+  comparisons.installed(9, 7);
+  for (const job of jobs) job();
+  expect(comparisons.doubt).toBeUndefined();
+});
+
+test("a late agreement about an earlier slot does not end the doubt about a later one", () => {
+  const { own, comparisons, compare } = newNode();
+  compare(6);
+  compare(8, false);
+  comparisons.applied(9, [{ step: "digest", node: 2, slot: 6, digest: own, fingerprint: 0 }]);
+  expect(comparisons.doubt?.message).toContain("after slot 8");
+});
+
+test("only the first digest of a node counts, so that a restart cannot make a second majority", () => {
+  const { own, comparisons, compare } = newNode();
+  compare(6, false);
+  comparisons.applied(7, [{ step: "digest", node: 2, slot: 6, digest: own, fingerprint: 0 }]);
+  expect(comparisons.agreedSlot).toBe(0);
 });
 
 test("a repair continues with new members if the majority has been replaced", () => {

@@ -64,6 +64,11 @@ test("time without a leader does not count", () => {
   expect([pass(6, 1), pass(60), pass(3.5, 1), pass(1, 1)]).toEqual([false, false, false, true]);
 });
 
+test("nor does the time in which only a deposed leader is heard", () => {
+  const { pass } = leased();
+  expect([pass(6, 2), pass(60, 1), pass(3.5, 2), pass(1, 2)]).toEqual([false, false, false, true]);
+});
+
 test("an election gives a lease its full time again, but only once between two renewals", () => {
   const { pass } = leased();
   expect([pass(9, 1), pass(6, 2), pass(3.5, 3), pass(1, 4)]).toEqual([false, false, false, true]);
@@ -77,7 +82,7 @@ test("an election gives a lease its full time again, but only once between two r
 test("a renewal between two heartbeats gets its full time", () => {
   const { pass, renew } = leased();
   pass(1, 1);
-  pass(0.7);
+  pass(0.5);
   renew();
   pass(0.25);
   expect([pass(9.7, 1), pass(0.6, 1)]).toEqual([false, true]);

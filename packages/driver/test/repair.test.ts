@@ -1,4 +1,4 @@
-import { addressOf } from "@synod/protocol";
+import { addressOf, noOp } from "@synod/protocol";
 import { encodeCheck } from "@synod/machines/internal";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
 import { crc32c } from "@synod/wire";
@@ -26,11 +26,11 @@ function newReplicas(snapshotPartBytes: number, installStepMs = 0) {
   const wrong = newStage(3, "b");
   const stages = [newStage(1, "a"), newStage(2, "a"), wrong];
   /** In each step, the proposed entries are chosen, and the network carries one part of a snapshot. */
-  const step = (): void => {
+  const step = (beforePart?: () => void): void => {
     nowMs += stepMs;
-    const values = proposed.splice(0);
+    const values = [...proposed];
     for (const stage of stages) {
-      stage.choose(...values);
+      stage.choose(...values.slice(stage.replica.appliedSlot - 2));
       if (installStepMs === 0 || stage.replication.status()["incomingBytes"] === 0) stage.work();
       else if (nowMs % installStepMs === 0) stage.work(1);
       stage.replication.tick?.();
@@ -38,16 +38,29 @@ function newReplicas(snapshotPartBytes: number, installStepMs = 0) {
     const next = wrong.sent.findIndex(({ message }) => message.kind === "FetchSnapshot");
     const asked = wrong.sent.splice(0, next + 1).at(-1);
     if (asked === undefined) return;
+    beforePart?.();
     const source = stages.find((_, at) => addressOf("learner", at + 1) === asked.to);
     for (const { message } of source?.take(addressOf("learner", 3), asked.message) ?? []) wrong.take(asked.to, message);
   };
-  return { wrong, stages, step };
+  return { wrong, stages, proposed, step };
 }
 
 test.each([2, 20])("a replica that differs is repaired by a snapshot that takes %i seconds to arrive", (seconds) => {
   const { wrong, step } = newReplicas(200 / seconds);
   for (let ms = 0; ms < 120_000 && wrong.replication.status()["snapshotsInstalled"] === 0; ms += stepMs) step();
   expect(wrong.get("key")?.[0]).toBe("a");
+});
+
+test("a replica is repaired by a snapshot that is older than its state, while slots are chosen", () => {
+  const { wrong, stages, proposed, step } = newReplicas(500);
+  const chooseWithPart = (): void => {
+    const from = 2 + proposed.push(noOp);
+    wrong.alsoTake(addressOf("acceptor", 3), { kind: "Chosen", from, values: [{ value: noOp }], trimmedThrough: 0 });
+  };
+  for (let ms = 0; ms < 9000; ms += stepMs) step(chooseWithPart);
+  expect(wrong.replication.status()).toMatchObject({ snapshotsInstalled: 1 });
+  expect(wrong.replication.status()["halted"]).toBeUndefined();
+  expect(new Set(stages.map(({ replica }) => replica.digest())).size).toBe(1);
 });
 
 test("a replica that differs asks for no further snapshot while it installs one in slow steps", () => {

@@ -167,6 +167,27 @@ test("the host is told which members are only absent", () => {
   expect(stage.members).toEqual([{ members: [2, 3], absent: [1] }]);
 });
 
+test("the acceptors get the members at the slot of a snapshot, although they changed while it was written", () => {
+  const trimsAfter = (...values: readonly Uint8Array[]) => {
+    const stage = new LearnerStage({ installTurnMs: 0 });
+    stage.fill(1);
+    stage.replication.snapshot();
+    stage.choose(...values);
+    stage.work();
+    return trims(stage);
+  };
+  expect(trimsAfter(noOp)).not.toEqual([]);
+  expect(trimsAfter(encodeMembership(membershipOf([2, 3], majority(2), { number: 1 })))).toEqual(trimsAfter(noOp));
+});
+
+test("a snapshot with a damaged history of memberships is refused", () => {
+  const [peer, behind] = [withSnapshot(4, { installTurnMs: 0 }), new LearnerStage({ node: 2, installTurnMs: 0 })];
+  behind.fallBehind(peer);
+  behind.fetch(peer, (part) => (part.offset > 0 ? part : { ...part, bytes: part.bytes.slice().fill(0xff, 4, 12) }));
+  behind.work();
+  expect([behind.refusals.length, behind.replica.appliedSlot]).toEqual([1, 0]);
+});
+
 test("a fetched snapshot is stored at once, even if other snapshots are due only at certain slots", () => {
   const behind = new LearnerStage({ node: 2, snapshotSlots: 100 });
   const peer = withSnapshot(4);

@@ -176,6 +176,87 @@ test("an earlier store switches only when all members can, and keeps room to gro
   expect(store.status()).toMatchObject({ isCurrent: true, isFull: false });
 });
 
+const longKey = new Uint8Array(1025);
+const transactionOf = (parts: Partial<calls.Transaction>): calls.Transaction => ({
+  compare: [],
+  success: [],
+  failure: [],
+  ...parts,
+});
+const nestedIn = (depth: number): calls.Transaction =>
+  transactionOf(depth === 1 ? {} : { success: [{ kind: "transaction", transaction: nestedIn(depth - 1) }] });
+
+test.each<[string, calls.Transaction]>([
+  ["a long key in a single put", transactionOf({ success: [{ kind: "put", key: longKey, value: bytes("") }] })],
+  [
+    "a long key in a comparison",
+    transactionOf({ compare: [{ key: longKey, target: "version", is: "equal", operand: 0n }] }),
+  ],
+  ["a long end in the failure case", transactionOf({ failure: [{ kind: "delete", key: bytes("a"), end: longKey }] })],
+  ["17 transactions within each other", nestedIn(17)],
+])("an earlier store refuses %s, as the nodes of its release do", (_, transaction) => {
+  const store = new Store(calls.newKeyValueMachine());
+  const transact = () => store.apply((c) => calls.encodeTransaction(c, transaction), calls.readTransactionReply);
+  store.apply(calls.encodeBegin, calls.readOk);
+  expect(transact).toThrow("until all nodes run this release");
+  store.apply(calls.encodeUpgrade, calls.readOk);
+  expect(transact().succeeded).toBe(true);
+});
+
+test("a transaction of another client cannot exhaust the stack, which would halt the replicas", () => {
+  const write: Write = (command) => {
+    command.u8(commandKind.transaction);
+    // No comparison, and one operation, which is a transaction.
+    for (let depth = 0; depth < 200; depth++) command.raw(Uint8Array.of(0, 0, 0, 0, 1, 0, 0, 0, 3));
+  };
+  expect(() => new Store().apply(write, calls.readTransactionReply)).toThrow("at most 128 within each other");
+});
+
+test("a transaction has at most 4,096 operations", () => {
+  const transact = (length: number) =>
+    new Store().transact(...Array.from({ length }, () => ({ kind: "range", key: bytes("a") }) as const));
+  expect(transact(4096).succeeded).toBe(true);
+  expect(() => transact(4097)).toThrow("at most 4096");
+});
+
+test.each([mebibyte - 1, 8 * 1024 * mebibyte + 1])("a quota of %i bytes is refused", (sizeBytes) => {
+  expect(() => new Store().setQuota(sizeBytes)).toThrow(`got ${sizeBytes}`);
+});
+
+test("the history for clients of etcd shrinks with the quota", () => {
+  const store = new Store();
+  store.apply((c) => calls.encodeKeepHistory(c, { seconds: 600, sizeBytes: 0 }), calls.readStoreRevision);
+  for (let count = 0; count < 4; count++) store.put("a", 100_000);
+  store.setQuota(mebibyte);
+  expect(store.status().historyBytes).toBeLessThanOrEqual(mebibyte / 4);
+});
+
+test("the accounts do not share the memory of their command", () => {
+  const store = new Store();
+  const command = written((c) => calls.encodeWriteAccounts(c, { version: 0, bytes: bytes("users") }));
+  store.machine.apply(new ByteReader(command), new ByteWriter(), 1);
+  command.fill(0);
+  expect(text(store.query((q) => calls.encodeAccounts(q, undefined), calls.readAccounts).bytes)).toBe("users");
+});
+
+test.each<[string, (snapshot: Buffer) => unknown, string]>([
+  ["a later version", (snapshot) => snapshot.writeUInt32LE(3, 4), "1 or 2, got 3"],
+  ["a key twice", (snapshot) => snapshot.write("one", snapshot.indexOf("two")), "each key once"],
+  // The number of the change follows the key, the empty value, three revisions and the lease.
+  [
+    "a change without its version",
+    (snapshot) => snapshot.writeUInt32LE(0, snapshot.indexOf("two") + 3 + 4 + 32),
+    "whose version is there",
+  ],
+])("a snapshot with %s is refused", (_, spoil, message) => {
+  const store = new Store();
+  for (const key of ["one", "two"]) store.put(key, 0);
+  const snapshot = Buffer.concat([...store.machine.snapshot()]);
+  spoil(snapshot);
+  expect(() => store.machine.restore([snapshot])).toThrow(message);
+  expect(store.all()).toEqual(["one 2 2 1", "two 3 3 1"]);
+});
+
 test("the history for clients of etcd is a quarter of the quota, unless a program has set its own", () => {
   const store = new Store();
   store.setQuota(4 * mebibyte);
