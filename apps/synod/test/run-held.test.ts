@@ -39,6 +39,6 @@ test("after Ctrl-Z, a command at a terminal has a second to stop by itself", asy
 });
 
 test("a command that succeeds after its lock was lost does not report success", async () => {
-  const lost = { ...lock, isHeld: false };
+  const lost = { key: "jobs", token: 1, isHeld: false, signal: lock.signal } as unknown as Lock;
   expect(await Effect.runPromise(runHeld(lost, ["sh", "-c", "exit 0"], { graceMs: 100, lingerMs: 100 }))).toBe(1);
 });

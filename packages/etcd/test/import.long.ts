@@ -33,7 +33,7 @@ function fileOf(bytes: Uint8Array): string {
   return path;
 }
 
-function revisionKey(revision: number, change = 0): Buffer {
+function revisionKey(revision: number, change = 0): Buffer<ArrayBuffer> {
   const key = Buffer.alloc(17);
   writeRevision(key, 0, revision, change);
   return key;
