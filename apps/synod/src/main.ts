@@ -2,6 +2,7 @@
  * Runs the `synod` program, and decides how it ends.
  */
 import * as NodeRuntime from "@effect/platform-node-shared/NodeRuntime";
+import { trustThreadPool } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Layer from "effect/Layer";
 import * as Runtime from "effect/Runtime";
@@ -22,6 +23,7 @@ import { explainMissingDirectory } from "./working-directory.ts";
 process.stderr.on("error", () => undefined);
 
 requireWholeOutput();
+trustThreadPool();
 
 let terminated = false;
 process.once("SIGTERM", () => {

@@ -8,14 +8,15 @@ import { dirname, resolve } from "node:path";
 import { errorCode, errorMessage, isFull, StorageError } from "./error.ts";
 import type { FileLayer, OpenFile } from "./files.ts";
 import { GradualRemoval, hold } from "./gradual-removal.ts";
+import { syncInThread } from "./sync-threads.ts";
 import { SyncTimes } from "./sync-times.ts";
 
 export interface NodeFilesOptions {
   /**
    * How a sync runs:
    * - "blocking" (the default) blocks the thread. This is fastest for a role that has its own thread.
-   * - "later" runs in the background, for a thread that has other work.
-   * - "adaptive" blocks while the disk is fast, and runs in the background while it is slow. Moving a sync to the
+   * - "later" runs in Node's thread pool, for a thread that has other work.
+   * - "adaptive" blocks while the disk is fast, and runs in a thread of its own while it is slow. Moving a sync to the
    *   background takes longer than a fast sync.
    */
   readonly sync?: "blocking" | "later" | "adaptive";
@@ -141,7 +142,7 @@ class NodeFile implements OpenFile {
     }
     this.#syncs += 1;
     const isDone = defers();
-    fs.fdatasync(this.#descriptor, (cause) => {
+    (sync === "adaptive" ? syncInThread : fs.fdatasync)(this.#descriptor, (cause) => {
       isDone();
       over();
       this.#syncs -= 1;

@@ -1,6 +1,6 @@
 /**
  * A backup in a folder. Each call has one file operation under way at a time: a mount that hangs must not occupy all
- * threads of libuv, which also sync the node's log.
+ * threads of libuv, which also sync the node's files.
  */
 import { errorCode } from "@synod/storage";
 import { syncFolderLater } from "@synod/storage/internal";
