@@ -22,19 +22,21 @@ export const writeLastSnapshot = Effect.fnUntraced(function* (supervisor: Superv
 });
 
 /**
- * Returns whether all replicas have a snapshot with the whole log. A command may still be under way when the clients close, and
- * the next start would run it on the replicas whose snapshot lacks it.
+ * Returns whether each replica has a snapshot with all commands that any replica has run. A command may still be under way when
+ * the clients close, and the next start would run it on the replicas whose snapshot lacks it.
  */
 export const writeCompleteSnapshot = Effect.fnUntraced(function* (supervisor: Supervisor): Effect.fn.Return<boolean> {
   for (let left = maxRounds; left > 0; left--) {
     if (!(yield* writeLastSnapshot(supervisor))) return false;
     yield* pause(pauseMs);
-    if (isAllInSnapshots(yield* supervisor.report)) return true;
+    if (snapshotsReach(yield* supervisor.report, ["highestSlot", "delivered"])) return true;
   }
-  return false;
+  // After a crash, an acceptor may keep votes that were never chosen. If they are chosen later, all replicas run the same version.
+  return snapshotsReach(yield* supervisor.report, ["delivered"]);
 });
 
-function isAllInSnapshots(reports: readonly RoleReport[]): boolean {
-  const last = Math.max(...reports.map(({ status }) => Number(status["highestSlot"] ?? status["delivered"] ?? 0)));
+/** Whether all snapshots include the highest slot that any role reports in these fields. */
+function snapshotsReach(reports: readonly RoleReport[], fields: readonly string[]): boolean {
+  const last = Math.max(...reports.flatMap(({ status }) => fields.map((field) => Number(status[field] ?? 0))));
   return reports.every(({ role, status }) => role !== "learner" || Number(status["snapshotSlot"]) >= last);
 }

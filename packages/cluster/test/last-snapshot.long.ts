@@ -4,9 +4,17 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
-import { changed, nodesOf, patient } from "./load.ts";
+import { acceptorsOf, changed, nodesOf, patient, soon } from "./load.ts";
 
 const url = new URL("./machines.ts", import.meta.url).href;
+
+async function untilLearnersAgree(cluster: Cluster): Promise<void> {
+  const slotsOfLearners = async () =>
+    (await cluster.status()).roles
+      .filter(({ role }) => role === "learner")
+      .map(({ report }) => report?.status["delivered"]);
+  await expect.poll(async () => new Set(await slotsOfLearners()).size, soon).toBe(1);
+}
 
 async function cancelAndRemove(cluster: Cluster): Promise<void> {
   const ending = new AbortController();
@@ -26,11 +34,7 @@ test.each<[string, (cluster: Cluster) => Promise<unknown>]>([
   await using first = await start("newCounter");
   await first.machineClient(jsonCodec()).command(2, patient);
   await change(first);
-  const slotsOfLearners = async () =>
-    (await first.status()).roles
-      .filter(({ role }) => role === "learner")
-      .map(({ report }) => report?.status["delivered"]);
-  await expect.poll(async () => new Set(await slotsOfLearners()).size).toBe(1);
+  await untilLearnersAgree(first);
   await first.close();
   await using second = await start("newCounterAgain");
   expect(await second.machineClient(jsonCodec()).command(3, patient)).toBe(5);
@@ -42,9 +46,7 @@ test("a command that is under way when the cluster closes does not run with the 
   await using first = await start("newCounter");
   const client = first.machineClient(jsonCodec());
   await client.command(2, patient);
-  const slotsOfLearners = async () =>
-    (await first.status()).roles.flatMap(({ report }) => report?.status["delivered"] ?? []);
-  await expect.poll(async () => new Set(await slotsOfLearners()).size).toBe(1);
+  await untilLearnersAgree(first);
   const underWay = Promise.allSettled([client.command(1, patient)]);
   await setImmediate();
   await first.close();
@@ -54,4 +56,25 @@ test("a command that is under way when the cluster closes does not run with the 
   const learners = second.recovered.filter(({ recovery }) => recovery.role === "learner");
   expect(new Set(learners.map(({ recovery }) => recovery.snapshotSlot)).size).toBe(1);
   expect(await second.machineClient(jsonCodec()).command(0, patient)).toBeOneOf([2, 3]);
+});
+
+test("the machine can change its version although one acceptor has votes that were never chosen", async () => {
+  const options = { data: newFolder(), protocol: "fast", placement: "cluster", onNotice: () => undefined } as const;
+  const start = (factory: string) => Cluster.start({ ...options, machine: { url, factory } });
+  await using first = await start("newCounter");
+  const client = first.machineClient(jsonCodec());
+  await client.command(2, patient);
+  const others = [2, 3, 4];
+  for (const node of others) await first.kill(node);
+  while (Number((await acceptorsOf(first))[0]?.["highestSlot"]) < 20)
+    await expect(client.command(0, { deadlineMs: 20 })).rejects.toThrow();
+  await first.kill(1);
+  for (const node of others) await first.restart(node);
+  await client.command(1, patient);
+  await first.restart(1);
+  await untilLearnersAgree(first);
+  await first.close();
+
+  await using second = await start("newCounterOfTens");
+  expect(await second.machineClient(jsonCodec()).command(0, patient)).toBe(3);
 });
