@@ -83,7 +83,8 @@ async function answer(pages: Pages, request: IncomingMessage, response: ServerRe
   if (method !== "GET" && method !== "HEAD") {
     return send(response, 405, `expected GET, got ${method}`, { allow: "GET, HEAD", connection: "close" });
   }
-  const path = url.replace(/\?.*$/s, "");
+  // A proxy may pass on the whole URL (RFC 9112, section 3.2.2).
+  const path = url.replace(/^https?:\/\/[^/?]*/i, "").replace(/\?.*$/s, "");
   const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
   if (page === undefined) return send(response, 404, `not found; the pages are ${Object.keys(pages).join(", ")}`);
   try {

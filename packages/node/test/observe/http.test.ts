@@ -54,6 +54,7 @@ test("a node reports its health, its readiness and its metrics", () =>
     expect(await ask(port, "/healthz")).toEqual({ status: 200, text: "ok\n" });
     expect(await ask(port, "/readyz?verbose")).toEqual({ status: 200, text: "ready\n" });
     expect(await ask(port, "/readyz", "HEAD")).toEqual({ status: 200, text: "" });
+    expect(await ask(port, `http://127.0.0.1:${port}/readyz?verbose`)).toEqual({ status: 200, text: "ready\n" });
     const { text } = await ask(port, "/metrics");
     expect(text).toContain("# TYPE synod_applied_slot gauge\nsynod_applied_slot 10\n");
   }));
