@@ -105,3 +105,24 @@ test("a revision stays whole if a replica of an earlier release lacks it, and na
   }
   expect((await told).value?.changes).toHaveLength(2);
 });
+
+test("a request for progress gets a report of its own if the query for an earlier one is under way", async () => {
+  const { queries, parts } = newStore();
+  const watch = new Changes({ key: Uint8Array.of(97), from: 5 }, parts);
+  const reports = watch[Symbol.asyncIterator]();
+  watch.requestProgress();
+  const first = reports.next();
+  await settled();
+  // Another key is written after the store has answered, and before that answer arrives.
+  watch.requestProgress();
+  queries[0]?.answer({ changes: [], next: { slot: 11, index: 0 }, revision: 10 });
+  expect((await first).value).toEqual({ revision: 10, changes: [] });
+  const second = reports.next();
+  await settled();
+  expect(queries.map(({ mayWait }) => mayWait)).toEqual([false, false]);
+  queries[1]?.answer({ changes: [], next: { slot: 12, index: 0 }, revision: 11 });
+  expect((await second).value).toEqual({ revision: 11, changes: [] });
+  void reports.next();
+  await settled();
+  expect(queries.map(({ mayWait }) => mayWait)).toEqual([false, false, true]);
+});

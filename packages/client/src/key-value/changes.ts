@@ -95,6 +95,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   readonly #parts: ChangesParts;
   readonly #options: ChangesOptions & { readonly [pushedKey]?: TakeChanges };
   #wantsProgress = false;
+  /** Whether progress was requested after the last query for it was sent. Its answer may lack a write from before that request. */
+  #isRequestedAgain = false;
   /** Sends a query that is answered at once, even without a change. */
   #nudge: (() => void) | undefined;
 
@@ -115,7 +117,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
    * are reported.
    */
   requestProgress(): void {
-    this.#wantsProgress = true;
+    this.#wantsProgress = this.#isRequestedAgain = true;
     this.#nudge?.();
   }
 
@@ -168,7 +170,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
         }
         // After the last change: everything up to the store's revision is reported.
         if (!isComplete(page) || !(isUrgent || (page.changes.length === 0 && now() - toldAt >= progressMs))) continue;
-        if (isUrgent) this.#wantsProgress = false;
+        if (isUrgent) this.#wantsProgress = this.#isRequestedAgain;
         toldAt = now();
         highest = Math.max(highest, page.revision);
         // A reader that resumed after an earlier revision would get changes twice. Only a linearizable read may report one.
@@ -209,7 +211,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
     signal.addEventListener("abort", cancel);
     try {
       return yield* answerTo((resolve, reject) => {
-        const ask = (mayWait: boolean, fail = reject): void =>
+        const ask = (mayWait: boolean, fail = reject): void => {
+          if (!mayWait) this.#isRequestedAgain = false;
           this.#parts.session.submitQuery(
             (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait, isContinued }),
             pushedKey in this.#options ? readHistoryTogether : readHistory,
@@ -217,6 +220,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
             fail,
             { ...lasting(over.signal), isPatient: mayWait },
           );
+        };
         ask(!isUrgent);
         if (isUrgent) return;
         this.#nudge = () => {
