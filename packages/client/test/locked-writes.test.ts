@@ -1,6 +1,6 @@
 import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { KeyValue, KeyValueClient, LockLost } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -86,4 +86,16 @@ test("a call with several steps keeps its lock if the caller changes the options
   delete inherited.lock;
   const lost = { status: "rejected", reason: expect.any(LockLost) };
   expect(await Promise.allSettled(calls)).toEqual([lost, lost, lost, lost]);
+});
+
+test("a write compares its lock with the newest state, even if its options allow older answers for reads", async () => {
+  const { connection } = connectToOneNode();
+  using store = new KeyValueClient(connection);
+  const options = { lock: await store.lock("jobs"), staleMs: 60_000 };
+  const queries = vi.spyOn(connection.session, "submitQuery");
+  const { id } = await store.grantLease({ ttlSeconds: 100 }, options);
+  await store.revokeLease(id, options);
+  await store.deletePrefix("none/", options);
+  await store.cas("a", "v".repeat(limits.storedBytes), "1", options);
+  expect(queries.mock.calls.map((call) => call[4]?.staleMs ?? 0)).toEqual([0, 0, 0, 0]);
 });

@@ -32,7 +32,7 @@ import { putExpiring, putOptions, type PutOptions } from "./expiring-put.ts";
 import { entryPage, keyPage, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
-import { nothingToDo, ownOptions, storeOptions, type WriteOptions } from "./write-options.ts";
+import { ownOptions, requireLock, storeOptions, type WriteOptions } from "./write-options.ts";
 import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
@@ -152,7 +152,7 @@ export class KeyValueClient extends CoordinationClient {
     }
     if (count === 0 && own.lock !== undefined) {
       // Without a key to delete, nothing has compared the lock yet.
-      await this.transact(nothingToDo, own);
+      await requireLock(this, own);
     }
     return count;
   }

@@ -6,7 +6,7 @@ import { limits } from "@synod/protocol";
 import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";
 import type { Changed, Updates } from "./updates.ts";
-import { nothingToDo, type WriteOptions } from "./write-options.ts";
+import { requireLock, type WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
 
@@ -63,7 +63,7 @@ export function casByRevision(
       held === undefined || wanted === undefined ? held === wanted : Buffer.compare(held, wanted) === 0;
     if (isExpected) attempt.put(key, next);
     // Without a write, nothing else would compare the lock.
-    else if (options?.lock !== undefined) await store.transact(nothingToDo, options);
+    else if (options?.lock !== undefined) await requireLock(store, options);
     return isExpected;
   }, options);
 }

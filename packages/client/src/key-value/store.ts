@@ -59,7 +59,7 @@ import {
   type TransactionRequest,
   type WithKeys,
 } from "./requests.ts";
-import { ownOptions, nothingToDo, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
+import { ownOptions, requireLock, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
 
 /** A range can also be read from a replica that is slightly behind. */
 export interface RangeQuery extends RangeRequest {
@@ -325,7 +325,7 @@ export class StoreClient {
     options?: WriteOptions,
   ): Promise<Answer> {
     this.#connection.requireRevisions();
-    if (options?.lock !== undefined) await this.transact(nothingToDo, options);
+    if (options?.lock !== undefined) await requireLock(this, options);
     return this.earlier.run(
       (attempt) => this.#connection.session.command(encode, decode, attempt),
       options,

@@ -50,5 +50,12 @@ function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {
   ];
 }
 
-/** With a lock as its option, this transaction only compares the lock. */
 export const nothingToDo: Transaction = { compare: [], success: [], failure: [] };
+
+/** Only compares the lock. That is a read, but it ignores `staleMs`, because a write depends on it. Rejects with LockLost. */
+export function requireLock(
+  store: { transact(transaction: Transaction, options: QueryOptions & WriteOptions): Promise<unknown> },
+  options: WriteOptions,
+): Promise<unknown> {
+  return store.transact(nothingToDo, { ...ownOptions(options), staleMs: 0 });
+}
