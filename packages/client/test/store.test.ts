@@ -233,3 +233,22 @@ test("a list of leases that fails for another reason than its size is not repeat
   vi.spyOn(connection.session, "query").mockRejectedValueOnce(new Error("no answer"));
   await expect(client.leases()).rejects.toThrow("no answer");
 });
+
+test("the prompt takes each lease that it prints, also one that is negative for clients of etcd", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const { id } = await client.grantLease({ id: BigInt.asUintN(64, -5n), ttlSeconds: 60 });
+  expect(await runLine(commandsOf(revisionVerbs, client), `renew ${id}`)).toEqual({ answer: 60 });
+});
+
+test("the prompt refuses to compare a lease whose last digits JSON would change", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const lease = await client.grantLease({ id: 7587869753155676423n, ttlSeconds: 60 });
+  await client.put("a", "1", { lease });
+  const compare = (operand: string) =>
+    runLine(
+      commandsOf(revisionVerbs, client),
+      `transact {"compare":[{"key":"a","operand":${operand},"target":"lease","is":"equal"}]}`,
+    );
+  expect(await compare(`${lease.id}`)).toEqual({ refusal: expect.stringContaining("in quotes") });
+  expect(await compare(`"${lease.id}"`)).toMatchObject({ answer: { data: { succeeded: true } } });
+});

@@ -79,7 +79,7 @@ function parseNumber(word: string, what: string): number {
 }
 
 function parseLease(word: string): bigint {
-  if (/^\d{1,19}$/.test(word)) return BigInt(word);
+  if (/^\d{1,20}$/.test(word)) return BigInt(word);
   throw new ShellError(`expected the number of a lease, which grant prints, got '${word}'`);
 }
 
@@ -87,6 +87,11 @@ function parseLease(word: string): bigint {
 function leaseIn(value: unknown): bigint {
   if (typeof value === "string" || Number.isSafeInteger(value)) return parseLease(String(value));
   throw new ShellError(`lease: expected the number that grant prints, in quotes, got ${JSON.stringify(value)}`);
+}
+
+function withLeases(this: { readonly target?: unknown }, name: string, value: unknown): unknown {
+  const isLease = name === "lease" || (name === "operand" && this.target === "lease" && typeof value === "number");
+  return isLease ? leaseIn(value) : value;
 }
 
 function reportOf(record: KeyRecord): Report {
@@ -116,7 +121,7 @@ function isRecord(value: unknown): value is object {
 
 function parsed(json: string): object {
   try {
-    const given: unknown = JSON.parse(json, (name, value: unknown) => (name === "lease" ? leaseIn(value) : value));
+    const given: unknown = JSON.parse(json, withLeases);
     if (isRecord(given)) return given;
     throw new SyntaxError("it is not an object");
   } catch (cause) {
