@@ -63,3 +63,14 @@ test("a snapshot and a hash stop reading when their caller has gone", async () =
   signal.abort();
   expect(areAborted()).toEqual([true, true]);
 });
+
+test("a list of alarms has only those of the requested type, or all if it names none", async () => {
+  const alarms = [
+    { memberId: 1n, alarm: "NOSPACE" },
+    { memberId: 2n, alarm: "CORRUPT" },
+  ] as const;
+  const views = vi.spyOn(backing.cluster, "view").mockResolvedValue({ ...(await view()), alarms });
+  onTestFinished(() => views.mockRestore());
+  expect(await ask("Alarm", { alarm: "CORRUPT" })).toMatchObject({ alarms: [{ memberID: "2" }] });
+  expect(await ask("Alarm", {})).toMatchObject({ alarms: [{ memberID: "1" }, { memberID: "2" }] });
+});

@@ -68,11 +68,15 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       };
     }),
     // An alarm ends only with its cause. Clients can neither raise nor clear one.
-    unary(`${path}/Alarm`, ["/v3/maintenance/alarm"], AlarmRequest, AlarmResponse, async ({ action }, call) => {
+    unary(`${path}/Alarm`, ["/v3/maintenance/alarm"], AlarmRequest, AlarmResponse, async (request, call) => {
+      const { action, alarm: type } = request;
       if (action !== "GET") await requireAdministrator(call);
       const { alarms, revision } = await stateFor(backing, call);
-      const told = action === "GET" ? alarms.map(({ memberId: memberID, alarm }) => ({ memberID, alarm })) : [];
-      return { header: backing.header(revision), alarms: told };
+      const told = action === "GET" ? alarms.filter(({ alarm }) => type === "NONE" || alarm === type) : [];
+      return {
+        header: backing.header(revision),
+        alarms: told.map(({ memberId: memberID, alarm }) => ({ memberID, alarm })),
+      };
     }),
     // The store frees the space of deleted keys automatically.
     unary(`${path}/Defragment`, ["/v3/maintenance/defragment"], Nothing, HeaderOnly, async (_, call) => {
