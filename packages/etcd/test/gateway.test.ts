@@ -87,3 +87,9 @@ test("a request may name its target by a whole URL (RFC 9112, section 3.2.2)", a
   socket.write("GET http://a:2379/version?a=/b HTTP/1.1\r\nhost: a:2379\r\nconnection: close\r\n\r\n");
   expect(await text(socket)).toContain("etcdserver");
 });
+
+test("an update of a member with an invalid URL gets an error that says that nothing has changed", async () => {
+  const [member] = (await post(server, "cluster/member/list"))["members"] as { readonly ID: string }[];
+  const answer = await post(server, "cluster/member/update", { ID: member?.ID, peerURLs: ["10.0.0.4:2380"] });
+  expect(answer).toMatchObject({ code: 3, error: "etcdserver: given member URLs are invalid" });
+});

@@ -83,6 +83,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
         await admit(call);
         const member = await memberOf(id);
         if (membership !== undefined) return asked(membership.update(member, checked(peerURLs))).then(members);
+        if (!peerURLs.every((url) => URL.canParse(url))) throw etcdError("memberBadUrls");
         const { peerUrls } = member;
         if (peerURLs.length > 0 && peerURLs.every((url) => peerUrls.some(isSameAs(url)))) return members();
         throw refusal("each node reports its own address: change advertise in its node.yaml, and restart it");
