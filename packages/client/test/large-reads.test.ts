@@ -104,13 +104,15 @@ test("a repeated read keeps its deadline and its signal", async () => {
   const full = ask(cluster, filling);
   const late = ask(cluster, 1, { deadlineMs: 100 }).catch((failure: unknown) => failure);
   const cancelled = ask(cluster, 1, { signal: canceller.signal }).catch((failure: unknown) => failure);
-  cluster.answer(...cluster.choose(...cluster.turn()));
+  const sent = cluster.turn();
+  cluster.wait(60);
+  cluster.answer(...cluster.choose(...sent));
   expect(await full).toBe(filling);
   canceller.abort();
   expect(await cancelled).toHaveProperty("_tag", "Cancelled");
-  cluster.wait(120);
-  expect(await late).toBeInstanceOf(Timeout);
+  cluster.wait(60);
   expect(cluster.session.outstanding).toBe(0);
+  expect(await late).toBeInstanceOf(Timeout);
 });
 
 test("a reply above the limit is refused with the limit and a remedy", async () => {

@@ -50,6 +50,15 @@ test.each(["is deleted", "loses its lease"])("a client loses its place when the 
   expect([place.isHeld, place.signal.reason]).toEqual([false, new LockLost({ key: place.key })]);
 });
 
+test("a client loses its place if its key is created again, because it is then at the end of the queue", async () => {
+  using store = newStore();
+  const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
+  const [lease] = await answerTo(store.leases());
+  await answerTo(Promise.all([store.delete(place.key), store.put(place.key, "other", { lease })]));
+  await after(ttlMs);
+  expect(place.signal.reason).toEqual(new LockLost({ key: place.key }));
+});
+
 test("a free place wakes the next client and the one behind it, however many clients wait", async () => {
   let readings = 0;
   class CountingClient extends KeyValueClient {

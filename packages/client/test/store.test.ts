@@ -7,10 +7,10 @@ import * as Stream from "effect/Stream";
 import { newKeyValueMachine } from "@synod/machines";
 import { builtInMachines, queues, StoreWithMachines } from "@synod/machines/internal";
 import { expect, test, vi } from "vitest";
-import { KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
+import { KeyValue, KeyValueClient, LockLost, SessionExpired } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
 import { MachineClients } from "../src/machines/machine-clients.ts";
-import { commandsOf, revisionVerbs, runLine, showText, storeVerbs } from "../src/prompt/index.ts";
+import { commandsOf, revisionVerbs, runLine, runWords, showText, storeVerbs } from "../src/prompt/index.ts";
 import { failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -98,8 +98,9 @@ test("the reads that decide about writes accept no older answer, even with stale
   const query = vi.spyOn(connection.session, "query");
   const shared = { staleMs: 500, deadlineMs: 60_000 };
   await client.atomically((attempt) => attempt.get("a"), shared);
+  await client.update("a", () => undefined, shared);
   await client.deletePrefix("a", shared);
-  expect(query.mock.calls.map(([, , options]) => options?.staleMs)).toEqual([0, 0]);
+  expect(query.mock.calls.map(([, , options]) => options?.staleMs)).toEqual([0, 0, 0]);
 });
 
 test("a read can leave the store of an earlier release without revisions", async () => {
@@ -251,4 +252,27 @@ test("the prompt refuses to compare a lease whose last digits JSON would change"
     );
   expect(await compare(`${lease.id}`)).toEqual({ refusal: expect.stringContaining("in quotes") });
   expect(await compare(`"${lease.id}"`)).toMatchObject({ answer: { data: { succeeded: true } } });
+});
+
+test("large results of a write are read from a replica that has applied it, even with staleMs", async () => {
+  const { connection } = connectToOneNode();
+  using client = new KeyValueClient(connection);
+  for (const key of ["a", "b", "c", "d", "e"]) await client.put(key, new Uint8Array(1_000_000));
+  const queries = vi.spyOn(connection.session, "submitQuery");
+  const shared = { staleMs: 500, deadlineMs: 60_000 };
+  await client.transact({ success: [{ kind: "delete", prefix: "", previous: true }] }, shared);
+  expect(new Set(queries.mock.calls.map((call) => call[4]?.staleMs))).toEqual(new Set([0]));
+});
+
+test("each command of the prompt that takes a lock is refused if the lock is lost", async () => {
+  using client = new KeyValueClient(connectToOneNode().connection);
+  const commands = { ...commandsOf(storeVerbs, client), ...commandsOf(revisionVerbs, client) };
+  const lock = { key: "jobs", token: 1 };
+  const refusal = new LockLost({ key: "jobs" }).message;
+  const writes = Object.entries(commands).filter(([, { takesLock }]) => takesLock);
+  expect(writes.map(([name]) => name)).toContain("put");
+  for (const [name, command] of writes) {
+    const words = Array.from({ length: command.words }, () => (name === "transact" ? "{}" : "1"));
+    expect([name, await runWords(command, name, words, { lock })]).toEqual([name, { refusal }]);
+  }
 });

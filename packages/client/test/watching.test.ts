@@ -88,17 +88,20 @@ test("a watch from a revision that the store has not reached is refused, and one
   expect(await next).toEqual({ done: false, value: { key: "a", value: "2", revision: from } });
 });
 
-test("a watch whose list is compacted while it is read does not repeat the keys that are unchanged", () => {
-  const page = (revision: number, endsEarly: boolean, ...keys: readonly string[]) => {
-    const records = keys.map((each) => ({
-      key: Buffer.from(each.charAt(0)),
-      value: Buffer.of(),
-      modRevision: Number(each[1]),
-    }));
-    return { revision, endsEarly, records };
-  };
-  const compacted = new StoreError("compacted", 9);
-  const answers = [page(5, true, "a1", "b2", "c3"), compacted, page(7, true, "a1", "b7", "c3"), page(7, false, "d4")];
+/** A page of a list. "a1" is the key a, as it was written in revision 1. */
+function page(revision: number, endsEarly: boolean, ...keys: readonly string[]) {
+  const records = keys.map((each) => ({
+    key: Buffer.from(each.charAt(0)),
+    value: Buffer.of(),
+    modRevision: Number(each[1]),
+  }));
+  return { revision, endsEarly, records };
+}
+
+const compacted = new StoreError("compacted", 9);
+
+/** The keys and revisions of the first reports of a watch whose queries get these answers. */
+function reportsOf(count: number, answers: unknown[]): readonly string[] {
   const session = {
     submitQuery(
       _encode: unknown,
@@ -111,6 +114,16 @@ test("a watch whose list is compacted while it is read does not repeat the keys 
     },
   };
   const changes = watch(session as Pick<Session, "submitQuery">, "");
-  const told = Array.from({ length: 5 }, () => changes.next().value as Told);
-  expect(told.map(({ key, revision }) => `${Buffer.from(key)}${revision}`)).toEqual(["a0", "b0", "b0", "c0", "d8"]);
+  const told = Array.from({ length: count }, () => changes.next().value as Told);
+  return told.map(({ key, revision }) => `${Buffer.from(key)}${revision}`);
+}
+
+test("a watch whose list is compacted while it is read does not repeat the keys that are unchanged", () => {
+  const answers = [page(5, true, "a1", "b2", "c3"), compacted, page(7, true, "a1", "b7", "c3"), page(7, false, "d4")];
+  expect(reportsOf(5, answers)).toEqual(["a0", "b0", "b0", "c0", "d8"]);
+});
+
+test("a watch that lists its keys again reports each deletion only once", () => {
+  const answers = [page(5, false, "a1"), compacted, page(7, false), compacted, page(9, false, "b9")];
+  expect(reportsOf(3, answers)).toEqual(["a6", "a8", "b10"]);
 });
