@@ -148,6 +148,18 @@ test("an invalid watch is answered with the reason, and an unknown one is not ca
   stream.destroy();
 });
 
+test("the server chooses no id for a watch that the client has given to another one", async () => {
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const messages = messagesOf(stream, WatchResponse);
+  const ids: unknown[] = [];
+  for (const watch_id of [1, 0, 0]) {
+    stream.write(encodeFrame(WatchRequest, { create_request: { key: bytes("ids"), watch_id } }));
+    ids.push((await messages.next()).value?.watch_id);
+  }
+  expect(ids).toEqual([1, 0, 2]);
+  stream.destroy();
+});
+
 test("a large range arrives completely", async () => {
   await Promise.all(Array.from({ length: 300 }, (_, index) => put(`range/${index}`, Buffer.alloc(10_000))));
   const request = { key: bytes("range/"), range_end: bytes("range0") };
