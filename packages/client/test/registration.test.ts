@@ -106,6 +106,16 @@ test("an update keeps its deadline and signal while the cluster answers, but has
   expect(await cancelled).toMatchObject({ _tag: "Cancelled", mayTakeEffect: true });
 });
 
+test("an update that waits for a new entry ignores staleMs, as every write does", async () => {
+  using store = newStore();
+  const entry = await answerTo(store.register("billing", "first", { ttlMs }));
+  await answerTo(store.deletePrefix("billing/"));
+  const transact = vi.spyOn(store, "transact");
+  const shared = { deadlineMs: 5000, staleMs: 500 };
+  await answerTo(entry.update("second", shared));
+  expect(transact).toHaveBeenCalledWith(nothingToDo, expect.objectContaining({ staleMs: 0 }));
+});
+
 test("an entry with a long time to live ends soon after its client", async () => {
   const store = newStore();
   const entry = await answerTo(store.register("billing", "first", { ttlMs: 3_600_000 }));

@@ -12,7 +12,7 @@ import { Cancelled, MachineHalted, Overloaded, Timeout } from "../errors.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
-import { nothingToDo, storeOptions } from "./write-options.ts";
+import { nothingToDo, ownOptions, storeOptions } from "./write-options.ts";
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;
 
@@ -112,7 +112,8 @@ export class Registration implements AsyncDisposable {
     const late = passed(afterMs, time, waiting.signal);
     try {
       // If the cluster does not answer, this read fails with the reason.
-      const read = store.transact(nothingToDo, options);
+      const linearizable = { ...ownOptions(options), staleMs: 0 };
+      const read = store.transact(nothingToDo, linearizable);
       const [entry] = await Promise.all([Promise.race([this.#entry, late.then(() => undefined)]), read]);
       if (entry !== undefined) return entry;
       if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason });
