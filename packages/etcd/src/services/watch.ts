@@ -63,6 +63,8 @@ export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultP
         // The client may have sent all its requests, but still wants to receive changes.
         const gone = whenAborted(call.signal);
         await Promise.race([watches.serve(requests).then(() => gone), gone, watches.failure]);
+      } catch (failure) {
+        throw isOverload(failure) ? etcdError("timeout") : failure;
       } finally {
         clearInterval(ticking);
         watches.close();
@@ -252,7 +254,7 @@ class WatchStream {
     } catch (failure) {
       // Without a majority there is no progress to report. The watches continue when the cluster does.
       const error = grpcErrorOf(failure);
-      if (error.code !== codes.unavailable) this.#failed.reject(error);
+      if (error.code !== codes.unavailable && !isOverload(error)) this.#failed.reject(error);
     } finally {
       this.#isAnsweringProgress = false;
     }
@@ -303,6 +305,11 @@ class WatchStream {
     }
     return this.#room;
   }
+}
+
+/** etcd never ends a stream of watches with this error. Go's client would give them all up, while it resumes them after a timeout. */
+function isOverload(failure: unknown): boolean {
+  return grpcErrorOf(failure).message === etcdError("tooManyRequests").message;
 }
 
 function sizeOf({ key, range_end: end }: Message<typeof WatchCreateRequest>): number {
