@@ -1,7 +1,15 @@
 import { addressOf, limits } from "@synod/protocol";
 import type { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import {
+  addressRequest,
+  encodeOpen,
+  QueryWriter,
+  Replica,
+  ReplyReader,
+  RequestWriter,
+  type StateMachine,
+} from "../src/index.ts";
 
 const client = addressOf("client", 7);
 
@@ -65,7 +73,7 @@ test.each([
   expect(sizeBytes).toBeLessThan(250);
 });
 
-test("the replies to any request fit into a frame", () => {
+test("the replies to any request of the usual size fit into a frame", () => {
   const empty = (): void => undefined;
   const almostAll = (command: ByteWriter): void => command.u32(limits.answerBytes - 100);
   const most = limits.valueBytes / 4 - 20;
@@ -74,4 +82,33 @@ test("the replies to any request fit into a frame", () => {
     expect(found).toHaveLength(most + 2);
     expect(sizeBytes).toBeLessThan(limits.frameBytes - 1024);
   }
+});
+
+/** Adds empty calls up to this size. No client of Synod sends so many. @param countAt the offset of the number of calls */
+function filled(calls: Uint8Array, sizeBytes: number, countAt: number): Uint8Array {
+  const added = Math.floor((sizeBytes - calls.length) / 4);
+  const all = Buffer.concat([calls, Buffer.alloc(4 * added)]);
+  all.writeUInt32LE(all.readUInt32LE(countAt) + added, countAt);
+  return all;
+}
+
+test("a request or read with so many calls that their refusals fit into no frame gets no answer", () => {
+  const [requests, reads] = [new RequestWriter(), new QueryWriter()];
+  const header = { client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 };
+  requests.begin(header);
+  reads.begin(1);
+  const countsAt = [requests.sizeBytes - 4, reads.sizeBytes - 4] as const;
+  for (const calls of [requests, reads, requests, reads]) calls.add((call) => call.u32(limits.answerBytes - 100));
+  const request = filled(requests.take(), limits.largeValueBytes, countsAt[0]);
+  addressRequest(request, header);
+  const replica = new Replica({ machine: generous, node: 1 });
+  replica.apply(1, encodeOpen({ client, replyTo: 1 }, 1), () => undefined);
+  const sizes: number[] = [];
+  const respond = (_: number, { length }: Uint8Array): void => void sizes.push(length);
+  replica.apply(2, request, respond);
+  // A repeated request is answered from memory.
+  replica.apply(3, request, respond);
+  replica.query(client, filled(reads.take(), limits.largeValueBytes, countsAt[1]), respond);
+  expect(sizes).toEqual([]);
+  expect(replica.counters).toMatchObject({ repeated: 1, malformed: 0 });
 });

@@ -5,7 +5,7 @@ import { queryStartBytes, readCount, skipAll } from "./entries.ts";
 import type { StateMachine } from "./machine.ts";
 import { looksAtClock, type ReadSlice } from "./read-slice.ts";
 import type { RecentValues } from "./recent-values.ts";
-import { Refusals, replyBytes } from "./refusals.ts";
+import { maxSentBytes, Refusals, replyBytes } from "./refusals.ts";
 import type { ReplicaCounters } from "./replica-counters.ts";
 import * as replies from "./replies.ts";
 import { unnamedWritesOf } from "./touches.ts";
@@ -103,7 +103,7 @@ export class Reads {
         continue;
       }
       const reply = this.answer(read.client, read.query, slot - 1, read);
-      if (reply !== undefined) respond(read.client, reply, true);
+      if (reply !== undefined && reply.length <= maxSentBytes) respond(read.client, reply, true);
       answeredBytes += reply?.length ?? 0;
     }
   }

@@ -14,6 +14,12 @@ import { refuse } from "./replies.ts";
  */
 export const replyBytes = limits.answerBytes;
 
+/**
+ * A longer answer fits into no frame, and is not sent. Refusals take room, too, so hundreds of thousands of empty calls can cause
+ * one. No client of Synod sends so many.
+ */
+export const maxSentBytes = limits.frameBytes - 1024;
+
 export class Refusals {
   readonly reasons = new Reasons();
   readonly #writer: ByteWriter;

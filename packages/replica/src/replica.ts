@@ -11,7 +11,7 @@ import { partsOf } from "./parts.ts";
 import { ReadSlice } from "./read-slice.ts";
 import { Reads, type Postpone, type Respond } from "./reads.ts";
 import { RecentValues } from "./recent-values.ts";
-import { Refusals, replyBytes } from "./refusals.ts";
+import { maxSentBytes, Refusals, replyBytes } from "./refusals.ts";
 import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
@@ -138,7 +138,7 @@ export class Replica {
       if (!(failure instanceof DecodeError)) throw failure;
       this.#counters.malformed += 1;
     }
-    if (reply !== undefined) respond(client, reply);
+    if (reply !== undefined && reply.length <= maxSentBytes) respond(client, reply);
   }
 
   /** Answers one query at once, even if it asks to wait; undefined if the machine refuses it. The next call overwrites the answer. */
@@ -265,7 +265,7 @@ export class Replica {
       this.#commandsBefore += count;
       this.commandSlot = this.#appliedSlot;
     }
-    if (reply !== undefined && answers) respond(client, reply);
+    if (reply !== undefined && answers && reply.length <= maxSentBytes) respond(client, reply);
   }
 
   #outcome(value: Value): Uint8Array | undefined {
