@@ -1,7 +1,7 @@
 import { AppliedValues } from "@synod/driver";
 import { encodeClose } from "@synod/machines";
 import { addressOf, everyReplica, leaderAccess } from "@synod/protocol";
-import { clientsOfProcess, freePorts, NetworkTransport } from "@synod/transports/network";
+import { clientsOfProcess, endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/network";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
@@ -294,7 +294,7 @@ test("a node stops its roles when it finds an old copy in place of its folder", 
 
 const leaked = { key: "ab".repeat(32), name: "client billing", atMs: 1 };
 
-/** Connects as a client. The result asks a question, and resolves with the answer. */
+/** Connects as a client. The result asks a question after these texts, and resolves with the only answer. */
 async function clientOf(port: number) {
   const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
   const answers: unknown[] = [];
@@ -306,12 +306,20 @@ async function clientOf(port: number) {
   onTestFinished(() => transport.close());
   transport.dial({ host: "127.0.0.1", port });
   await expect.poll(() => transport.connected.size).toBe(1);
-  return async (question: object): Promise<unknown> => {
-    for (const node of transport.connected.keys()) transport.say(node, JSON.stringify({ id: 1, ...question }));
+  return async (question: object, ...before: readonly string[]): Promise<unknown> => {
+    for (const text of [...before, JSON.stringify({ id: 1, ...question })]) transport.say(endpointOfNode(1), text);
     await expect.poll(() => answers.length).toBe(1);
     return answers.pop();
   };
 }
+
+test("a question whose id is nested too deeply to be repeated is ignored, and the node answers the next one", async () => {
+  const [port = 0] = await freePorts(1);
+  await newLink(1, port, {}).link.open();
+  const ask = await clientOf(port);
+  const nested = `{"ask":"certificates","id":${"[".repeat(100_000)}${"]".repeat(100_000)}}`;
+  expect(await ask({ ask: "certificates" }, nested)).toMatchObject({ id: 1, answer: { revoked: [] } });
+});
 
 test("a node that cannot store a revoked key says so, refuses the key, and stores it later", async () => {
   const [port = 0] = await freePorts(1);

@@ -315,9 +315,11 @@ export class NodeLink {
   /** A text from a client is a question that is not part of the protocol. */
   #receiveQuestion(endpoint: Endpoint, text: string): void {
     const client = this.#gate.clientAt(endpoint);
-    if (client === undefined) return;
+    const question = readSaid(text);
+    // Each answer repeats the id, and a deeply nested one would overflow the stack.
+    if (client === undefined || typeof question["id"] === "object") return;
     const holder = { ...this.#options, transport: this.transport, gate: this.#gate, revocations: this.#revocations };
-    const answer = answerAboutCertificates(readSaid(text), endpoint, holder);
+    const answer = answerAboutCertificates(question, endpoint, holder);
     if (answer === undefined) this.#options.notify({ kind: "asked", client: endpoint, ...client, text });
     else this.answer(endpoint, answer);
   }
