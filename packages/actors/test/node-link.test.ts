@@ -211,6 +211,31 @@ test("a member is called as often as before once the node that took its address 
   await expect.poll(() => dial.mock.calls).toContainEqual([place]);
 });
 
+test("a member is called again after its address has led to another member for a while", async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  // Like a name for which the DNS still has an old address, which another node has got since.
+  let target = second;
+  const name = createServer((socket) => {
+    const onward = connect(target, "127.0.0.1");
+    for (const each of [socket, onward]) each.on("error", () => each.destroy());
+    socket.pipe(onward).pipe(socket);
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void name.close());
+  await once(name, "listening");
+  const advertised = (name.address() as AddressInfo).port;
+  await newLink(2, second, {}).link.open();
+  const { link, notices } = newLink(3, 0, { 1: advertised, 2: second });
+  await link.open();
+  await expect.poll(() => notices).toContain("connected: node 2 is connected");
+  await newLink(1, first, {}, { advertised }).link.open();
+  target = first;
+  const connected = (): readonly number[] => {
+    link.callMissingMembers();
+    return link.report().connectedNodes.toSorted();
+  };
+  await expect.poll(connected).toEqual([1, 2]);
+});
+
 test("nodes find out that they have applied different values, and stop if no majority agrees with them", async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const applied = [new AppliedValues(), new AppliedValues()] as const;
