@@ -31,3 +31,11 @@ test("a later page of a large lease does not examine all its keys", () => {
   expect(Buffer.from(state.entries.key(first)).toString()).toBe("15001");
   expect(compareKey.mock.calls.length).toBeLessThan(100);
 });
+
+test("the keys of a lease are complete if they lie together among many others", () => {
+  const state = new KeyValueState();
+  const all = Array.from({ length: 3000 }, (_, at) => state.add(Buffer.from(`${1000 + at}`), 0, 4, Buffer.of(), 0, 0));
+  const entries = new EntrySet();
+  for (const entry of all.slice(100, 140)) entries.add(entry);
+  expect([...inKeyOrder(state, entries)]).toEqual(all.slice(100, 140));
+});

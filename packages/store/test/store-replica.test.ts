@@ -195,6 +195,14 @@ test("a lease ends when a host has seen no renewal for its full time, and a late
   expect(other.replica.digest()).toBe(node.replica.digest());
 });
 
+test("the end of a revoked lease is not proposed", () => {
+  const node = new Node();
+  node.write(encodeBegin, (command) => encodeGrant(command, 5n, 10));
+  node.replica.due(0);
+  node.write((command) => encodeRevoke(command, 5n));
+  expect(node.replica.due(10_000)).toBeUndefined();
+});
+
 test("due commands that do not fit into one entry are due again a second later", () => {
   const write = (command: ByteWriter): void => command.raw(new Uint8Array(limits.valueBytes / 3));
   const due = ["a", "b", "c"].map((name) => ({ name, afterMs: 0, write }));
