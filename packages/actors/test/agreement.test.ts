@@ -54,6 +54,14 @@ test("a node that differs stops when no majority agrees with it, but only after 
   expect(judged(good, { 4: bad })).toEqual([false, false, false]);
 });
 
+test("half of the members are no majority, so both halves stop", () => {
+  const [own, other] = [applied(1, 9), applied(1, 9, { 5: "another" })];
+  const agreement = new Agreement(own);
+  [own, other, other].forEach((values, at) => agreement.compareReport(at + 2, said(values)));
+  agreement.endRound([1, 2, 3, 4]);
+  expect(agreement.endRound([1, 2, 3, 4])).toContain("no majority");
+});
+
 test("a report that is not a list of slots is ignored", () => {
   const agreement = new Agreement(applied(1, 9));
   for (const text of [undefined, null, {}, [1], [[1, 9]], [["1", 9, 0]], [[1, 9, null]]]) {

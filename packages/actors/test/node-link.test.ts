@@ -301,6 +301,8 @@ test("a client's request must be one whole command, because a leader joins it wi
     false,
     false,
   ]);
+  transport.close();
+  await expect.poll(() => link.report().clients).toBe(0);
 });
 
 test("a node stops its roles when it finds an old copy in place of its folder", async () => {

@@ -76,3 +76,23 @@ test("a machine is asked about writes with the name for which its query waits", 
   replica.apply(2, request.take(), (client) => void answered.push(client));
   expect(answered).toEqual([writer, reader]);
 });
+
+test("a replica that halts in the middle of a slot answers no waiting read from that state", () => {
+  let applied = 0;
+  const apply = (): void => {
+    if (++applied === 2) throw new RangeError("Out of memory");
+  };
+  const replica = new Replica({ machine: { ...machine, apply }, node: 1 });
+  replica.apply(1, encodeOpen({ client: writer, replyTo: 2 }, 1), () => undefined);
+  const answered: number[] = [];
+  const respond = (client: number): void => void answered.push(client);
+  const read = new QueryWriter();
+  read.begin(1);
+  read.add(() => undefined);
+  replica.query(reader, read.take(), respond);
+  const request = new RequestWriter();
+  request.begin({ client: writer, replyTo: 2, session: 1, sequence: 1, acknowledged: 1 });
+  for (let count = 0; count < 2; count++) request.add(() => undefined);
+  replica.apply(2, request.take(), respond);
+  expect([replica.halted?.method, answered]).toEqual(["apply", []]);
+});

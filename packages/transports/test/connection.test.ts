@@ -1,0 +1,70 @@
+/** The greeting, the flow control and the silence of a single connection. */
+import { addressOf } from "@synod/protocol";
+import { endpointOfNode } from "@synod/transports/network";
+import { Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Connection } from "../src/network/connection.ts";
+import { hear } from "../src/network/greeting.ts";
+import { chunksOf, creditChunk } from "../src/network/stream.ts";
+import { loopback, newNetworkEnd, until } from "./network-harness.ts";
+
+const [client, node] = [addressOf("client", 1), endpointOfNode(1)];
+const textChunk = (text: string): Uint8Array => chunksOf(Buffer.from(text), "text")[0];
+
+/** A connection at which these bytes have arrived. */
+async function afterReceiving(endpoint: number, chunk: Uint8Array) {
+  const socket = new Socket();
+  const write = vi.spyOn(socket, "write").mockReturnValue(true);
+  const ignore = (): void => undefined;
+  const limits = { pathBytes: 1024, frameBytes: 1024 };
+  const listeners = { arrived: ignore, heard: ignore, closed: ignore };
+  const connection = new Connection({ socket, endpoint, instance: "test", ...limits, ...listeners });
+  socket.push(chunk);
+  await setImmediate();
+  return { socket, connection, write };
+}
+
+test("texts are reported as taken, or they would fill the path for ever", async () => {
+  const { write } = await afterReceiving(node, textChunk("x".repeat(100)));
+  expect(write.mock.calls).toEqual([[creditChunk(100)]]);
+});
+
+test("an end that reports more bytes as taken than were sent is disconnected", async () => {
+  const { socket } = await afterReceiving(client, creditChunk(1));
+  expect(socket.destroyed).toBe(true);
+});
+
+test.each([
+  ["a node", node, false],
+  ["no client", client, true],
+])("%s keeps a silent connection by announcing a pause", async (_, endpoint, isClosed) => {
+  const { socket, connection } = await afterReceiving(endpoint, textChunk('{"pauseSeconds":10}'));
+  for (let tick = 0; tick < 15; tick++) connection.tick();
+  expect(socket.destroyed).toBe(isClosed);
+  connection.tick();
+  expect(socket.destroyed).toBe(true);
+});
+
+test("bytes that arrive together with the greeting stay in the socket", async () => {
+  const socket = new Socket();
+  const heard = hear(socket, 5000, "silence");
+  socket.push(Buffer.of(2, 0, 0, 0, 10, 11, 12, 13));
+  expect([...(await heard)]).toEqual([10, 11]);
+  expect(socket.read()).toEqual(Buffer.of(12, 13));
+});
+
+test("the end of a connection that was replaced does not remove its successor", async () => {
+  const closed = vi.fn<(endpoint: number) => void>();
+  const called = newNetworkEnd(node, { events: { closed } });
+  const first = newNetworkEnd(client, { events: { closed: () => first.close() } });
+  const second = newNetworkEnd(client);
+  onTestFinished(() => [called, first, second].forEach((end) => end.close()));
+  const place = await called.listen(loopback);
+  first.dial(place);
+  await until(() => first.isConnected(node));
+  second.dial(place);
+  await until(() => second.isConnected(node) && !first.isConnected(node));
+  await setImmediate();
+  expect([called.isConnected(client), closed.mock.calls]).toEqual([true, []]);
+});
