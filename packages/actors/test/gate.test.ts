@@ -161,6 +161,8 @@ test("only a client that may administer can stop a node by naming a later genera
   const gate = newGate({ ...withTls, replaced });
   const admit = (may: string) => gate.admit(ofClient({ generation: 7 }), holder(`client/a?may=${may}`), undefined);
   admit("write");
+  for (const generation of [Infinity, 0.5, "7"])
+    gate.admit(ofClient({ generation }), holder("client/a?may=administer"), undefined);
   expect(replaced).not.toHaveBeenCalled();
   expect(() => admit("administer")).toThrow("recovered without this node");
   expect(replaced).toHaveBeenCalledOnce();

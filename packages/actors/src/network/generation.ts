@@ -71,7 +71,7 @@ export class Generation {
   /** Stops this node if the generation is a later one. @throws Refused if this node is replaced, now or earlier */
   hear(said: unknown): void {
     const { generation } = this.#record;
-    if (!this.#isReplaced && typeof said === "number" && generation !== "open" && said > generation) {
+    if (!this.#isReplaced && Number.isSafeInteger(said) && generation !== "open" && Number(said) > generation) {
       this.#isReplaced = true;
       this.#replaced(new StorageError("version", this.#folder, replacedNotice));
     }
