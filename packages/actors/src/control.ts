@@ -150,8 +150,8 @@ export interface WorkerControl {
   snapshot(): Promise<void>;
   /** Includes the applied values after a slot, if they have at least `minBytes`. */
   tail(after: number, minBytes: number): TailReport;
-  /** Sends the answer to a question of a client, over the network. */
-  answer(client: Endpoint, text: string): void;
+  /** Sends the answer to a question of a client, over the network; undefined if there is none. */
+  answer(client: Endpoint, text: string | undefined): void;
   /** Accepts a client of this process, as if it came over the network; or runs the module `service` with this port. */
   accept(port: MessagePort, service?: string): void | Promise<void>;
   /** Uses these keys for new connections. */

@@ -216,8 +216,7 @@ export class Supervisor {
     if (message.kind === "buffers") return keepBuffers(child, message);
     if (message.kind === "revoked") return this.#settings.onRevoked?.(message.keys);
     if (message.kind !== "asked") return this.#handleNotice(child, message);
-    const { onQuestion } = this.#settings;
-    if (onQuestion !== undefined) runFork(answerBy(onQuestion, message, () => child.running?.thread));
+    runFork(answerBy(this.#settings.onQuestion, message, () => child.running?.thread));
   }
 
   /** Uses these keys for new connections. */

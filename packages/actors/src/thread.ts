@@ -34,7 +34,7 @@ export interface ActorThread {
   readonly snapshot: Effect.Effect<void, ActorError>;
   readonly tail: (after: number, minBytes: number) => Effect.Effect<TailReport, ActorError>;
   /** Sends the answer to a question of a client. */
-  readonly answer: (client: Endpoint, text: string) => Effect.Effect<void, ActorError>;
+  readonly answer: (client: Endpoint, text: string | undefined) => Effect.Effect<void, ActorError>;
   /** Makes another member the leader, if this node on a network leads. */
   readonly handOver: Effect.Effect<void, ActorError>;
   /** Reports the present addresses of other nodes. */

@@ -20,3 +20,4 @@ export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
 export { visible } from "./prompt/visible.ts";
+export { sharingResults } from "./base/shared-result.ts";

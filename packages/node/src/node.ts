@@ -6,7 +6,7 @@ import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
 import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
 import { guardedLogger, toStderr, startService, type RunningService } from "@synod/actors/internal";
-import { warnOfMisspelled, type Known } from "@synod/client/internal";
+import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
   checkOptions,
   keyValueModule,
@@ -126,6 +126,8 @@ export class Node implements AsyncDisposable {
   readonly #supervisor: Supervisor;
   readonly #backups: Backups;
   readonly #observedAt: () => Place | undefined;
+  /** Each report takes time from the roles. */
+  readonly #sharedStatus = sharingResults(() => this.status());
   #peer: NodeOptions["peer"];
   #quorum: number | undefined;
   #close: () => Promise<void> = async () => undefined;
@@ -302,7 +304,7 @@ export class Node implements AsyncDisposable {
   async answer({ text, may }: Question): Promise<string | undefined> {
     const question = readQuestion(text);
     const { id, ask, backup, isCancelled } = question;
-    if (ask === "status") return JSON.stringify({ id, answer: await this.status() });
+    if (ask === "status") return JSON.stringify({ id, answer: await this.#sharedStatus() });
     if (ask === "peer" && this.#peer !== undefined)
       return JSON.stringify({ id, answer: await this.#peer.answer(question) });
     const refuse = (why: string): string => JSON.stringify({ id, refused: `node ${this.config.node} ${why}` });

@@ -232,6 +232,26 @@ test.each(["cluster", "token", "nodes", "endpoint"])(
   },
 );
 
+test("a node answers a thousand questions at once, refuses a flood of them, and recovers", async () => {
+  await using world = await newThreeNodes();
+  const [node] = await startAll(world);
+  await using cluster = await world.connect(world.endpoints.slice(0, 1));
+  await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
+  const askMany = (length: number) => Array.from({ length }, () => cluster.ask(1, "status"));
+  const status = node && vi.spyOn(node, "status");
+  await Promise.all(askMany(1000));
+  expect(status?.mock.calls.length).toBeLessThan(500);
+
+  const slow = Promise.withResolvers<string | undefined>();
+  const answer = node && vi.spyOn(node, "answer").mockReturnValue(slow.promise);
+  void Promise.allSettled(askMany(4096));
+  await expect(cluster.ask(1, "status")).rejects.toThrow("node 1 has too many questions waiting");
+  answer?.mockRestore();
+  slow.resolve(undefined);
+  await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
+  await expect(cluster.ask(1, "status", { long: "x".repeat(20_000) })).rejects.toThrow("at most 16384 characters");
+});
+
 test("leadership can be transferred to a given node", async () => {
   await using world = await newThreeNodes();
   await startAll(world);

@@ -9,15 +9,18 @@ import type { ActorThread } from "../thread.ts";
 /** Answers a question; undefined for no answer. */
 export type Answering = (question: Question) => Promise<string | undefined>;
 
-/** If the thread has ended meanwhile, its clients are disconnected, too, and the answer is dropped. */
+/**
+ * The thread is also told if there is no answer, because it limits the waiting questions. If it has ended meanwhile, its clients are
+ * disconnected, too, and the answer is dropped.
+ */
 export function answerBy(
-  answering: Answering,
+  answering: Answering | undefined,
   question: Question,
   thread: () => ActorThread | undefined,
 ): Effect.Effect<void> {
-  return Effect.promise(() => answering(question)).pipe(
-    Effect.flatMap((answer) =>
-      answer === undefined ? Effect.void : Effect.ignore(thread()?.answer(question.client, answer) ?? Effect.void),
-    ),
+  const send = (answer?: string) => Effect.ignore(thread()?.answer(question.client, answer) ?? Effect.void);
+  return Effect.promise(async () => answering?.(question)).pipe(
+    Effect.onError(() => send()),
+    Effect.flatMap(send),
   );
 }

@@ -28,6 +28,7 @@ import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { SlowConnections, type RoleHost } from "./slow/slow-connections.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
+import { WaitingQuestions } from "./waiting-questions.ts";
 
 export interface NodeLinkOptions extends NodeNetwork {
   readonly node: number;
@@ -74,6 +75,7 @@ export class NodeLink {
   readonly #lastEvents = new Map<string, { readonly state: string; readonly atMs: number }>();
   readonly #agreement: Agreement | undefined;
   readonly #revocations: Revocations;
+  readonly #questions = new WaitingQuestions();
   readonly #haltedLeader = new HaltedLeader();
   #timer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
@@ -139,9 +141,10 @@ export class NodeLink {
     this.#revocations = new Revocations({ ...options, transport: this.transport });
   }
 
-  /** Sends the answer to a question of a client. */
-  answer(client: Endpoint, text: string): void {
-    this.transport.say(client, text);
+  /** Sends the main thread's answer to a question of a client, if it has one. */
+  answer(client: Endpoint, text: string | undefined): void {
+    this.#questions.remove(client);
+    if (text !== undefined) this.transport.say(client, text);
   }
 
   /** Rejects when the port is in use. */
@@ -331,8 +334,10 @@ export class NodeLink {
     if (client === undefined || typeof question["id"] === "object") return;
     const holder = { ...this.#options, transport: this.transport, gate: this.#gate, revocations: this.#revocations };
     const answer = answerAboutCertificates(question, endpoint, holder);
-    if (answer === undefined) this.#options.notify({ kind: "asked", client: endpoint, ...client, text });
-    else this.answer(endpoint, answer);
+    if (answer !== undefined) return void this.transport.say(endpoint, answer);
+    const why = this.#questions.add(endpoint, text);
+    if (why === undefined) this.#options.notify({ kind: "asked", client: endpoint, ...client, text });
+    else this.transport.say(endpoint, JSON.stringify({ id: question["id"], refused: `node ${holder.node} ${why}` }));
   }
 
   #reachAll(): void {

@@ -8,6 +8,7 @@ import {
   drawClientNumbers,
   endpointOfNode,
   identityOf,
+  nameSaid,
   NetworkTransport,
   Refused,
   showPlace,
@@ -90,10 +91,7 @@ async function ask(
       },
       said(_, text) {
         const { id, answer, refused } = Object(readJson(text));
-        if (id === 1)
-          resolve(
-            answerOf(answer) ?? (refused === undefined ? "its answer cannot be read" : "it was started without peers"),
-          );
+        if (id === 1) resolve(answerOf(answer) ?? whyUnanswered(refused));
       },
       refused: (_, why) => resolve(why.message),
       closed: (_, why) => resolve(why),
@@ -108,6 +106,11 @@ async function ask(
     clearTimeout(timer);
     transport.close();
   }
+}
+
+function whyUnanswered(refused: unknown): string {
+  if (typeof refused !== "string") return "its answer cannot be read";
+  return refused.includes("does not know the question") ? "it was started without peers" : nameSaid(refused);
 }
 
 /** Answers other peers until the result is closed. Rejects when the port is in use. */
