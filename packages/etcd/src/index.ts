@@ -1,5 +1,5 @@
 /** Serves etcd's protocol for a client of the key-value store. */
-import { internalsOf, warnOfMisspelled, type Known } from "@synod/client/internal";
+import { internalsOf, sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
@@ -156,8 +156,11 @@ export class EtcdServer implements AsyncDisposable {
     );
     const calls = new CallCounts();
     const pages = new Map(healthPages(backing));
-    if (metrics)
-      pages.set("/metrics", async () => ({ status: 200, body: await metrics(await stateOf(backing), calls) }));
+    if (metrics) {
+      // One connection can have thousands of requests under way. Their answers share the bytes.
+      const read = sharingResults(async () => Buffer.from(await metrics(await stateOf(backing), calls)));
+      pages.set("/metrics", async () => ({ status: 200, body: await read() }));
+    }
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
     const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing.waiters);
     await server.#listen(options);

@@ -2,8 +2,9 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { afterAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { base64, post } from "./json-calls.ts";
+import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
 
 const server = await startSynod();
@@ -92,4 +93,14 @@ test("an update of a member with an invalid URL gets an error that says that not
   const [member] = (await post(server, "cluster/member/list"))["members"] as { readonly ID: string }[];
   const answer = await post(server, "cluster/member/update", { ID: member?.ID, peerURLs: ["10.0.0.4:2380"] });
   expect(answer).toMatchObject({ code: 3, error: "etcdserver: given member URLs are invalid" });
+});
+
+test("requests for metrics that arrive together share the work", async () => {
+  const metrics = vi.fn(async () => "a 1\n");
+  await using measured = await startSynod({ metrics });
+  const client = new RawClient(measured.port);
+  onTestFinished(() => client.close());
+  const pages = Array.from({ length: 100 }, () => text(client.session.request({ ":path": "/metrics" })));
+  expect(new Set(await Promise.all(pages))).toEqual(new Set(["a 1\n"]));
+  expect(metrics.mock.calls.length).toBeLessThan(50);
 });

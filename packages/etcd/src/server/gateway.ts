@@ -56,8 +56,8 @@ const mostBodyBytes = 4 * 1024 * 1024;
 const stepRequests = 1000;
 
 /**
- * Answers a GET request with the parameters of its URL. A body that is a string is sent as plain text, and any other one
- * as JSON.
+ * Answers a GET request with the parameters of its URL. A body that is a string or a buffer is sent as plain text, and any
+ * other one as JSON.
  */
 export type Page = (query: URLSearchParams) => Promise<{ readonly status: number; readonly body: unknown }>;
 
@@ -74,9 +74,9 @@ export class Gateway {
   /** Answers a request. Never rejects. */
   async serve(request: HttpRequest, answer: HttpAnswer): Promise<void> {
     const { method: verb, path, call } = request;
-    const plain = (status: number, why: string): void => {
+    const plain = (status: number, content: string | Buffer): void => {
       answer.begin(status, text);
-      void answer.write(why);
+      void answer.write(typeof content === "string" ? content : [content]);
       answer.end();
     };
     // Otherwise, any web page that is open in a browser and finds this port could read and write all data.
@@ -87,7 +87,7 @@ export class Gateway {
     // HAProxy checks health with OPTIONS by default.
     if (page !== undefined && (verb === "GET" || verb === "OPTIONS")) {
       const { status, body: shown } = await show(page, new URLSearchParams(query));
-      if (typeof shown === "string") return plain(status, shown);
+      if (typeof shown === "string" || Buffer.isBuffer(shown)) return plain(status, shown);
       answer.begin(status, json);
       void answer.write(JSON.stringify(shown));
       return answer.end();

@@ -95,7 +95,9 @@ export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
     write(text) {
       // The answer to HEAD has no body. Clients of HTTP/2 refuse one.
       if (method === "HEAD") return undefined;
-      const parts = typeof text === "string" ? [Buffer.from(text)] : isShort(text) ? [Buffer.concat(text)] : text;
+      const given = typeof text === "string" ? [Buffer.from(text)] : text;
+      // A single part is not copied, because many answers may share it.
+      const parts = given.length > 1 && isShort(given) ? [Buffer.concat(given)] : given;
       return parts.map((part) => stream.write(part)).includes(false) ? stream.room() : undefined;
     },
     end: () => stream.end(),

@@ -24,6 +24,8 @@ const plain = "text/plain; charset=utf-8";
 
 /** Limits for connections. Health probes are few, and send their request at once. */
 const connections = 64;
+/** A client may send its requests without waiting for the answers (pipelining), and each answer takes memory. */
+const requestsPerConnection = 16;
 const patienceMs = 5000;
 const bounds = {
   maxHeaderSize: 8 * 1024,
@@ -47,6 +49,7 @@ export function serve(
   const open = (): { readonly server: Server; close(): void } => {
     const server = createServer(bounds, (request, response) => void answer(pages, request, response));
     server.maxConnections = connections;
+    server.maxRequestsPerSocket = requestsPerConnection;
     // Disconnects a client that does not read the answer.
     server.setTimeout(patienceMs);
     let retry: NodeJS.Timeout | undefined;

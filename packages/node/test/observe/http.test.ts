@@ -59,6 +59,18 @@ test("a node reports its health, its readiness and its metrics", () =>
     expect(text).toContain("# TYPE synod_applied_slot gauge\nsynod_applied_slot 10\n");
   }));
 
+test("a connection gets 16 pages, however many requests it sends at once", () =>
+  watching(well, async (port, observer) => {
+    const look = vi.spyOn(observer, "look");
+    let received = "";
+    const socket = connect(port, "127.0.0.1").on("data", (part) => (received += String(part)));
+    onTestFinished(() => void socket.destroy());
+    socket.write("GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n".repeat(100));
+    await expect.poll(() => received).toContain("HTTP/1.1 503");
+    expect(received.match(/HTTP\/1.1 200|Connection: close/g)?.indexOf("Connection: close")).toBe(16);
+    expect(look).toHaveBeenCalledTimes(16);
+  }));
+
 test("a node that reads its log is alive but not ready", () =>
   watching(undefined, async (port) => {
     expect((await ask(port, "/healthz")).status).toBe(200);
