@@ -86,6 +86,9 @@ async function answer(pages: Pages, request: IncomingMessage, response: ServerRe
   if (method !== "GET" && method !== "HEAD") {
     return send(response, 405, `expected GET, got ${method}`, { allow: "GET, HEAD", connection: "close" });
   }
+  // Node does not apply `maxRequestsPerSocket` to HTTP/1.0. A response has no socket while an earlier one is under way.
+  if (request.httpVersion !== "1.1" && response.socket === null)
+    return send(response, 503, "wait for each answer before the next request", { connection: "close" });
   // A proxy may pass on the whole URL (RFC 9112, section 3.2.2).
   const path = url.replace(/^https?:\/\/[^/?]*/i, "").replace(/\?.*$/s, "");
   const page = Object.hasOwn(pages, path) ? pages[path] : undefined;

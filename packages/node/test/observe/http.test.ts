@@ -71,6 +71,17 @@ test("a connection gets 16 pages, however many requests it sends at once", () =>
     expect(look).toHaveBeenCalledTimes(16);
   }));
 
+test("a connection of HTTP/1.0 gets one page, however many requests it sends at once", () =>
+  watching(well, async (port, observer) => {
+    const look = vi.spyOn(observer, "look");
+    let received = "";
+    const socket = connect(port, "127.0.0.1").on("data", (part) => (received += String(part)));
+    onTestFinished(() => void socket.destroy());
+    socket.write("GET /metrics HTTP/1.0\r\nconnection: keep-alive\r\n\r\n".repeat(100));
+    await expect.poll(() => received.match(/HTTP\/1.1 \d+/g)).toEqual(["HTTP/1.1 200", "HTTP/1.1 503"]);
+    expect(look).toHaveBeenCalledTimes(1);
+  }));
+
 test("a node that reads its log is alive but not ready", () =>
   watching(undefined, async (port) => {
     expect((await ask(port, "/healthz")).status).toBe(200);
