@@ -110,3 +110,14 @@ test("a client from before a restart gets no part of another client's backup", a
   await after.answer(undefined);
   await expect(after.answer(earlier)).rejects.toThrow("the node restarted");
 });
+
+test("a node writes no snapshot for a backup that it refuses, and one that has failed leaves room for another", async () => {
+  const written = Promise.withResolvers<void>();
+  const makeSnapshot = vi.fn<() => Promise<void>>(() => written.promise);
+  const backups = new Backups({ about, folder: newFolder(), hasMemberships: false, makeSnapshot });
+  const begun = Promise.allSettled(Array.from({ length: 5 }, () => backups.answer(undefined)));
+  expect(makeSnapshot).toHaveBeenCalledTimes(4);
+  written.reject(new Error("no room"));
+  expect((await begun).at(-1)).toMatchObject({ reason: { message: expect.stringContaining("already taking 4") } });
+  await expect(backups.answer(undefined)).rejects.toThrow("no room");
+});

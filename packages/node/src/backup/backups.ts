@@ -35,6 +35,8 @@ const patienceMs = 60_000;
 export class Backups {
   readonly #options: BackupsOptions;
   readonly #open = new Map<number, Open>();
+  /** The number of backups that wait for their snapshot. */
+  #waiting = 0;
   /** Begins at a random number, so that a client from before a restart does not take the parts of another one. */
   #last = randomInt(2 ** 47);
 
@@ -57,9 +59,14 @@ export class Backups {
   /** Begins a backup with everything that the learner has applied so far. */
   async #begin(): Promise<number> {
     const { about, folder, hasMemberships, makeSnapshot } = this.#options;
-    await makeSnapshot();
-    if (this.#open.size >= mostOpen)
+    if (this.#open.size + this.#waiting >= mostOpen)
       throw new Error(`clients are already taking ${mostOpen} backups from this node: try again later`);
+    this.#waiting += 1;
+    try {
+      await makeSnapshot();
+    } finally {
+      this.#waiting -= 1;
+    }
     const file = openNewestSnapshot(folder);
     if (file === undefined) throw new Error("the cluster is still empty, so there is nothing to back up");
     this.#last += 1;
