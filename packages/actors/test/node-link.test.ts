@@ -229,11 +229,7 @@ test("a member is called again after its address has led to another member for a
   await expect.poll(() => notices).toContain("connected: node 2 is connected");
   await newLink(1, first, {}, { advertised }).link.open();
   target = first;
-  const connected = (): readonly number[] => {
-    link.callMissingMembers();
-    return link.report().connectedNodes.toSorted();
-  };
-  await expect.poll(connected).toEqual([1, 2]);
+  await expect.poll(() => link.report().connectedNodes.toSorted()).toEqual([1, 2]);
 });
 
 test("nodes find out that they have applied different values, and stop if no majority agrees with them", async () => {

@@ -157,7 +157,7 @@ export class NodeLink {
     this.#timer = setInterval(() => {
       this.#rounds += 1;
       this.exchangeDigests();
-      this.callMissingMembers();
+      this.#callMissingMembers();
       if (this.#rounds % noteRounds === 0) void this.recordRunning();
     }, roundMs).unref();
     const { node, notify } = this.#options;
@@ -200,16 +200,6 @@ export class NodeLink {
     const why = this.#agreement.endRound(this.#members ?? this.#options.access.nodes);
     if (why !== undefined) differs(new StorageError("corrupt", folder, why));
     this.#sayToNodes({ applied: applied.blocks });
-  }
-
-  /**
-   * Calls all members again if one is missing. Its address may have led to another node, for example through an old answer of the
-   * DNS. The transport keeps only one of two addresses of a node, and would never try the other one again.
-   */
-  callMissingMembers(): void {
-    const called = this.#book.numbers.filter((node) => node < this.#options.node && !this.#book.hasLeft(node));
-    if (called.every((node) => this.transport.isConnected(endpointOfNode(node)))) return;
-    for (const node of called) this.#reach(node);
   }
 
   /** Sets the current members. Nodes that are about to join may still connect. Absent mains are called as often as members. */
@@ -346,6 +336,16 @@ export class NodeLink {
     const { numbers } = this.#book;
     for (const node of numbers) if (this.#book.hasLeft(node)) this.#reach(node);
     for (const node of numbers) if (!this.#book.hasLeft(node)) this.#reach(node);
+  }
+
+  /**
+   * Calls all members again if one is missing. Its address may have led to another node, for example through an old answer of the
+   * DNS. The transport keeps only one of two addresses of a node, and would never try the other one again.
+   */
+  #callMissingMembers(): void {
+    const called = this.#book.numbers.filter((node) => node < this.#options.node && !this.#book.hasLeft(node));
+    if (called.every((node) => this.transport.isConnected(endpointOfNode(node)))) return;
+    for (const node of called) this.#reach(node);
   }
 
   #reach(node: number): void {
