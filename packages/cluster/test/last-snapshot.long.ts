@@ -1,7 +1,9 @@
 /** A cluster writes snapshots when it closes, so that the next start may have another version of the machine. */
+import { Supervisor } from "@synod/actors";
 import { Cancelled, jsonCodec } from "@synod/client";
+import * as Effect from "effect/Effect";
 import { setImmediate } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 import { acceptorsOf, changed, nodesOf, patient, soon } from "./load.ts";
@@ -56,6 +58,23 @@ test("a command that is under way when the cluster closes does not run with the 
   const learners = second.recovered.filter(({ recovery }) => recovery.role === "learner");
   expect(new Set(learners.map(({ recovery }) => recovery.snapshotSlot)).size).toBe(1);
   expect(await second.machineClient(jsonCodec()).command(0, patient)).toBeOneOf([2, 3]);
+});
+
+test("another version is refused if the last snapshots lack a command", async () => {
+  const options = { data: newFolder(), placement: "cluster", onNotice: () => undefined } as const;
+  const start = (factory: string) => Cluster.start({ ...options, machine: { url, factory } });
+  const startSupervisor = Supervisor.start;
+  // The result is the same as if the command were chosen just after the snapshots.
+  using _spy = vi
+    .spyOn(Supervisor, "start")
+    .mockImplementationOnce((settings) =>
+      Effect.map(startSupervisor(settings), (supervisor) => Object.assign(supervisor, { snapshot: Effect.void })),
+    );
+  await using first = await start("newCounter");
+  await first.machineClient(jsonCodec()).command(2, patient);
+  await untilLearnersAgree(first);
+  await first.close();
+  await expect(start("newCounterOfTens").then((second) => second.close())).rejects.toThrow("would run again");
 });
 
 test("the machine can change its version although one acceptor has votes that were never chosen", async () => {
