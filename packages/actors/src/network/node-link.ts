@@ -51,7 +51,7 @@ export interface NodeLinkOptions extends NodeNetwork {
 const absentPauseMs = 60_000;
 /** An event that has not happened for this long is reported again, in milliseconds. */
 const repetitionMs = 5 * absentPauseMs;
-/** How often nodes exchange digests of the applied commands, in milliseconds. */
+/** How often nodes exchange digests of the applied commands and call missing members, in milliseconds. */
 const roundMs = 5000;
 /** After this many rounds, a node records that it still runs. */
 const noteRounds = 12;
