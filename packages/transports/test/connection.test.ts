@@ -6,11 +6,11 @@ import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Connection } from "../src/network/connection.ts";
 import { hear } from "../src/network/greeting.ts";
-import { chunksOf, creditChunk } from "../src/network/stream.ts";
+import { chunkOf, creditChunk } from "../src/network/stream.ts";
 import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 
 const [client, node] = [addressOf("client", 1), endpointOfNode(1)];
-const textChunk = (text: string): Uint8Array => chunksOf(Buffer.from(text), "text")[0];
+const textChunk = (text: string): Uint8Array => chunkOf(Buffer.from(text), "text");
 
 /** A connection at which these bytes have arrived. */
 async function afterReceiving(endpoint: number, chunk: Uint8Array) {

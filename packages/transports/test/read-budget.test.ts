@@ -6,7 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Connection } from "../src/network/connection.ts";
 import { ReadBudget } from "../src/network/read-budget.ts";
-import { chunksOf } from "../src/network/stream.ts";
+import { chunkOf } from "../src/network/stream.ts";
 import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 
 /** Each connection gets a frame of its size, in three chunks and in the same turn. */
@@ -31,7 +31,7 @@ async function receive(sizes: readonly number[]) {
   });
   await setImmediate();
   for (const { socket, sizeBytes } of ends) {
-    const bytes = Buffer.concat(chunksOf(new Uint8Array(sizeBytes)).filter((chunk) => chunk !== undefined));
+    const bytes = chunkOf(new Uint8Array(sizeBytes));
     for (const chunk of [bytes.subarray(0, 100), bytes.subarray(100, 200), bytes.subarray(200)]) socket.push(chunk);
   }
   return { arrived, ends, readBudget };

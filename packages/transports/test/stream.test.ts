@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { chunksOf, StreamReader } from "../src/network/stream.ts";
+import { chunkOf, StreamReader } from "../src/network/stream.ts";
 
 test.for([4096, 5004, 16_384])("chunks of %i bytes are freed, unless a frame refers to them", (chunkBytes) => {
   // With chunks of 5,004 bytes, the second frame is exactly one of them.
   const sent = [4996, 5004, 10, 100_000, 4096, 0, 50_000, 20].map((length) => randomBytes(length));
-  const all = Buffer.concat(sent.flatMap((frame) => chunksOf(frame)));
+  const all = Buffer.concat(sent.map((frame) => chunkOf(frame)));
   const frames: Uint8Array[] = [];
   const reader = new StreamReader({ frame: (bytes) => frames.push(bytes), text() {}, taken() {} }, all.length);
   const chunks: Uint8Array[] = [];

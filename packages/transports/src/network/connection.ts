@@ -9,16 +9,7 @@ import type { Endpoint } from "../transport.ts";
 import { chainOf } from "./chain.ts";
 import type { AnySocket } from "./port-socket.ts";
 import type { ReadBudget } from "./read-budget.ts";
-import {
-  chunksOf,
-  creditChunk,
-  free,
-  joinedBytes,
-  mostCredit,
-  StreamError,
-  StreamReader,
-  type Chunks,
-} from "./stream.ts";
+import { chunkOf, creditChunk, free, maxPooledBytes, mostCredit, StreamError, StreamReader } from "./stream.ts";
 
 export interface ConnectionOptions {
   readonly socket: AnySocket;
@@ -148,10 +139,7 @@ export class Connection {
   send(frame: Uint8Array<ArrayBuffer>): boolean {
     const { length } = frame;
     if (length > limits.frameBytes || !this.#hasRoom(length)) return false;
-    // If the socket cannot write at once, it reads a large frame later, and the sender may have used the buffer again by then.
-    if (length <= joinedBytes) this.#write(chunksOf(frame));
-    else if (length < frame.buffer.byteLength) this.#write(chunksOf(new Uint8Array(frame)));
-    else this.#write(chunksOf(new Uint8Array(frame.buffer.transfer())));
+    this.#write(chunkOf(frame));
     return true;
   }
 
@@ -159,7 +147,7 @@ export class Connection {
   say(text: string): boolean {
     const bytes = Buffer.from(text);
     if (!this.#hasRoom(bytes.length)) return false;
-    this.#write(chunksOf(bytes, "text"));
+    this.#write(chunkOf(bytes, "text"));
     return true;
   }
 
@@ -226,15 +214,12 @@ export class Connection {
   #tellTaken(): void {
     const sizeBytes = Math.min(this.#untoldBytes, mostCredit);
     this.#untoldBytes -= sizeBytes;
-    this.#write([creditChunk(sizeBytes)]);
+    this.#write(creditChunk(sizeBytes));
   }
 
-  #write([head, rest]: Chunks): void {
+  #write(chunk: Uint8Array): void {
     this.#isQuiet = false;
-    if (rest === undefined) return void this.#socket.write(head);
-    this.#socket.cork();
-    this.#socket.write(head);
-    this.#socket.write(rest, (failure) => void (failure ?? free(rest)));
-    this.#socket.uncork();
+    if (chunk.length <= maxPooledBytes) this.#socket.write(chunk);
+    else this.#socket.write(chunk, (failure) => void (failure ?? free(chunk)));
   }
 }

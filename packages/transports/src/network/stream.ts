@@ -23,19 +23,16 @@ const wordBytes = 4;
 const freedBytes = 4096;
 const textBit = 2 ** 30;
 const creditBit = 2 ** 31;
-/** Up to this size, the frame is copied behind its word, because a copy costs less than a second TLS record. */
-export const joinedBytes = 16 * 1024;
+/** A longer chunk gets its own buffer, which is freed when it was sent. */
+export const maxPooledBytes = 16 * 1024;
 
-export type Chunks = readonly [head: Uint8Array] | readonly [head: Uint8Array, rest: Uint8Array];
-
-/** The bytes that are sent for a frame or text. */
-export function chunksOf(frame: Uint8Array, kind: "frame" | "text" = "frame"): Chunks {
-  const joined = frame.length <= joinedBytes;
-  const head = Buffer.allocUnsafe(wordBytes + (joined ? frame.length : 0));
-  putWord(head, frame.length + (kind === "text" ? textBit : 0));
-  if (!joined) return [head, frame];
-  head.set(frame, wordBytes);
-  return [head];
+/** The bytes that are sent for a frame or text. They are one chunk, because TLS would join several with a further copy. */
+export function chunkOf(frame: Uint8Array, kind: "frame" | "text" = "frame"): Uint8Array {
+  const sizeBytes = wordBytes + frame.length;
+  const chunk = sizeBytes > maxPooledBytes ? Buffer.allocUnsafeSlow(sizeBytes) : Buffer.allocUnsafe(sizeBytes);
+  putWord(chunk, frame.length + (kind === "text" ? textBit : 0));
+  chunk.set(frame, wordBytes);
+  return chunk;
 }
 
 export function creditChunk(sizeBytes: number): Uint8Array {
