@@ -1,5 +1,6 @@
 /** A node that hangs must not delay the status, the health and the list of members of the other nodes. */
 import type { NodeStatus } from "@synod/node";
+import type { RoleStatus } from "@synod/protocol";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SeenNodes } from "../src/etcd/seen-nodes.ts";
@@ -9,33 +10,39 @@ const questions: { readonly delayMs: number; readonly answer: () => void }[] = [
 /** The leader that the nodes know. */
 let leader = 3;
 let membership: { readonly members: string; readonly absent?: string };
+/** The node whose role has failed. */
+let failed: number | undefined;
+/** What node 1 reports besides, or instead. */
+let own: RoleStatus;
 
 beforeEach(() => {
   leader = 3;
   membership = { members: "1,2,3" };
+  failed = undefined;
+  own = {};
   questions.length = 0;
   vi.useFakeTimers();
 });
 afterEach(() => void vi.useRealTimers());
 
+function statusOf(node: number): RoleStatus {
+  if (node === failed) return {};
+  const state = node === leader ? "leading" : "following";
+  return { state, leader, ballot: 3, membership: 1, ...membership, ...(node === 1 && own) };
+}
+
 /** Three nodes as node 1 sees them. Node 3 leads, and each node answers after its delay. */
 function nodesWith(...delaysMs: readonly number[]): SeenNodes {
   const ask = async (node: number): Promise<NodeStatus> => {
     await new Promise<void>((answer) => questions.push({ delayMs: delaysMs[node - 1] ?? 0, answer }));
-    const status = {
-      state: node === leader ? "leading" : "following",
-      leader,
-      ballot: 3,
-      membership: 1,
-      ...membership,
-    };
-    const report = { node, role: "proposer", thread: 1, status } as const;
-    const roles = [{ node, role: report.role, running: true, failure: undefined, report }];
+    const report = { node, role: "proposer", thread: 1, status: statusOf(node) } as const;
+    const role = { node, role: report.role, running: true, failure: undefined, report };
+    const roles = [node === failed ? { ...role, running: false, failure: "no space", report: undefined } : role];
     return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
   };
   const known = Array.from({ length: Math.max(3, delaysMs.length) }, (_, index) => index + 1);
   const nodes = new Map(known.map((node) => [node, `node${node}:4400`]));
-  return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 });
+  return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 }, () => statusOf(1));
 }
 
 /** Drives the clock until all nodes have answered. Returns the result, and how long it took. */
@@ -128,4 +135,50 @@ test("a main of cheap that is absent is listed until it is removed", async () =>
   expect(await listed()).toEqual([1, 2, 3]);
   membership = { members: "1,3" };
   expect(await listed()).toEqual([1, 3]);
+});
+
+test("probes use the last answers of the other nodes with the present report of their own, and wait for no node", async () => {
+  const nodes = nodesWith(10, 5000, 10);
+  await timed(nodes.status(false));
+  own = { commitPoint: 17 };
+  const [status, members] = await Promise.all([nodes.status(false), nodes.members(false)]);
+  expect(status).toMatchObject({ leader: 3, roles: [{ node: 1, report: { status: own } }, { node: 3 }] });
+  expect([members.length, questions.length]).toEqual([3, 0]);
+});
+
+test.for([
+  ["another leader", () => (leader = 2)],
+  ["no leader", () => (own = { leader: 0 })],
+  ["another ballot", () => (own = { ballot: 6 })],
+  ["other members", () => (own = { membership: 2 })],
+  ["a halted machine", () => (own = { halted: true })],
+  ["a machine that cannot save its state", () => (own = { machineFailure: "it has thrown" })],
+  ["a failed disk", () => (own = { storageFailure: "no space" })],
+  ["a role that has stopped", () => (failed = 1)],
+] as const)("a probe asks all nodes again as soon as its own node has %s", async ([, change]) => {
+  const nodes = nodesWith(10, 10, 10);
+  await timed(nodes.status(false));
+  change();
+  expect((await timed(nodes.status(false)))[1]).toBe(10);
+});
+
+test("a probe sees the failure of another node within five seconds, and its end at once", async () => {
+  const nodes = nodesWith(10, 10, 10);
+  const failures = async () => (await timed(nodes.status(false)))[0].roles.flatMap(({ failure }) => failure ?? []);
+  expect(await failures()).toEqual([]);
+  failed = 2;
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(await failures()).toEqual(["no space"]);
+  failed = undefined;
+  expect(await failures()).toEqual([]);
+});
+
+test("probes ask again while no leader answers, or their own node follows none", async () => {
+  const withoutLeader = nodesWith(10, 10, 5000);
+  await timed(withoutLeader.status(false));
+  expect((await timed(withoutLeader.status(false)))[1]).toBe(1010);
+  own = { leader: 0 };
+  const cutOff = nodesWith(10, 10, 10);
+  await timed(cutOff.status(false));
+  expect((await timed(cutOff.status(false)))[1]).toBe(10);
 });

@@ -17,7 +17,7 @@ export class AnnouncedMembers implements Membership {
   readonly #log: ClientOf<typeof peerNames>;
   readonly #ofCluster: OfCluster;
   readonly #ownId: number;
-  readonly #status: () => Promise<ClusterStatus>;
+  readonly #status: (isFresh?: boolean) => Promise<ClusterStatus>;
   readonly #storeAddresses: () => Promise<void>;
   readonly #maxLearners: number;
   #known: readonly AnnouncedMember[];
@@ -28,7 +28,7 @@ export class AnnouncedMembers implements Membership {
   constructor(
     cluster: RemoteCluster,
     { cluster: name, first, id }: NonNullable<PeerOfNode["announced"]>,
-    status: () => Promise<ClusterStatus>,
+    status: (isFresh?: boolean) => Promise<ClusterStatus>,
     storeAddresses: () => Promise<void>,
     maxLearners = 1,
   ) {
@@ -42,9 +42,9 @@ export class AnnouncedMembers implements Membership {
     this.#known = first;
   }
 
-  /** @param isFresh false to read the log only if a node runs that is not known yet */
+  /** @param isFresh false to accept recent reports, and to read the log only if a node runs that is not known yet */
   async members(isFresh: boolean): Promise<readonly SeenMember[]> {
-    const { roles } = await this.#status();
+    const { roles } = await this.#status(isFresh);
     const voters = membersOf(roles) ?? [];
     const highest = Math.max(...this.#known.flatMap(({ nodes }) => nodes));
     const announced = isFresh || roles.some(({ node }) => node > highest) ? await this.#read() : this.#known;

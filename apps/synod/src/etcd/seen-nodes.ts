@@ -7,6 +7,7 @@ import type { NodeConfig, NodeStatus } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
 import { setImmediate } from "node:timers/promises";
 import { expectedMembers } from "../remote/expected-members.ts";
+import { LastRound, type Answer, type StatusOf } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
 const remainingMs = 200;
@@ -18,12 +19,6 @@ type Asked = Pick<RemoteCluster, "nodes" | "ask">;
 /** Finds the names of the peers that run these nodes. */
 type NamesOf = (nodes: readonly number[]) => Promise<ReadonlyMap<number, string>>;
 
-interface Answer {
-  readonly node: number;
-  /** Undefined when the node does not answer. */
-  readonly status: NodeStatus | undefined;
-}
-
 export class SeenNodes {
   readonly #cluster: Asked;
   readonly #node: number;
@@ -32,17 +27,25 @@ export class SeenNodes {
   /** The last known addresses for clients of etcd, for nodes that do not answer now. */
   readonly #clientUrls = new Map<number, string>();
   readonly #witnesses = new Set<number>();
+  readonly #lastRound: LastRound;
   #nextRound: Promise<readonly Answer[]> | undefined;
 
-  constructor(cluster: Asked, { tls, node }: Pick<NodeConfig, "tls" | "node">, namesOf?: NamesOf) {
+  constructor(
+    cluster: Asked,
+    { tls, node }: Pick<NodeConfig, "tls" | "node">,
+    ownStatusOf: StatusOf,
+    namesOf?: NamesOf,
+  ) {
+    this.#lastRound = new LastRound(node, ownStatusOf);
     this.#namesOf = namesOf;
     this.#node = node;
     this.#cluster = cluster;
     this.#scheme = tls === "plain" ? "http" : "https";
   }
 
-  async members(): Promise<readonly SeenMember[]> {
-    const answers = await this.#askTogether();
+  /** @param isFresh false if the last answers of the other nodes are enough: see `LastRound` */
+  async members(isFresh = true): Promise<readonly SeenMember[]> {
+    const answers = await this.#answers(isFresh);
     const members = latestOf(answers);
     const seen = answers.filter(({ node }) => members.includes(node)).map((answer) => this.#seen(answer));
     const names = await this.#namesOf?.(seen.map(({ node }) => node));
@@ -61,16 +64,23 @@ export class SeenNodes {
       .map((answer) => this.#seen(answer));
   }
 
-  /** The reports of the nodes that answer in time. */
-  async status(): Promise<ClusterStatus> {
-    return statusOf(await this.#askTogether());
+  /** The reports of the nodes that answer in time. @param isFresh as for `members` */
+  async status(isFresh = true): Promise<ClusterStatus> {
+    return statusOf(await this.#answers(isFresh));
+  }
+
+  async #answers(isFresh: boolean): Promise<readonly Answer[]> {
+    return (isFresh ? undefined : this.#lastRound.get()) ?? this.#askTogether();
   }
 
   /** The calls of one turn share a round of questions. It begins after them, so no answer is older than its call. */
   #askTogether(): Promise<readonly Answer[]> {
-    return (this.#nextRound ??= setImmediate().then(() => {
+    return (this.#nextRound ??= setImmediate().then(async () => {
       this.#nextRound = undefined;
-      return this.#ask();
+      const beganAtMs = performance.now();
+      const answers = await this.#ask();
+      this.#lastRound.set(answers, beganAtMs);
+      return answers;
     }));
   }
 

@@ -192,8 +192,8 @@ function sourceOf(
   main: Remote<ServerMain>,
 ): ClusterSource {
   const { node, electionTimeoutMs } = config;
-  const nodes = new SeenNodes(cluster, config, peer && peerNamesIn(cluster, peer.cluster, peer));
-  const status = () => nodes.status();
+  const nodes = new SeenNodes(cluster, config, local.statusOf, peer && peerNamesIn(cluster, peer.cluster, peer));
+  const status = () => nodes.status(false);
   const ownRoles = async () =>
     (["proposer", "learner"] as const).map((role) => {
       const report = { node, role, thread: threadId, status: local.statusOf(role) };
@@ -202,11 +202,16 @@ function sourceOf(
   const generation = () => generationOf(cluster);
   const seen = { name: config.cluster, generation, node, electionTimeoutMs, status, ownRoles, administration: cluster };
   if (peer?.announced === undefined)
-    return clusterSource({ ...seen, key: peer?.name, members: () => nodes.members(), others: () => nodes.others() });
+    return clusterSource({
+      ...seen,
+      key: peer?.name,
+      members: (isForClient) => nodes.members(isForClient),
+      others: () => nodes.others(),
+    });
   const membership = new AnnouncedMembers(
     cluster,
     peer.announced,
-    status,
+    (isFresh) => nodes.status(isFresh),
     () => main.storeAddresses(),
     settings.maxLearners,
   );

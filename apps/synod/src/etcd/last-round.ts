@@ -1,0 +1,60 @@
+/**
+ * Spares the other nodes a question for each probe. While this node reports the same leader, members and failures as in the last round of
+ * questions, the answers of the others are used again. So only the failure of another node can be noticed late.
+ */
+import { clusterStatusOf, type RoleState } from "@synod/client";
+import type { NodeStatus } from "@synod/node";
+import type { NodeRole, RoleStatus } from "@synod/protocol";
+
+export interface Answer {
+  readonly node: number;
+  /** Undefined when the node does not answer. */
+  readonly status: NodeStatus | undefined;
+}
+
+/** The present status of a role of this node; empty if it does not run. */
+export type StatusOf = (role: NodeRole) => RoleStatus;
+
+/** How long the answers of a round are used again, in milliseconds. */
+const maxAgeMs = 5000;
+
+/** A change of one of these fields in a role of this node requires a new round. */
+const comparedFields = ["state", "leader", "ballot", "membership", "halted", "machineFailure", "storageFailure"];
+
+export class LastRound {
+  readonly #node: number;
+  readonly #statusOf: StatusOf;
+  #round: { readonly answers: readonly Answer[]; readonly beganAtMs: number } | undefined;
+
+  constructor(node: number, statusOf: StatusOf) {
+    this.#node = node;
+    this.#statusOf = statusOf;
+  }
+
+  /** Keeps only the round of a healthy cluster, so that the end of an election or an alarm shows at once. */
+  set(answers: readonly Answer[], beganAtMs: number): void {
+    const { leader, roles } = clusterStatusOf(answers.flatMap(({ status }) => status?.roles ?? []));
+    const isFollowed = roles.some(({ node, report }) => node === this.#node && report?.status["leader"] === leader);
+    const isHealthy =
+      leader !== 0 && isFollowed && roles.every(({ running, failure }) => running && failure === undefined);
+    this.#round = isHealthy ? { answers, beganAtMs } : undefined;
+  }
+
+  /** The last answers, with the present reports of this node; undefined if a new round is needed. */
+  get(): readonly Answer[] | undefined {
+    if (this.#round === undefined || performance.now() - this.#round.beganAtMs > maxAgeMs) return undefined;
+    const { answers } = this.#round;
+    const own = answers.find(({ node }) => node === this.#node)?.status;
+    const roles = own?.roles.flatMap((role) => this.#updated(role) ?? []) ?? [];
+    if (roles.length !== own?.roles.length) return undefined;
+    return answers.map((each) => (each.status === own ? { ...each, status: { ...own, roles } } : each));
+  }
+
+  /** Undefined if the role has stopped, or one of the compared fields has changed. */
+  #updated({ report, ...role }: RoleState): RoleState | undefined {
+    const status = this.#statusOf(role.role);
+    if (report === undefined || Object.keys(status).length === 0) return undefined;
+    if (comparedFields.some((field) => status[field] !== report.status[field])) return undefined;
+    return { ...role, report: { ...report, status } };
+  }
+}
