@@ -211,18 +211,22 @@ test("a member is called as often as before once the node that took its address 
   await expect.poll(() => dial.mock.calls).toContainEqual([place]);
 });
 
-test("a member is called again after its address has led to another member for a while", async () => {
-  const [first = 0, second = 0] = await freePorts(2);
-  // Like a name for which the DNS still has an old address, which another node has got since.
-  let target = second;
+/** Like a name for which the DNS may still have an old address, which another node has got since. Resolves with its port. */
+async function nameOf(target: () => number): Promise<number> {
   const name = createServer((socket) => {
-    const onward = connect(target, "127.0.0.1");
+    const onward = connect(target(), "127.0.0.1");
     for (const each of [socket, onward]) each.on("error", () => each.destroy());
     socket.pipe(onward).pipe(socket);
   }).listen(0, "127.0.0.1");
   onTestFinished(() => void name.close());
   await once(name, "listening");
-  const advertised = (name.address() as AddressInfo).port;
+  return (name.address() as AddressInfo).port;
+}
+
+test("a member is called again after its address has led to another member for a while", async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  let target = second;
+  const advertised = await nameOf(() => target);
   await newLink(2, second, {}).link.open();
   const { link, notices } = newLink(3, 0, { 1: advertised, 2: second });
   await link.open();
@@ -230,6 +234,23 @@ test("a member is called again after its address has led to another member for a
   await newLink(1, first, {}, { advertised }).link.open();
   target = first;
   await expect.poll(() => link.report().connectedNodes.toSorted()).toEqual([1, 2]);
+});
+
+test("calls for a member whose address leads to another one do not replace the connection to that one", async () => {
+  const [second = 0] = await freePorts(1);
+  const old = await nameOf(() => second);
+  await newLink(2, second, {}).link.open();
+  const { link, notices } = newLink(3, 0, { 2: second });
+  await link.open();
+  await expect.poll(() => link.report().connectedNodes).toEqual([2]);
+  const sentBytes = (): number => link.transport.progressOf(endpointOfNode(2))?.sentBytes ?? 0;
+  link.transport.say(endpointOfNode(2), " ".repeat(10_000));
+  link.locate({ 1: `127.0.0.1:${old}` });
+  await expect.poll(() => link.report().refused.elsewhere).toBeGreaterThan(1);
+  expect(sentBytes()).toBeGreaterThan(10_000);
+  expect(notices.filter((notice) => notice.includes("node 1"))).toEqual([
+    `refused: node 1 at 127.0.0.1:${old} refused the connection: that address leads to node 2, which is already connected`,
+  ]);
 });
 
 test("nodes find out that they have applied different values, and stop if no majority agrees with them", async () => {

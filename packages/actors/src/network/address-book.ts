@@ -44,6 +44,11 @@ export class AddressBook {
     return readPlace(this.#known.get(node));
   }
 
+  /** The nodes with this address, in ascending order. A new node may have the address of one that has left. */
+  numbersAt(address: string): readonly number[] {
+    return this.numbers.filter((node) => this.#known.get(node) === address);
+  }
+
   hasLeft(node: number): boolean {
     return node <= this.#highest && !this.#members.includes(node);
   }

@@ -64,8 +64,10 @@ export class NodeGate implements Gate {
     this.#generation = new Generation(options.folder, isNew, (failure) => options.replaced?.(failure));
   }
 
-  introduce(): Hello["about"] {
-    return { ...this.#about, starts: this.#starts.all, facts: this.#options.facts?.greeting };
+  introduce(dialled?: string): Hello["about"] {
+    const { book, facts } = this.#options;
+    const expected = dialled === undefined ? undefined : book.numbersAt(dialled);
+    return { ...this.#about, starts: this.#starts.all, facts: facts?.greeting, expected };
   }
 
   get #about(): Hello["about"] {
@@ -96,6 +98,7 @@ export class NodeGate implements Gate {
     this.#checkNode(endpoint, about, peer);
     checkDirection(nodeOf(endpoint), this.#options.node);
     this.#checkInstance(endpoint, instance, present);
+    if (present !== undefined) checkExpected(this.#options.node, about["expected"]);
     return { about: this.introduce() };
   }
 
@@ -243,4 +246,15 @@ function checkDirection(caller: number, called: number): void {
   throw new Refused(`node ${called} now has that address, and will call node ${caller} itself`, {
     reason: "elsewhere",
   });
+}
+
+/**
+ * The address of a node that is down may lead to this one, for example through an old answer of the DNS. Each call for that node would
+ * otherwise replace the working connection to its caller.
+ *
+ * @param expected the nodes that the caller knows at the address; earlier releases name none
+ */
+function checkExpected(own: number, expected: unknown): void {
+  if (!Array.isArray(expected) || expected.length === 0 || expected.includes(own)) return;
+  throw new Refused(`that address leads to node ${own}, which is already connected`, { reason: "elsewhere" });
 }

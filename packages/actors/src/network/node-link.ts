@@ -384,8 +384,7 @@ export class NodeLink {
 
   /** The newest node that this one calls at an address. */
   #calledAt(place: Place): number | undefined {
-    const { numbers, nodes } = this.#book;
-    return numbers.findLast((each) => each < this.#options.node && nodes[each] === showPlace(place));
+    return this.#book.numbersAt(showPlace(place)).findLast((node) => node < this.#options.node);
   }
 
   #reportEvent(peer: string, state: string, event: NoticeEvent): void {

@@ -16,8 +16,8 @@ export interface Peer {
 
 /** Decides which connections are admitted, and what is sent to the other end. */
 export interface Gate {
-  /** How this end introduces itself when it calls. */
-  introduce(): Hello["about"];
+  /** How this end introduces itself when it calls the address `dialled`, which is `HOST:PORT`. */
+  introduce(dialled?: string): Hello["about"];
   /**
    * Decides whether to admit a caller. The result is sent as the answer.
    *

@@ -139,7 +139,7 @@ export class NetworkTransport implements Transport {
       place,
       openPort: () => this.#options.portTo?.(name),
       tls: () => this.#tls,
-      hello: () => ({ endpoint, instance, about: gate.introduce() }),
+      hello: () => ({ endpoint, instance, about: gate.introduce(name) }),
       recognise: (welcome, socket) => askGate(() => gate.recognise(welcome, this.#trustedPeerOf(socket, "it"))),
       opened: (welcome, socket) => {
         // One endpoint answers at two addresses. The newest connection stays, because otherwise the two would replace
