@@ -253,6 +253,16 @@ test("calls for a member whose address leads to another one do not replace the c
   ]);
 });
 
+test("two members that have swapped their addresses are both found", async () => {
+  const [first = 0, second = 0] = await freePorts(2);
+  await newLink(2, first, { 1: second }).link.open();
+  const { link } = newLink(3, 0, { 1: first, 2: second });
+  await link.open();
+  await expect.poll(() => link.report().connectedNodes).toEqual([2]);
+  await newLink(1, second, {}).link.open();
+  await expect.poll(() => link.report().connectedNodes.toSorted()).toEqual([1, 2]);
+});
+
 test("nodes find out that they have applied different values, and stop if no majority agrees with them", async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const applied = [new AppliedValues(), new AppliedValues()] as const;

@@ -340,12 +340,15 @@ export class NodeLink {
 
   /**
    * Calls all members again if one is missing. Its address may have led to another node, for example through an old answer of the
-   * DNS. The transport keeps only one of two addresses of a node, and would never try the other one again.
+   * DNS. The transport keeps only one of two addresses of a node, and would never try the other one again. A missing member is also
+   * sought at other addresses, because no call fails while another node answers at its own.
    */
   #callMissingMembers(): void {
     const called = this.#book.numbers.filter((node) => node < this.#options.node && !this.#book.hasLeft(node));
-    if (called.every((node) => this.transport.isConnected(endpointOfNode(node)))) return;
+    const missing = called.filter((node) => !this.transport.isConnected(endpointOfNode(node)));
+    if (missing.length === 0) return;
     for (const node of called) this.#reach(node);
+    for (const node of missing) this.#lookElsewhere(node);
   }
 
   #reach(node: number): void {
