@@ -173,12 +173,13 @@ test("a probe sees the failure of another node within five seconds, and its end 
   expect(await failures()).toEqual([]);
 });
 
-test("probes ask again while no leader answers, or their own node follows none", async () => {
-  const withoutLeader = nodesWith(10, 10, 5000);
-  await timed(withoutLeader.status(false));
-  expect((await timed(withoutLeader.status(false)))[1]).toBe(1010);
-  own = { leader: 0 };
-  const cutOff = nodesWith(10, 10, 10);
-  await timed(cutOff.status(false));
-  expect((await timed(cutOff.status(false)))[1]).toBe(10);
+test.for([
+  ["no leader answers", {}, 5000, 1010],
+  ["their own node follows none", { leader: 0 }, 10, 10],
+  ["their own node is no member", { members: "2,3" }, 10, 10],
+] as const)("probes ask each time while %s", async ([, status, leaderMs, tookMs]) => {
+  own = status;
+  const nodes = nodesWith(10, 10, leaderMs);
+  await timed(nodes.status(false));
+  expect((await timed(nodes.status(false)))[1]).toBe(tookMs);
 });

@@ -69,12 +69,14 @@ export function clusterSource(seen: SeenCluster): ClusterSource {
         Math.max(0, ...among.map(({ report }) => Number(report?.status[field] ?? 0)));
       // A member that stands for several nodes works without one of them.
       const failed = seen.memberOf ? undefined : own.find(({ running, failure }) => !running && failure !== undefined);
+      const appliedIndex = most("delivered", own);
       const storedBytes = own.reduce((sum, { report }) => sum + bytesOf(report?.status), 0);
       return {
         leader: leader === 0 ? 0n : idAt(leader),
         term: termFrom(termOf(roles)),
-        index: most("commitPoint"),
-        appliedIndex: most("delivered", own),
+        // The reports of other nodes may be older than those of this one.
+        index: Math.max(most("commitPoint"), appliedIndex),
+        appliedIndex,
         storedBytes,
         isLearner: members.some((each) => each.node === node && each.isLearner === true),
         members: members.map(withId),

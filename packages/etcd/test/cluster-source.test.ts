@@ -1,9 +1,10 @@
 /** All members must arrive at the same term, whichever candidates they have seen. */
 import { clusterStatusOf, type RoleState } from "@synod/client";
+import type { RoleStatus } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { clusterSource } from "../src/index.ts";
 
-function roleOf(node: number, role: RoleState["role"], status: { state?: string; ballot: number }): RoleState {
+function roleOf(node: number, role: RoleState["role"], status: RoleStatus): RoleState {
   return { node, role, running: true, failure: undefined, report: { node, role, thread: 1, status } };
 }
 
@@ -53,4 +54,10 @@ test("a working view of derecho has a leader for clients of etcd, and a frozen o
   const { memberId } = clusterSource({ name: "test", node: 2, members: () => [], status: () => expect.unreachable() });
   expect(await leaderWith("joining", "member", "member")).toBe(memberId);
   expect(await leaderWith("frozen", "frozen")).toBe(0n);
+});
+
+test("the applied index is never above the index, even if the leader's report is older", async () => {
+  const roles = [roleOf(1, "learner", { delivered: 9 }), roleOf(2, "proposer", { state: "leading", commitPoint: 7 })];
+  const seen = { name: "test", node: 1, members: () => [], status: async () => clusterStatusOf(roles) };
+  expect(await clusterSource(seen).view()).toMatchObject({ index: 9, appliedIndex: 9 });
 });

@@ -25,6 +25,9 @@ let isNew = false;
 /** The record of the accounts, which is at the empty key. The node's own data are older and do not contain it. */
 let accounts: readonly unknown[] = [];
 
+/** The leaders that the next reports of the nodes name; afterwards none. */
+let leaders: number[] = [];
+
 const store = {
   range: async (range: { readonly key: Uint8Array; readonly staleMs?: number; readonly beginRevisions?: boolean }) => {
     if (isNew && range.beginRevisions === false) throw new StoreError("noRevisions");
@@ -44,8 +47,8 @@ const store = {
 let server: EtcdServer;
 let client: RawClient;
 beforeEach(async () => {
-  [hasMajority, isNew, accounts] = [false, false, []];
-  const status = async () => ({ leader: 0, roles: [], sentMessages: 0 });
+  [hasMajority, isNew, accounts, leaders] = [false, false, [], []];
+  const status = async () => ({ leader: leaders.shift() ?? 0, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
   server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
   client = new RawClient(server.port);
@@ -86,6 +89,11 @@ const page = async (name: string): Promise<string> => {
   const answer = await fetch(`http://127.0.0.1:${server.port}/${name}`);
   return `${answer.status} ${await answer.text()}`;
 };
+
+test("a probe says that there is no leader if the node notices that only during the probe", async () => {
+  leaders = [2];
+  expect(await page("health")).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}');
+});
 
 test("the node is alive, but not ready", async () => {
   expect(await page("livez")).toBe("200 ok\n");

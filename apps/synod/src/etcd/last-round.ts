@@ -1,8 +1,10 @@
 /**
  * Spares the other nodes a question for each probe. While this node reports the same leader, members and failures as in the last round of
- * questions, the answers of the others are used again. So only the failure of another node can be noticed late.
+ * questions, the answers of the others are used again. So the failure of another node is noticed late, and that of
+ * the leader after the election timeout.
  */
 import { clusterStatusOf, type RoleState } from "@synod/client";
+import { membersOf } from "@synod/client/prompt";
 import type { NodeStatus } from "@synod/node";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
 
@@ -31,13 +33,17 @@ export class LastRound {
     this.#statusOf = statusOf;
   }
 
-  /** Keeps only the round of a healthy cluster, so that the end of an election or an alarm shows at once. */
+  /**
+   * Keeps only the round of a healthy cluster, so that the end of an election or an alarm shows at once. A node that is no member keeps
+   * none, because it hears from the leader only once a second.
+   */
   set(answers: readonly Answer[], beganAtMs: number): void {
     const { leader, roles } = clusterStatusOf(answers.flatMap(({ status }) => status?.roles ?? []));
-    const isFollowed = roles.some(({ node, report }) => node === this.#node && report?.status["leader"] === leader);
-    const isHealthy =
-      leader !== 0 && isFollowed && roles.every(({ running, failure }) => running && failure === undefined);
-    this.#round = isHealthy ? { answers, beganAtMs } : undefined;
+    const own = roles.filter(({ node }) => node === this.#node);
+    const isFollowed = leader !== 0 && own.some(({ report }) => report?.status["leader"] === leader);
+    const isMember = membersOf(own)?.includes(this.#node) === true;
+    const isHealthy = roles.every(({ running, failure }) => running && failure === undefined);
+    this.#round = isFollowed && isMember && isHealthy ? { answers, beganAtMs } : undefined;
   }
 
   /** The last answers, with the present reports of this node; undefined if a new round is needed. */

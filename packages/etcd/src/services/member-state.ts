@@ -21,7 +21,7 @@ export interface MemberState extends ClusterView {
 }
 
 export async function stateOf(backing: Backing): Promise<MemberState> {
-  const view = await backing.view();
+  const first = await backing.view();
   const read = (options: {
     readonly deadlineMs: number;
     readonly staleMs?: number;
@@ -31,7 +31,10 @@ export async function stateOf(backing: Backing): Promise<MemberState> {
     return status.catch(() => undefined);
   };
   // Tools compare the revision of a learner with that of the leader, to see whether it has caught up.
-  const newest = view.leader === 0n || view.isLearner === true ? undefined : await read({ deadlineMs: linearizableMs });
+  const asksLeader = first.leader !== 0n && first.isLearner !== true;
+  const newest = asksLeader ? await read({ deadlineMs: linearizableMs }) : undefined;
+  // The leader may have failed so recently that this node had not noticed it.
+  const view = asksLeader && newest === undefined ? await backing.view() : first;
   const store = newest ?? (await read({ ...serializable, deadlineMs: ownMs })) ?? {};
   const { revision = 0, sizeBytes = 0, historyBytes = 0, quotaBytes = 0 } = store;
   const { memberId } = backing.cluster;
