@@ -146,7 +146,7 @@ test("probes use the last answers of the other nodes with the present report of 
   expect([members.length, questions.length]).toEqual([3, 0]);
 });
 
-test.for([
+test.for<[string, () => unknown]>([
   ["another leader", () => (leader = 2)],
   ["no leader", () => (own = { leader: 0 })],
   ["another ballot", () => (own = { ballot: 6 })],
@@ -155,7 +155,7 @@ test.for([
   ["a machine that cannot save its state", () => (own = { machineFailure: "it has thrown" })],
   ["a failed disk", () => (own = { storageFailure: "no space" })],
   ["a role that has stopped", () => (failed = 1)],
-] as const)("a probe asks all nodes again as soon as its own node has %s", async ([, change]) => {
+])("a probe asks all nodes again as soon as its own node has %s", async ([, change]) => {
   const nodes = nodesWith(10, 10, 10);
   await timed(nodes.status(false));
   change();
