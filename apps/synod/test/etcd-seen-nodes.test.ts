@@ -149,6 +149,7 @@ test("probes use the last answers of the other nodes with the present report of 
 test.for<[string, () => unknown]>([
   ["another leader", () => (leader = 2)],
   ["no leader", () => (own = { leader: 0 })],
+  ["another state", () => (own = { state: "leading" })],
   ["another ballot", () => (own = { ballot: 6 })],
   ["other members", () => (own = { membership: 2 })],
   ["a halted machine", () => (own = { halted: true })],
@@ -176,6 +177,7 @@ test("a probe sees the failure of another node within five seconds, and its end 
 test.for([
   ["no leader answers", {}, 5000, 1010],
   ["their own node follows none", { leader: 0 }, 10, 10],
+  ["no leader answers, and their own node follows none", { leader: 0 }, 5000, 1010],
   ["their own node is no member", { members: "2,3" }, 10, 10],
 ] as const)("probes ask each time while %s", async ([, status, leaderMs, tookMs]) => {
   own = status;
