@@ -83,7 +83,9 @@ test("the authority of a secret never changes, because peers of two releases run
 });
 
 test("each secret of a file must be long enough, because all are trusted", () => {
-  expect(() => keysFromSecret("a secret for this test\nshort")).toThrow("at least 16 characters");
+  expect(() => keysFromSecret("literal:a secret for this test\nshort")).toThrow(
+    "line 2: expected a secret of at least 16 characters",
+  );
 });
 
 test("a list of peers may have spaces, capitals and a comma at its end, but no peer twice", async () => {

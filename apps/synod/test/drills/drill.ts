@@ -53,7 +53,7 @@ export class Drill {
     const drill = new Drill(kind, await freePorts(9));
     const hosts = all.map((index) => `--host ${index + 1}=${drill.addressOf(index)}`);
     if (kind === "init") await drill.run(`synod init --dir D ${hosts.join(" ")}`);
-    else writeFileSync(drill.path("secret"), "a secret for the peers of drills\n");
+    else writeFileSync(drill.path("secret"), "q3Zr8Kc1VbN0xT7uLw5YhD2mPa9sEo4GjR6fIn+XtBk=\n");
     return drill;
   }
 

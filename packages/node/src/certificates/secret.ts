@@ -1,18 +1,15 @@
 /** Makes certificates from a shared secret. All that know the secret derive the same key of an authority from it. */
 import type { TlsKeys } from "@synod/transports/network";
 import { createECDH, createHash, createPrivateKey, createPublicKey, scryptSync } from "node:crypto";
-import { decodeText } from "../config/text-file.ts";
+import { readSecrets, type Secret } from "../config/secret-text.ts";
 import { authorityOf, newPeerCertificate, type CertifiedKey } from "./authority.ts";
-
-/** Anybody who reaches a port can test guesses against its certificate, without asking the node again. */
-export const minSecretLength = 16;
 
 /**
  * New keys for a peer or client.
  *
  * @param secrets one on each line, as text or as the bytes of a file in UTF-8 or UTF-16. The first one signs, and all are
  *   trusted, so that peers can change to a new one.
- * @throws RangeError if a secret is too short, or is not text
+ * @throws RangeError if a line is neither a secret nor a comment
  */
 export function keysFromSecret(secrets: string | Uint8Array, hosts: readonly string[] = []): TlsKeys & CertifiedKey {
   const [first, ...others] = readSecrets(secrets);
@@ -21,29 +18,8 @@ export function keysFromSecret(secrets: string | Uint8Array, hosts: readonly str
   return { authority, ...newPeerCertificate(signer, ["localhost", ...hosts]) };
 }
 
-/** Checks the secrets without the slow derivation of their keys. @throws RangeError */
-export function readSecrets(secrets: string | Uint8Array): readonly [string, ...string[]] {
-  const text = typeof secrets === "string" ? secrets : decodeText(secrets);
-  // Such a text would give other keys than the file gives to the peers.
-  if (text.includes("\0"))
-    throw new RangeError(
-      "the secret has zero bytes, as UTF-16 has when it is read as UTF-8; pass the bytes of the file",
-    );
-  const lines = text
-    .split(/[\r\n]/)
-    .map((line) => line.trim())
-    .filter((line) => line !== "");
-  const [first, ...others] = lines;
-  if (first === undefined || lines.some(({ length }) => length < minSecretLength)) {
-    throw new RangeError(
-      `expected a secret of at least ${minSecretLength} characters; make one with: openssl rand -base64 32`,
-    );
-  }
-  return [first, ...others];
-}
-
-function authorityFrom(secret: string): CertifiedKey {
-  const scalar = scryptSync(secret.normalize(), "synod authority 1", 32);
+function authorityFrom({ text }: Secret): CertifiedKey {
+  const scalar = scryptSync(text.normalize(), "synod authority 1", 32);
   // The order of P-256 is a little below 2^256.
   scalar[0] = (scalar[0] ?? 0) & 0x7f;
   const curve = createECDH("prime256v1");

@@ -1,11 +1,12 @@
 /** The settings of a continuous backup, for nodes and for the commands that read it. */
 import * as Schema from "effect/Schema";
-import { readSecrets } from "../backup/continuous/encryption.ts";
 import { bucketOf, credentialVariables } from "../backup/continuous/s3-target.ts";
 import type { Conflict } from "./faults.ts";
 import type { BackupConfig } from "./node-config.ts";
+import { readSecrets } from "./secret-text.ts";
 import type { Settings } from "./settings.ts";
 import { showCause } from "./sources.ts";
+import { readTextFile } from "./text-file.ts";
 import { text, wholeNumber, written } from "./written.ts";
 
 const maxHours = 100 * 365 * 24;
@@ -44,7 +45,7 @@ export function* backupConflicts({ target, endpoint, keyFile }: BackupConfig): G
   const missing = isBucket ? credentialVariables.filter((name) => !process.env[name]?.trim()) : [];
   if (missing.length > 0) yield [["backup", "target"], `a bucket needs ${missing.join(" and ")} in the environment`];
   try {
-    if (keyFile !== undefined) readSecrets(keyFile);
+    if (keyFile !== undefined) readSecrets(readTextFile(keyFile));
   } catch (cause) {
     yield [["backup", "keyFile"], `${keyFile}: ${showCause(cause)}`];
   }

@@ -1,19 +1,7 @@
 /** Encrypts the files of a backup with AES-256-GCM. Each file has a key of its own, so no nonce is ever used twice. */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scryptSync } from "node:crypto";
-import { readTextFile } from "../../config/text-file.ts";
 
-const minSecretLength = 16;
 const [cipher, nonce, tagBytes] = ["aes-256-gcm", new Uint8Array(12), 16] as const;
-
-/** @throws RangeError, and the errors of `readTextFile` */
-export function readSecrets(path: string): readonly string[] {
-  const lines = readTextFile(path).split("\n");
-  const secrets = lines.map((line) => line.trim()).filter((line) => line !== "");
-  if (secrets.length > 0 && secrets.every(({ length }) => length >= minSecretLength)) return secrets;
-  throw new RangeError(
-    `expected a secret of at least ${minSecretLength} characters; make one with: openssl rand -base64 32`,
-  );
-}
 
 export class BackupKey {
   /** Tells a wrong secret from a damaged file. */

@@ -1,8 +1,10 @@
 /** Opens a target. Each cluster has a folder of its own in it, so a restored cluster never changes its source. */
 import type { BackupConfig } from "../../config/node-config.ts";
+import { readSecrets } from "../../config/secret-text.ts";
+import { readTextFile } from "../../config/text-file.ts";
 import { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
-import { BackupKey, readSecrets } from "./encryption.ts";
+import { BackupKey } from "./encryption.ts";
 import { FolderTarget } from "./folder-target.ts";
 import { bucketOf, openBucket } from "./s3-target.ts";
 import type { Target } from "./target.ts";
@@ -14,7 +16,8 @@ export async function openTarget(config: BackupConfig, signal?: AbortSignal): Pr
 }
 
 export function keysOf({ keyFile }: BackupConfig): readonly BackupKey[] {
-  return keyFile === undefined ? [] : readSecrets(keyFile).map((secret) => new BackupKey(secret));
+  const secrets = keyFile === undefined ? [] : readSecrets(readTextFile(keyFile));
+  return secrets.flatMap(({ text, rest }) => [text, ...rest]).map((line) => new BackupKey(line));
 }
 
 /**
