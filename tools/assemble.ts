@@ -24,7 +24,7 @@ for (const one of packages) {
 
 // Bundle the modules that programs and threads load first. These packages are not bundled, because they look for their
 // own files, or share state with the rest of the process.
-const apart = ["piscina", "etcd3", "s3mini"];
+const apart = ["piscina", "etcd3", "@aws-sdk/client-s3"];
 // A module whose name ends with `worker` or `-thread` counts as the script of a thread, and gets its own copy of each library.
 const starts = [
   "command/dist/main.js",

@@ -1,6 +1,7 @@
 /** The settings of a continuous backup, for nodes and for the commands that read it. */
 import * as Schema from "effect/Schema";
-import { bucketOf, credentialVariables } from "../backup/continuous/s3-target.ts";
+import { credentialVariables } from "../backup/continuous/s3-server.ts";
+import { bucketOf } from "../backup/continuous/s3-target.ts";
 import type { Conflict } from "./faults.ts";
 import type { BackupConfig } from "./node-config.ts";
 import { readSecrets } from "./secret-text.ts";

@@ -1,17 +1,12 @@
-/** A backup in a bucket of an S3-compatible server. Only the given endpoint is ever contacted. */
-import { abortedBy } from "@synod/client/internal";
-import { errorCode, errorMessage } from "@synod/storage";
-import { setTimeout } from "node:timers/promises";
-import type { S3mini } from "s3mini";
+/** A backup in a bucket of an S3-compatible server. */
+import type { ListObjectsV2Output } from "@aws-sdk/client-s3";
+import { createHash } from "node:crypto";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { BackupError } from "./backup-error.ts";
+import { S3Server, statusOf } from "./s3-server.ts";
 import type { Target } from "./target.ts";
 
-export const credentialVariables = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] as const;
-/** The limit for one request, which carries about 8 MiB at most. */
-const timeoutMs = 30_000;
-/** The pauses before a failed read is repeated. A restore reads thousands of files, so some requests fail even on a good server. */
-const pausesMs = [100, 400, 1600];
+const removalsAtOnce = 16;
 /** With other characters, it depends on the server whether signatures and lists work. */
 const plainPrefix = /^[\w./-]*$/;
 const usePlainPrefix = "use only letters, digits and - _ . / in the prefix";
@@ -31,24 +26,17 @@ export function bucketOf(target: string): Bucket | undefined {
 
 /** @param signal ends all requests */
 export async function openBucket(bucket: Bucket, config: BackupConfig, signal?: AbortSignal): Promise<Target> {
-  const { endpoint, region = "us-east-1" } = config;
-  const { S3mini } = await import("s3mini").catch((cause: unknown) => {
-    throw new BackupError("a backup in a bucket needs the optional package s3mini: npm install s3mini", { cause });
-  });
-  const [accessKeyId = "", secretAccessKey = ""] = credentialVariables.map((name) => process.env[name]?.trim());
-  // The timeout also fires after a request has ended, and that removes the listener from `signal`.
-  const send: typeof fetch = (url, request) =>
-    fetch(url, { ...request, redirect: "manual", signal: abortedBy(AbortSignal.timeout(timeoutMs), signal).signal });
-  const url = `${endpoint}/${bucket.name}`;
-  return new S3Target(new S3mini({ accessKeyId, secretAccessKey, region, endpoint: url, fetch: send }), bucket);
+  return new S3Target(await S3Server.open(config, signal), bucket);
 }
 
 class S3Target implements Target {
-  readonly #client: S3mini;
+  readonly #server: S3Server;
   readonly #bucket: Bucket;
+  /** The URL of the bucket, once it is known. */
+  #url: string | undefined;
 
-  constructor(client: S3mini, bucket: Bucket) {
-    this.#client = client;
+  constructor(server: S3Server, bucket: Bucket) {
+    this.#server = server;
     this.#bucket = bucket;
   }
 
@@ -57,70 +45,92 @@ class S3Target implements Target {
   }
 
   list(folder: string): Promise<readonly string[]> {
-    return this.#ask(folder === "" ? "" : `${folder}/`, "read", async (prefix) => {
-      const objects = await repeated(() => this.#client.listObjects("/", prefix, undefined, { delimiter: "/" }));
-      if (objects === null) throw new Error("there is no such bucket; create it first");
-      const other = objects.find(({ Key }) => !Key.startsWith(prefix));
-      if (other !== undefined) throw new Error(`the server lists it as ${other.Key}; ${usePlainPrefix}`);
-      return objects.map(({ Key }) => Key.slice(prefix.length).replace(/\/$/, "")).filter((name) => name !== "");
+    return this.#ask(folder === "" ? "" : `${folder}/`, "read", async (url, prefix) => {
+      const keys: string[] = [];
+      let page: ListObjectsV2Output | undefined;
+      do {
+        page = await this.#listPage(url, prefix, page?.NextContinuationToken);
+        for (const { Key = "" } of page.Contents ?? []) keys.push(Key);
+        for (const { Prefix = "" } of page.CommonPrefixes ?? []) keys.push(Prefix);
+      } while (page.NextContinuationToken);
+      const other = keys.find((key) => !key.startsWith(prefix));
+      if (other !== undefined) throw new Error(`the server lists it as ${other}; ${usePlainPrefix}`);
+      return keys.map((key) => key.slice(prefix.length).replace(/\/$/, "")).filter((name) => name !== "");
     });
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
-    return this.#ask(name, "read", async (key) => {
-      const bytes = await repeated(() => this.#client.getObjectArrayBuffer(key));
-      return bytes === null ? undefined : new Uint8Array(bytes);
-    });
+    return this.#ask(name, "read", (Bucket, Key) =>
+      this.#server
+        .send(async (client, options) =>
+          (await client.getObject({ Bucket, Key }, options)).Body?.transformToByteArray(),
+        )
+        .catch(unlessMissing),
+    );
   }
 
   async write(name: string, pieces: readonly Uint8Array[]): Promise<void> {
-    await this.#ask(name, "written", async (key) => (await this.#client.putObject(key, Buffer.concat(pieces))).text());
+    const Body = Buffer.concat(pieces);
+    // A bucket with Object Lock needs a checksum, and this is the one that all servers know.
+    const ContentMD5 = createHash("md5").update(Body).digest("base64");
+    await this.#ask(name, "written", (Bucket, Key) =>
+      this.#server.send((client, options) => client.putObject({ Bucket, Key, Body, ContentMD5 }, options)),
+    );
   }
 
   async remove(name: string): Promise<void> {
-    await this.#ask(name, "removed", (key) => this.#client.deleteObject(key));
+    await this.#ask(name, "removed", (Bucket, Key) =>
+      this.#server.send((client, options) => client.deleteObject({ Bucket, Key }, options)).catch(unlessMissing),
+    );
   }
 
+  /** Removes each file with a request of its own, because some servers have no request for several. */
   async removeFolder(folder: string): Promise<void> {
-    const names = await this.list(folder);
-    await this.#ask(folder, "removed", async (key) => {
-      const removed = await this.#client.deleteObjects(names.map((name) => `${key}/${name}`));
-      if (removed.includes(false)) throw new Error("the server has refused to delete some of its files");
-    });
+    const names = (await this.list(folder)).map((name) => `${folder}/${name}`);
+    while (names.length > 0) await Promise.all(names.splice(0, removalsAtOnce).map((name) => this.remove(name)));
   }
 
-  #ask<Result>(name: string, verb: string, request: (key: string) => Promise<Result>): Promise<Result> {
-    return request(`${this.#bucket.prefix}${name}`).catch((cause: unknown) => {
-      throw new BackupError(`${this.show(name)} cannot be ${verb}: ${this.#explain(cause)}`, { cause });
-    });
+  #listPage(Bucket: string, Prefix: string, ContinuationToken?: string): Promise<ListObjectsV2Output> {
+    const query = { Bucket, Prefix, Delimiter: "/", ContinuationToken };
+    return this.#server.send((client, options) => client.listObjectsV2(query, options));
   }
 
-  #explain(failure: unknown): string {
-    const { status, cause, name } = Object(failure);
-    const { origin } = this.#client.endpoint;
-    if (name === "TimeoutError") return `${origin} has not answered within ${timeoutMs / 1000} s`;
-    const orPrefix = plainPrefix.test(this.#bucket.prefix) ? "" : `, and ${usePlainPrefix}`;
-    if (status === 403)
-      return `${errorMessage(failure)}; check ${credentialVariables.join(", ")} and the region${orPrefix}`;
-    if (status === 301) return `${errorMessage(failure)}; check the endpoint and the region`;
-    if (status !== undefined || !(cause instanceof Error)) return errorMessage(failure);
-    const code = errorCode(cause) ?? errorCode(failure) ?? cause.message;
-    return code === "UND_ERR_SOCKET" ? `${origin} has closed the connection` : `${origin} cannot be reached: ${code}`;
+  /**
+   * The host of a virtual-host address begins with the name of the bucket. But the server backup.example may also have
+   * a bucket named backup, so only the server can tell.
+   */
+  async #findUrl(): Promise<string> {
+    const [{ endpoint }, { name, prefix }] = [this.#server, this.#bucket];
+    const inPath = `${endpoint}/${name}`;
+    if (!new URL(endpoint).hostname.startsWith(`${name}.`)) return inPath;
+    try {
+      if ((await this.#listPage(endpoint, prefix)).Name === name) return endpoint;
+    } catch (failure) {
+      // To a server that expects the bucket in the path, this was a request for all buckets, which it may refuse.
+      if ((statusOf(failure) ?? 500) >= 500) throw failure;
+    }
+    await this.#listPage(inPath, prefix);
+    return inPath;
+  }
+
+  async #ask<Result>(
+    name: string,
+    verb: string,
+    request: (url: string, key: string) => Promise<Result>,
+  ): Promise<Result> {
+    const { prefix } = this.#bucket;
+    try {
+      this.#url ??= await this.#findUrl();
+      return await request(this.#url, `${prefix}${name}`);
+    } catch (cause) {
+      const orPrefix = statusOf(cause) === 403 && !plainPrefix.test(prefix) ? `, and ${usePlainPrefix}` : "";
+      throw new BackupError(`${this.show(name)} cannot be ${verb}: ${this.#server.explain(cause)}${orPrefix}`, {
+        cause,
+      });
+    }
   }
 }
 
-/** Repeats a request after an error of the server or of the connection. A timeout takes long, so the second one is final. */
-async function repeated<Result>(request: () => Promise<Result>): Promise<Result> {
-  let timeouts = 0;
-  for (const pauseMs of pausesMs) {
-    try {
-      return await request();
-    } catch (failure) {
-      const { status, cause, name } = Object(failure);
-      const mayPass = status === undefined ? cause instanceof Error : status === 429 || status >= 500;
-      if (name === "TimeoutError" ? ++timeouts > 1 : !mayPass) throw failure;
-      await setTimeout(pauseMs);
-    }
-  }
-  return request();
+function unlessMissing(failure: unknown): undefined {
+  if (statusOf(failure) !== 404 || Object(failure).Code === "NoSuchBucket") throw failure;
 }
