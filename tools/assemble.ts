@@ -3,18 +3,18 @@
  *
  *     node tools/assemble.ts
  */
-import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, posix } from "node:path";
 import { entriesOf, folderOf, withPaths } from "./assembled.ts";
 import { plainMembers } from "./plain-members.ts";
 import { bundle } from "./bundle.ts";
-import { readManifest, root, workspacePackages } from "./workspace.ts";
+import { filesIn, readManifest, root, workspacePackages } from "./workspace.ts";
 
 const packages = workspacePackages();
 const entries = entriesOf(packages);
 rmSync(join(root, "dist"), { recursive: true, force: true });
 for (const one of packages) {
-  for (const file of globSync("{bin,dist}/**/*.{js,d.ts,js.map}", { cwd: join(root, one.folder) })) {
+  for (const file of filesIn(one.folder, "{bin,dist}/**/*.{js,d.ts,js.map}")) {
     const path = posix.join(folderOf(one), file);
     const text = readFileSync(join(root, one.folder, file), "utf8");
     mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -29,10 +29,10 @@ const apart = ["piscina", "etcd3", "@aws-sdk/client-s3"];
 const starts = [
   "command/dist/main.js",
   ...["test-tools/dist/bench/counter.js", "test-tools/dist/bench/goals/measured-program.js"],
-  ...globSync("*/dist/**/{worker,*-worker,*-thread}.js", { cwd: join(root, "dist") }),
+  ...filesIn("dist", "*/dist/**/{worker,*-worker,*-thread}.js"),
 ];
 const nodeThreads = ["actors/dist/worker.js", "command/dist/etcd/server-thread.js"];
-const made = new Set(globSync("dist/*/bin/*.js", { cwd: root }).map((path) => join(root, path)));
+const made = new Set(filesIn(".", "dist/*/bin/*.js").map((path) => join(root, path)));
 const make = async (folder: string, files: readonly string[], others: readonly string[]): Promise<void> => {
   const isOfNode = files.length === 1 && nodeThreads.includes(`${folder}/${files[0]}`);
   const plugins = isOfNode ? [plainMembers(join(root, "dist"))] : [];
@@ -50,7 +50,7 @@ await make(
   [...manifest.dependencies.keys()],
 );
 
-for (const path of globSync("dist/**/*.{js,js.map}", { cwd: root })) {
+for (const path of filesIn(".", "dist/**/*.{js,js.map}")) {
   if (!made.has(join(root, path))) rmSync(join(root, path));
 }
 

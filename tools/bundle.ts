@@ -2,9 +2,10 @@
  * Bundles many built modules into a few files. Finding and loading modules takes most of a start, and each thread does
  * it for itself.
  */
-import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, isAbsolute, join, posix, relative, sep } from "node:path";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { rolldown, type OutputChunk, type OutputOptions, type Plugin } from "rolldown";
+import { filesIn, slashed } from "./workspace.ts";
 
 /** The folder for code that several of the files share or load later. */
 export const bundled = "bundled";
@@ -17,8 +18,6 @@ export const outputOptions: OutputOptions = {
   comments: { jsdoc: false },
   minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
 };
-
-const slashed = (path: string): string => path.split(sep).join(posix.sep);
 
 /** Lets a module find the files of its original folder, whatever file it is bundled into. */
 function staysAt(folder: string): Plugin {
@@ -40,8 +39,10 @@ function staysAt(folder: string): Plugin {
 
 /** The licences of the packages that contain these modules. */
 function licencesOf(modules: readonly string[]): string {
-  const folders = modules.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
-  const files = [...new Set(folders)].sort().flatMap((folder) => globSync(join(folder, "LICEN[CS]E*")));
+  const folders = modules.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(slashed(path)) ?? []);
+  const files = [...new Set(folders)]
+    .sort()
+    .flatMap((folder) => filesIn(folder, "LICEN[CS]E*").map((file) => join(folder, file)));
   return files.map((file) => `${basename(dirname(file))}\n\n${readFileSync(file, "utf8")}`).join("\n\n");
 }
 

@@ -42,6 +42,17 @@ describe("files", () => {
   });
 });
 
+describe("paths work in every folder and on Windows:", () => {
+  test("none is the path of a URL, which is percent-encoded", () => {
+    const all = found("*.ts", "{packages,apps,tools,examples}/**/*.{ts,tsx,js}");
+    expect(linesMatching(all, /import\.meta\.url\)\.pathname/)).toEqual([]);
+  });
+
+  test("the build finds files through filesIn, which gives no backslashes", () => {
+    expect(linesMatching(found("tools/{assemble,assembled,bundle,plain-members}.ts"), /\bglobSync\b/)).toEqual([]);
+  });
+});
+
 describe("tests", () => {
   test("all run", () => {
     expect(linesMatching(tests, /\b(it|test|describe|suite)(\.\w+)*\.(skip|skipIf|only|todo|fails)\b/)).toEqual([]);

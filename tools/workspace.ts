@@ -1,8 +1,17 @@
 import { globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix, resolve, sep } from "node:path";
 
 /** The root of the checkout. */
 export const root: string = dirname(import.meta.dirname);
+
+/** A path with slashes, as in imports, also on Windows. */
+export const slashed = (path: string): string => path.split(sep).join(posix.sep);
+
+/** The files that match in a folder, which may be relative to the root. They are relative to that folder, and have slashes. */
+export const filesIn = (folder: string, ...patterns: readonly string[]): readonly string[] =>
+  globSync(patterns, { cwd: resolve(root, folder) })
+    .map(slashed)
+    .sort();
 
 /** The fields of a package.json that the checks use. */
 export interface Manifest {
@@ -84,9 +93,10 @@ export const readManifest = (json: string): Manifest => {
 
 /** Every package under packages, and the command. */
 export const workspacePackages = (): readonly WorkspacePackage[] =>
-  globSync(["packages/*/package.json", "apps/synod/package.json"], { cwd: root })
-    .sort()
-    .map((path) => ({ ...readManifest(readFileSync(join(root, path), "utf8")), folder: dirname(path) }));
+  filesIn(".", "packages/*/package.json", "apps/synod/package.json").map((path) => ({
+    ...readManifest(readFileSync(join(root, path), "utf8")),
+    folder: dirname(path),
+  }));
 
 /** A package and all workspace packages that it needs, directly or indirectly. */
 export const withDependencies = (

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { defineConfig } from "vite";
 
 /**
@@ -8,7 +9,7 @@ const unused =
 
 /** The replacement for a module of Node. */
 function inPlace(name: string): string {
-  return new URL(`src/world/${name}.ts`, import.meta.url).pathname;
+  return join(import.meta.dirname, "src", "world", `${name}.ts`);
 }
 
 export default defineConfig(({ mode }) => ({
@@ -31,7 +32,7 @@ export default defineConfig(({ mode }) => ({
       onLog(level, log, tell) {
         const isForNode = log.message.includes("externalized for browser compatibility");
         // An import that needs Node fails here, not in the browser as a blank page.
-        if (isForNode && !unused.test(log.message)) throw new Error(log.message);
+        if (isForNode && !unused.test(log.message.replaceAll("\\", "/"))) throw new Error(log.message);
         if (!isForNode) tell(level, log);
       },
     },

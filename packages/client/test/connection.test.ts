@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { encodePut } from "@synod/machines";
 import { afterEach, expect, test, vi } from "vitest";
@@ -80,7 +81,7 @@ test("a client can be closed twice", () => {
 });
 
 test("a process ends by itself once its client is closed", async () => {
-  const script = new URL("./exits.ts", import.meta.url).pathname;
+  const script = join(import.meta.dirname, "exits.ts");
   const { stdout } = await promisify(execFile)(process.execPath, ["--conditions=@synod/source", script], {
     timeout: 60_000,
   });

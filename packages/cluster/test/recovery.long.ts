@@ -94,7 +94,7 @@ test("a folder in use is refused, in the same process and in another one", async
   expect(failure).toMatchObject({ reason: "in-use", message: expect.stringContaining(`process ${process.pid}`) });
   await cluster.close();
 
-  const script = new URL("./holder.ts", import.meta.url).pathname;
+  const script = join(import.meta.dirname, "holder.ts");
   const child = spawn(process.execPath, ["--conditions=@synod/source", script, data], {
     stdio: ["pipe", "pipe", "inherit"],
   });
