@@ -105,18 +105,20 @@ export class EtcdServer implements AsyncDisposable {
   readonly #listeners: { readonly listener: Listener; readonly hasTls: boolean }[] = [];
   readonly #followers: readonly { close(): void }[];
   readonly #waiters: Backing["waiters"];
+  readonly #access: Access;
   #isClosed = false;
 
   private constructor(
     methods: readonly Method[],
     pages: ReadonlyMap<string, Page>,
     followers: readonly { close(): void }[],
-    waiters: Backing["waiters"],
+    { waiters, access }: Backing,
   ) {
     this.#methods = methods;
     this.#pages = pages;
     this.#followers = followers;
     this.#waiters = waiters;
+    this.#access = access;
   }
 
   /**
@@ -162,7 +164,7 @@ export class EtcdServer implements AsyncDisposable {
       pages.set("/metrics", async () => ({ status: 200, body: await read() }));
     }
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
-    const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing.waiters);
+    const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing);
     await server.#listen(options);
     if (internals !== undefined) void history.apply(internals).then(() => backing.prepareReads());
     history.beginCompacting(store);
@@ -196,6 +198,11 @@ export class EtcdServer implements AsyncDisposable {
     }
     this.#listeners.push({ listener, hasTls: tls !== undefined });
     return listener.port;
+  }
+
+  /** Whether clients need no login. False as long as the server does not know it. */
+  get hasLoginsOff(): boolean {
+    return this.#access.hasLoginsOff;
   }
 
   /** The port of the first address. */

@@ -54,7 +54,11 @@ export interface NodeOptions {
   /** Called when the thread of the roles has ended too often and stays down. Only a new process can help. */
   readonly onGivenUp?: (why: string) => void;
   /** Only for the peer that runs the node. */
-  readonly peer?: { readonly answer: (question: unknown) => Promise<unknown>; readonly onLost: (why: string) => void };
+  readonly peer?: {
+    readonly answer: (question: unknown) => Promise<unknown>;
+    readonly onLost: (why: string) => void;
+    readonly token?: string | undefined;
+  };
 }
 
 const known: Known<NodeOptions> = {
@@ -199,6 +203,7 @@ export class Node implements AsyncDisposable {
       ),
       tls: keys,
       tokens: config.clients.tokens,
+      ownerToken: options.peer?.token,
       tailBytes: config.backup && (config.backup.bufferBytes ?? defaultBufferBytes),
     };
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.

@@ -126,6 +126,7 @@ class NodeServer {
     this.#source = sourceOf(cluster, local, plan, main);
     this.#main = main;
     this.judge = new ClientJudge(own, this.#shown);
+    local.admitStrangers(() => !this.#shown?.authority && this.#server?.hasLoginsOff === true);
   }
 
   async isLearner(): Promise<boolean> {

@@ -48,6 +48,8 @@ export interface KnownClient {
 }
 
 export class NodeGate implements Gate {
+  /** Whether the port for clients of etcd serves everybody. Only then does a node with an `ownerToken` do so, too. */
+  admitsStrangers = (): boolean => false;
   readonly #options: NodeGateOptions;
   readonly #disks: KnownDisks;
   readonly #starts: KnownStarts;
@@ -213,8 +215,8 @@ export class NodeGate implements Gate {
   #clientOf(about: Hello["about"], { certificate, unbelieved, isLocal }: Peer): KnownClient {
     const { tls, tokens } = this.#options;
     if (about["cluster"] !== undefined) this.#checkCluster(about["cluster"]);
-    if (tls === undefined) return { name: "anybody", may: "administer" };
     if (isLocal === true) return { name: `node ${this.#options.node}`, may: "administer" };
+    if (tls === undefined) return this.#plainClientOf(about);
     if (this.#isOfPeer(certificate)) return { name: "a peer", may: "administer" };
     const identity = certificate && identityOf(certificate);
     if (identity !== undefined) {
@@ -229,11 +231,28 @@ export class NodeGate implements Gate {
       const why = unbelieved === undefined ? wanted : `the caller shows ${unbelieved}`;
       throw new Refused(why, { reason: "identity" });
     }
-    const shown = createHash("sha256").update(token).digest();
+    const shown = sha256Of(token);
     const known = tokens.find(({ sha256 }) => timingSafeEqual(shown, Buffer.from(sha256, "hex")));
     if (known === undefined) throw new Refused("the token is not known here", { reason: "identity" });
     return known;
   }
+
+  /** Without TLS nobody can prove who it is. Members name the cluster in their first greeting, and the clients of users cannot. */
+  #plainClientOf({ cluster, isPeer, token }: Hello["about"]): KnownClient {
+    const { ownerToken } = this.#options;
+    const isMember = cluster !== undefined || isPeer === true;
+    const isOwner = typeof token === "string" && timingSafeEqual(sha256Of(token), sha256Of(ownerToken ?? ""));
+    if (ownerToken === undefined || isMember || isOwner || this.admitsStrangers())
+      return { name: "anybody", may: "administer" };
+    throw new Refused(
+      "the peer port serves only members, because clients of etcd may need a login or a certificate; use the client URL, or set SYNOD_TOKEN to the token in peer.json of this member's data folder",
+      { reason: "identity" },
+    );
+  }
+}
+
+function sha256Of(text: string): Buffer {
+  return createHash("sha256").update(text).digest();
 }
 
 /**

@@ -14,17 +14,21 @@ export interface LocalNode {
   /** Empty if the role does not run. */
   readonly statusOf: (role: NodeRole) => RoleStatus;
   readonly replica: Pick<LocalReplica, "query" | "follow">;
+  /** Lets everybody use a peer port without TLS, whenever `when` returns true. */
+  readonly admitStrangers: (when: () => boolean) => void;
 }
 
 export function localNodeOf(
   node: number,
   host: Host<AnyMessage>,
-  { transport, traffic }: NodeLink,
+  link: NodeLink,
   roles: Pick<LocalNode, "statusOf" | "replica">,
 ): LocalNode {
+  const { transport, traffic } = link;
   return {
     node,
     ...roles,
+    admitStrangers: (when) => link.admitStrangers(when),
     openPort() {
       const { port1, port2 } = new MessageChannel();
       transport.accept(port2);

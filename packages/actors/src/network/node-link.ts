@@ -264,6 +264,10 @@ export class NodeLink {
     for (const [node, address] of Object.entries(addresses)) this.#book.setReported(Number(node), address);
   }
 
+  admitStrangers(when: () => boolean): void {
+    this.#gate.admitsStrangers = when;
+  }
+
   renew(tls: TlsKeys): void {
     this.transport.renew(tls);
   }

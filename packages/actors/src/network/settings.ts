@@ -36,6 +36,8 @@ export interface NodeNetwork {
   /** Undefined for a network without TLS, where nobody proves an identity. */
   readonly tls: TlsKeys | undefined;
   readonly tokens: readonly KnownToken[];
+  /** Set for a member that was started as etcd. Without TLS, it admits other members, and clients with this token. */
+  readonly ownerToken?: string | undefined;
   /** How many bytes of applied values the thread keeps for a continuous backup; undefined without one. */
   readonly tailBytes?: number | undefined;
 }

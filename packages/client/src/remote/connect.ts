@@ -58,7 +58,7 @@ export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
 /** `connect` with the settings of a node or a peer. Clients reach a local node without a socket or a copy. */
 export async function connectWith(
   options: ConnectOptions,
-  own: Pick<NetworkSettings, "local" | "generation">,
+  own: Pick<NetworkSettings, "local" | "cluster" | "generation">,
 ): Promise<RemoteCluster> {
   requireKnown("connect", options, connectOptions);
   const { endpoints, tls, token, deadlineMs = 5000 } = options;

@@ -5,7 +5,8 @@ import { checkNode, readKnown, type Known } from "./welcome.ts";
 export interface ClientGateOptions {
   readonly tls: TlsKeys | undefined;
   readonly token: string | undefined;
-  /** By default, that of the first node that answers. */
+  /** By default, both are those of the first node that answers. */
+  readonly cluster?: string | undefined;
   readonly generation: number | undefined;
   /**
    * Nodes that were lost before a recovery may reappear. A user's client changes to the latest generation. The client of
@@ -38,7 +39,7 @@ export class ClientGate implements Gate {
   }
 
   introduce(): ReturnType<Gate["introduce"]> {
-    return { token: this.#options.token, cluster: this.#known?.cluster };
+    return { token: this.#options.token, cluster: this.#known?.cluster ?? this.#options.cluster };
   }
 
   admit(): never {

@@ -44,6 +44,8 @@ export interface NetworkSettings {
   readonly deadlineMs: number;
   /** A node of this thread, to which all `endpoints` lead. */
   readonly local?: LocalNode | undefined;
+  /** The only cluster to use. By default it is that of the first node that answers. */
+  readonly cluster?: string | undefined;
   /** The only generation of the cluster to use. By default it is that of `local`, or else the latest that a node names. */
   readonly generation?: number | undefined;
 }
@@ -91,6 +93,7 @@ export class ClientNetwork {
     this.#gate = new ClientGate({
       tls: settings.tls,
       token: settings.token,
+      cluster: settings.cluster,
       generation: settings.generation,
       keepsGeneration: !this.#isOfUser,
       disconnectAll: (why) => {

@@ -56,6 +56,11 @@ export class Access {
     await this.#known.ready();
   }
 
+  /** False as long as this node does not know it. */
+  get hasLoginsOff(): boolean {
+    return this.#known.isReady && !this.accounts.isEnabled;
+  }
+
   /** The accounts as this node knows them, after `ready`. */
   get accounts(): Accounts {
     return this.#known.accounts;

@@ -12,6 +12,7 @@ import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { waitingPages } from "../observe/observe.ts";
 import { attachMeter } from "../observe/open-telemetry.ts";
+import type { AnnouncedSettings } from "./announcements.ts";
 import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
@@ -23,7 +24,7 @@ export interface HostParts {
   readonly config: PeerConfig;
   readonly folder: PeerFolder;
   readonly keys: PeerKeys;
-  readonly options: Omit<NodeOptions, "onRemoved" | "peer">;
+  readonly options: Omit<NodeOptions, "onRemoved" | "peer"> & { readonly announced?: AnnouncedSettings };
   /** Answers another peer. */
   readonly answer: (question: unknown) => Promise<PeerAnswer>;
   readonly whyNotReady: () => string;
@@ -86,7 +87,7 @@ export class PeerHost {
       ...this.#parts.options,
       onNotice,
       onRemoved: () => lose("it was removed"),
-      peer: { answer, onLost: lose },
+      peer: { answer, onLost: lose, token: this.#parts.options.announced && folder.record.token },
     };
     try {
       this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));

@@ -50,8 +50,7 @@ export async function withCluster<Result>(
   tls: TlsKeys | undefined,
   use: (cluster: RemoteCluster) => Promise<Result>,
 ): Promise<Result> {
-  const { generation } = lineageOf(founders);
-  const cluster = await connectWith({ endpoints: places.map(showPlace), tls: tls ?? "plain" }, { generation });
+  const cluster = await connectWith({ endpoints: places.map(showPlace), tls: tls ?? "plain" }, lineageOf(founders));
   try {
     return await use(cluster);
   } finally {
