@@ -40,6 +40,8 @@ export interface Actor {
   readonly syncs: SyncTimes | undefined;
   /** The same for its snapshots. */
   readonly snapshotSyncs: SyncTimes;
+  /** If an old copy has replaced the folder, keeps it from starting, and returns what to report. Also after `stop`. */
+  markOldCopy(): string | undefined;
   stop(): void;
 }
 
@@ -112,7 +114,10 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
   };
   const syncs = storage.kind === "file" ? new SyncTimes() : undefined;
   const snapshotSyncs = new SyncTimes();
-  const lost = storage.kind === "file" ? requireMemory(role, storage, context) : undefined;
+  const remembers = storage.kind === "file" && !protocol.forgetful.includes(role);
+  const starts = remembers ? (context.starts ?? new NodeStarts(storage.cluster, node)) : undefined;
+  const lost = remembers && starts ? requireMemory(storage, starts, context) : undefined;
+  const log = openLog(role, storage, context, syncs);
   const ground = {
     node,
     random,
@@ -140,7 +145,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     address: addressOf(role, node),
     host,
     codec,
-    log: openLog(role, storage, context, syncs),
+    log,
     segmentBytes,
     failed: (failure) => failed(role, failure),
     // A lack of file descriptors says nothing about the disk.
@@ -168,6 +173,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     snapshot: () => actor.snapshot(),
     syncs,
     snapshotSyncs,
+    markOldCopy: () => (remembers && starts && log instanceof FileLog ? markOldCopy(storage, log, starts) : undefined),
     stop: () => actor.stop(),
   };
 }
@@ -185,15 +191,13 @@ function storageOf(role: NodeRole, { storage }: WorkerSettings): RoleStorage {
  * @throws StorageError when the role must not take part
  */
 function requireMemory(
-  role: NodeRole,
-  { cluster, folder, owner }: RoleFolder,
-  { settings, protocol, random, codec, starts: shared }: ActorContext,
+  { folder, owner }: RoleFolder,
+  starts: NodeStarts,
+  { settings, protocol, random, codec }: ActorContext,
 ): StorageError | undefined {
   const log = join(folder, "log");
-  if (protocol.forgetful.includes(role)) return undefined;
   const { node, configuration } = settings;
   const records = hasLog(log) ? undefined : protocol.rejoining(configuration, { node, random }, codec);
-  const starts = shared ?? new NodeStarts(cluster, node);
   if (records === undefined) {
     requireLog(log);
     if (starts.failure !== undefined) throw starts.failure;
@@ -202,6 +206,17 @@ function requireMemory(
   beginLog(log, owner, records);
   starts.beginAsNewMember();
   return new StorageError("corrupt", log, "the log was missing, so the node joins again as a new member");
+}
+
+function markOldCopy({ cluster }: RoleFolder, log: FileLog, starts: NodeStarts): string | undefined {
+  try {
+    if (!log.isReplacedByOldCopy() || !starts.markAsOld()) return undefined;
+    return `an old copy has replaced ${cluster} while the node ran; it lacks acknowledged writes, and will not start; put the original back`;
+  } catch (failure) {
+    if (errorCode(failure) === undefined && !(failure instanceof StorageError)) throw failure;
+    // The log has reported a disk that fails, or the next start does.
+    return undefined;
+  }
 }
 
 function openLog(

@@ -178,7 +178,7 @@ export interface WorkerNotice {
    * - `removed`: the node is not a member and may stop.
    * - `clock`: the clock of another node runs faster than leases allow.
    */
-  readonly kind: "failed" | "machine" | "refused" | "damaged" | "full" | "removed" | "clock";
+  readonly kind: "failed" | "machine" | "refused" | "outdated" | "damaged" | "full" | "removed" | "clock";
   readonly role: NodeRole;
   readonly message: string;
   /** For a failure: the cause may disappear, as when the disk is full, so the storage is worth trying again. */
@@ -232,6 +232,7 @@ export const eventOf: Readonly<Record<WorkerNotice["kind"], NoticeEvent>> = {
   refused: "snapshotRefused",
   damaged: "storageDamaged",
   full: "storageFailed",
+  outdated: "storageFailed",
   removed: "removed",
   clock: "clock",
 };

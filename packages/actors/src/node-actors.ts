@@ -2,6 +2,7 @@
 import { tickMilliseconds, type NodeRole } from "@synod/protocol";
 import { builtInMachines, StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
+import { DisplacedLog } from "@synod/storage/internal";
 import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
@@ -26,6 +27,8 @@ export class NodeActors {
   readonly #thread: ThreadParts;
   readonly #notify: (message: WorkerMessage) => void;
   #actors: readonly Actor[] = [];
+  /** The latest actor of each role, even if it has stopped. */
+  readonly #latest = new Map<NodeRole, Actor>();
   #context: ActorContext | undefined;
   #isStopped = false;
   /** The roles that must not take part, as other nodes have found out. */
@@ -62,6 +65,7 @@ export class NodeActors {
   async retry(roles: readonly NodeRole[]): Promise<boolean> {
     for (const role of roles) this.#stopRole(role);
     await Promise.all(this.#syncs);
+    this.#markOldCopies();
     if (this.#context === undefined || this.#isStopped || this.#excluded.size > 0) return false;
     for (const role of roles) this.#startRole(role, this.#context);
     return true;
@@ -80,6 +84,7 @@ export class NodeActors {
     try {
       const actor = newActor(role, context);
       this.#actors = [...this.#actors, actor];
+      this.#latest.set(role, actor);
       return actor.start();
     } catch (failure) {
       if (!(failure instanceof StorageError)) throw failure;
@@ -103,6 +108,7 @@ export class NodeActors {
     this.#isStopped = true;
     for (const actor of this.#actors) actor.stop();
     this.#actors = [];
+    this.#markOldCopies();
     this.#signatures?.close();
     await Promise.all(this.#syncs);
   }
@@ -157,13 +163,24 @@ export class NodeActors {
     };
   }
 
-  #tellFailure(role: NodeRole, { reason, message }: StorageError): void {
+  #markOldCopies(): void {
+    for (const [role, actor] of this.#latest) {
+      const message = actor.markOldCopy();
+      if (message !== undefined) this.#notify({ kind: "outdated", role, message });
+    }
+  }
+
+  #tellFailure(role: NodeRole, failure: StorageError): void {
+    const { reason, message } = failure;
+    // Another attempt would open whatever lies at the path by then.
+    if (failure instanceof DisplacedLog) this.#excluded.add(role);
     // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
     const { node, network } = this.#settings;
     const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(node, network)}` : "";
     const mayPass = (reason === "full" || reason === "io") && this.#excluded.size === 0;
     const [isLost, isExcluded] = [reason === "corrupt", this.#excluded.has(role)];
     this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost, isExcluded });
+    this.#markOldCopies();
   }
 }
 

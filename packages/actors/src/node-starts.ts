@@ -81,6 +81,19 @@ export class NodeStarts {
     this.#starts = starts;
   }
 
+  /**
+   * Keeps a copy from starting that has replaced the folder while the node ran, and lacks some of its promises. The original does
+   * not get the mark. Returns false if the copy is marked already, or if another process has started from it.
+   */
+  markAsOld(): boolean {
+    const [latest, found] = [this.#starts.at(-1), readList(this.#list).at(-1)];
+    if (latest === undefined || this.#isOld || !this.#starts.some(({ name }) => name === found?.name)) return false;
+    const start = { ...latest, signs: latest.signs + 1 };
+    writeFileSync(this.#beside, `${showMark(start)}\n`, { flush: true });
+    this.#remembered = start;
+    return true;
+  }
+
   /** Records the first start of a node that takes part again as a new member, and so has no promises to keep. */
   beginAsNewMember(): void {
     this.#begin([]);

@@ -6,7 +6,7 @@ export function showNotice({ node }: ThreadPlan, { kind, role, message, mayPass 
   if (kind === "failed") {
     return `node ${node} ${role} stopped: ${message}${mayPass ? "; it is tried again until its disk works" : ""}`;
   }
-  if (kind === "machine" || kind === "clock") return `node ${node} ${role}: ${message}`;
+  if (kind === "machine" || kind === "clock" || kind === "outdated") return `node ${node} ${role}: ${message}`;
   if (kind === "full")
     return `node ${node} ${role} has no room for a snapshot: ${message}; make room, and it tries again by itself`;
   if (kind === "damaged")

@@ -117,6 +117,8 @@ export class Supervisor {
       if (child.running !== undefined && child.failed.size === 0) return Effect.void;
       stopped.push(child);
       child.ends = [];
+      // The caller may have put a folder back that was moved.
+      if (this.#settings.network === undefined) child.exclusion = undefined;
       return Effect.andThen(this.#children.end(child), () => this.#children.begin(child));
     });
     if (failure !== undefined) return yield* failure;

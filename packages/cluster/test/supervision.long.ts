@@ -85,7 +85,6 @@ test("a role whose storage fails stops with a report, and runs again after a res
   const client = cluster.client();
   await client.put("a", "1", patient);
   const log = join(data, "node-2", "acceptor", "log");
-  // The next log file cannot be created.
   renameSync(log, `${log}-away`);
   await vi.waitFor(async () => {
     await client.append("a", "x".repeat(500), patient);

@@ -8,6 +8,7 @@
 import { StorageError } from "./error.ts";
 import type { FileLayer } from "./files.ts";
 import type { AcceptsLoss, Log, Recovery } from "./log.ts";
+import { LogEnd } from "./log-end.ts";
 import { LogReading, type OlderSegment } from "./log-reading.ts";
 import { nodeFiles } from "./node-files.ts";
 import { notBytes, requireTrimPosition } from "./arguments.ts";
@@ -27,6 +28,7 @@ export interface FileLogOptions {
 
 export class FileLog implements Log {
   readonly #folder: string;
+  readonly #files: FileLayer;
   readonly #segments: SegmentFolder;
   readonly #staging = new Staging();
   readonly #room: Uint8Array;
@@ -37,6 +39,8 @@ export class FileLog implements Log {
   /** Includes removed segments, because a crash may bring them back. */
   #maxOlderPosition = 0;
   #writer: SegmentWriter | undefined;
+  /** Undefined if no other program can change the files. */
+  #end: LogEnd | undefined;
   #failure: StorageError | undefined;
   /** The last trim, which concerns only the segments that were full then, and whether one of them is being removed. */
   #trimming = { position: 0, through: 0 };
@@ -54,6 +58,7 @@ export class FileLog implements Log {
   constructor(folder: string, owner: string, files: FileLayer = nodeFiles(), { roomBytes = 0 }: FileLogOptions = {}) {
     this.#room = new Uint8Array(roomBytes);
     this.#folder = folder;
+    this.#files = files;
     this.#segments = new SegmentFolder(folder, owner, files);
   }
 
@@ -67,6 +72,11 @@ export class FileLog implements Log {
 
   get isStalled(): boolean {
     return this.#writer?.file.isStalled === true;
+  }
+
+  /** Whether a copy has taken the place of this log, and lacks durable records. Also after `close`. @throws StorageError */
+  isReplacedByOldCopy(): boolean {
+    return this.#end?.isBeyond(this.#files) === true;
   }
 
   recover(visit: (record: Uint8Array) => void, acceptsLoss?: AcceptsLoss, segmentEnded?: () => void): Recovery {
@@ -132,12 +142,25 @@ export class FileLog implements Log {
       if (writer.cut() || writer.durableBytes < writer.writtenBytes) writer.file.syncNow();
       const { header, sizeBytes, maxPosition } = writer;
       const positionBefore = Math.max(maxPosition, this.#maxOlderPosition);
-      const next = this.#segments.create(header.number + 1, checkpoint, positionBefore);
+      const next = this.#createAfter(header.number, checkpoint, positionBefore);
       writer.file.close();
       this.#addOlder({ number: header.number, sizeBytes, maxPosition });
       this.#appendTo(next);
     } catch (cause) {
       throw this.#fail(cause);
+    }
+  }
+
+  /** The segment is created by its path, so it would continue a copy that has taken the place of this log. */
+  #createAfter(number: number, checkpoint: readonly Uint8Array[], positionBefore: number): CurrentSegment {
+    this.#end?.requireInPlace();
+    const next = this.#segments.create(number + 1, checkpoint, positionBefore);
+    try {
+      this.#end?.requireInPlace();
+      return next;
+    } catch (cause) {
+      next.file.close();
+      throw cause;
     }
   }
 
@@ -170,6 +193,7 @@ export class FileLog implements Log {
   }
 
   #drop({ number, sizeBytes }: OlderSegment, mayWait: boolean): void {
+    this.#end?.requireInPlace();
     let isLater = false;
     this.#isDropping = true;
     this.#segments.dropFirst(number, mayWait, (failure) => {
@@ -218,7 +242,6 @@ export class FileLog implements Log {
     }
     const writer = this.#usable();
     try {
-      writer.file.requireLinked?.();
       writer.flush();
     } catch (cause) {
       this.#fail(cause);
@@ -229,11 +252,12 @@ export class FileLog implements Log {
       for (const done of waiting) done();
       return;
     }
-    const through = writer.writtenBytes;
+    const { writtenBytes: through, lastRecordAt } = writer;
     this.#syncing = true;
     writer.file.sync((failure) => {
       this.#syncing = false;
       if (failure !== undefined) this.#fail(failure);
+      else if (this.#failure === undefined) this.#advanceEnd(lastRecordAt);
       if (this.#failure !== undefined) {
         this.#reportFailure([...waiting, ...this.#takeNext()]);
         return;
@@ -242,6 +266,14 @@ export class FileLog implements Log {
       for (const done of waiting) done();
       if (!this.#syncing && this.#next.length > 0) this.#begin(this.#takeNext());
     });
+  }
+
+  #advanceEnd(lastRecordAt: number): void {
+    try {
+      this.#end?.advance(lastRecordAt);
+    } catch (cause) {
+      this.#fail(cause);
+    }
   }
 
   #takeNext(): readonly Done[] {
@@ -269,6 +301,7 @@ export class FileLog implements Log {
     const nothingNew = writer.sealed || writer.sizeBytes === headerBytes;
     if (nothingNew || this.#syncing || writer.durableBytes < writer.sizeBytes) return;
     try {
+      this.#end?.requireInPlace();
       writer.append([], 0, sealPosition);
       writer.flush();
       writer.cut();
@@ -278,8 +311,8 @@ export class FileLog implements Log {
   }
 
   #appendTo({ file, reader }: CurrentSegment): void {
-    file.requireLinked?.();
     this.#writer = new SegmentWriter(file, reader.header, this.#staging, reader, this.#room);
+    this.#end = file.isAtPath && new LogEnd(file, reader.end);
   }
 
   #addOlder(segment: OlderSegment): void {

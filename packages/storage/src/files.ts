@@ -23,8 +23,8 @@ export interface OpenFile {
    * the content of the disk is unknown, and the system may report the failure only once.
    */
   sync(done: (failure?: StorageError) => void): void;
-  /** Throws a StorageError if the file was deleted since the first call; a sync would still succeed. It may notice that a second late. */
-  requireLinked?(): void;
+  /** Whether its path still leads to this file. Only a layer whose files other programs can change has this. */
+  isAtPath?(): boolean;
   /** Whether the last sync took so long that work which blocks the thread should wait for a better moment. */
   readonly isStalled?: boolean;
   /** The same as `sync`, but returns when the sync is done. */

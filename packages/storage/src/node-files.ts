@@ -70,8 +70,6 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
  */
 const slow = { ms: 2, syncs: 3 };
 const stalled = { ms: 10, syncs: 50 };
-/** Counting the links of a file at each sync would make a single write more expensive. */
-const linkCheckMs = 1000;
 
 class NodeFile implements OpenFile {
   readonly path: string;
@@ -82,12 +80,13 @@ class NodeFile implements OpenFile {
   isStalled = false;
   #syncs = 0;
   #closing = false;
-  #nextLinkCheckAt = 0;
-  /** Some file systems always report 0 links. */
-  #hadLink = false;
+  /** The program may change its working directory. */
+  readonly #absolutePath: string;
+  #own: fs.Stats | undefined;
 
   constructor(path: string, descriptor: number, options: Required<NodeFilesOptions>) {
     this.path = path;
+    this.#absolutePath = resolve(path);
     this.#descriptor = descriptor;
     this.#options = options;
   }
@@ -151,13 +150,16 @@ class NodeFile implements OpenFile {
     });
   }
 
-  /** This does not look up the path, because a folder that is renamed for a moment has lost nothing. */
-  requireLinked(): void {
-    const now = performance.now();
-    if (now < this.#nextLinkCheckAt) return;
-    this.#nextLinkCheckAt = now + linkCheckMs;
-    if (attempt(this.path, "look at", () => fs.fstatSync(this.#descriptor).nlink) > 0) this.#hadLink = true;
-    else if (this.#hadLink) throw new StorageError("corrupt", this.path, "this file was deleted while it was in use");
+  isAtPath(): boolean {
+    try {
+      const { dev, ino } = fs.statSync(this.#absolutePath);
+      // Some network file systems give an open file new numbers.
+      if (this.#own?.ino !== ino || this.#own.dev !== dev) this.#own = fs.fstatSync(this.#descriptor);
+      return this.#own.ino === ino && this.#own.dev === dev;
+    } catch (cause) {
+      if (errorCode(cause) === "ENOENT" || errorCode(cause) === "ENOTDIR") return false;
+      throw failed(this.path, "look at", cause);
+    }
   }
 
   syncNow(): void {

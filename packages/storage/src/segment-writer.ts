@@ -48,6 +48,8 @@ export class SegmentWriter {
   durableBytes: number;
   /** Whether the last record is a seal. */
   sealed: boolean;
+  /** The offset of the last record that was appended. */
+  lastRecordAt = 0;
   readonly #staging: Staging;
   #written: number;
   /** The size of the file, including the zeroes behind the written part. */
@@ -92,6 +94,7 @@ export class SegmentWriter {
     encodeRecordHeader(staging.bytes, at, parts, sizeBytes, unsyncedBytes, position, seed);
     staging.length += recordHeaderBytes;
     for (const part of parts) this.#add(part);
+    this.lastRecordAt = offset;
     this.sealed = position === sealPosition;
     if (!this.sealed && position > this.maxPosition) this.maxPosition = position;
   }
