@@ -197,3 +197,8 @@ test("a file that asks for discovery is refused, because each member would form 
   writeFileSync(file, "discovery-config:\n  token: ''\n  client:\n    endpoints: []");
   expect(configOf(`--config-file ${file}`).faults).toEqual([]);
 });
+
+test("an empty data folder is refused, because it comes from a variable that is not set", () => {
+  expect(configOf("--data-dir=").faults).toEqual([expect.stringContaining("--data-dir: it is empty")]);
+  expect(configOf("", { ETCD_DATA_DIR: "" }).faults).toEqual([expect.stringContaining("ETCD_DATA_DIR: it is empty")]);
+});

@@ -173,6 +173,7 @@ export interface WorkerNotice {
    * - `failed`: the storage failed, and the role has stopped.
    * - `machine`: the state machine failed. The role continues as far as it can.
    * - `refused`: another learner's snapshot was invalid.
+   * - `outdated`: an old copy has replaced the folder, and was marked so that it does not start.
    * - `damaged`: a part of the storage is damaged. Other nodes have the data.
    * - `full`: a snapshot did not fit on the disk. The role continues.
    * - `removed`: the node is not a member and may stop.

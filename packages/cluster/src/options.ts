@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly protocol?: string;
   /** The number of nodes, at most 30; by default, as many as the protocol needs to tolerate one failure. */
   readonly nodes?: number;
-  /** The data folder. Without one, all data is in memory and ends with the process. */
+  /** The data folder. If the option is left out, all data is in memory and ends with the process; `undefined` is refused. */
   readonly data?: string;
   /**
    * One thread for each role (the default), one for each node (the default on machines with one processor), or one for the
@@ -124,10 +124,12 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   onNotice: ["a function", (value) => typeof value === "function"],
 };
 
-/** Describes the first invalid option, for programs without type checks. Options that are undefined are ignored. */
+/** Describes the first invalid option, for programs without type checks. Those that are undefined are ignored, except for `data`. */
 function faultOf(options: object): string | undefined {
   if (!isObject(options)) return `expected options, such as { nodes: 3 }, got ${inspect(options)}`;
   if (options instanceof Promise) return "expected options, got a promise; await it";
+  if ("data" in options && !options.data)
+    return `data: expected a folder, got ${inspect(options.data)}; to keep all data only in memory, leave the option out`;
   const known: ReadonlyMap<string, Rule> = new Map(Object.entries(rules));
   for (const [name, value] of Object.entries(options)) {
     const rule = known.get(name);

@@ -56,7 +56,7 @@ test.each([
 });
 
 test("an undefined option has its default", async () => {
-  const names = ["protocol", "nodes", "data", "placement", "quorums", "learning", "recovery", "reads", "signatures"];
+  const names = ["protocol", "nodes", "placement", "quorums", "learning", "recovery", "reads", "signatures"];
   const more = ["machine", "snapshotBytes", "segmentBytes", "onNotice"];
   const options: unknown = Object.fromEntries([...names, ...more].map((name) => [name, undefined]));
   const given = await Effect.runPromise(checkOptions(options as ClusterOptions));
@@ -157,3 +157,12 @@ test("machines with the same name and different versions are distinguished", asy
 test("options that were not awaited are refused, because the cluster would run in memory", async () => {
   await expect(Cluster.start(Promise.resolve({ data: "data" }) as never)).rejects.toThrow("got a promise; await it");
 });
+
+test.each([undefined, null, ""])(
+  "the data folder %j is refused, because it may be a variable that is not set",
+  async (data) => {
+    await expect(Cluster.start({ data: data as never })).rejects.toThrow(
+      "to keep all data only in memory, leave the option out",
+    );
+  },
+);

@@ -14,13 +14,15 @@ test("a misspelled setting is refused, because it may be the key of the backup",
   await expect(joining).rejects.toThrow("settings: there is no option backupKeyFile; did you mean backup-key-file?");
 });
 
-test("a secret beside plain connections causes a warning", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  const settings = { tls: "plain", observe: "127.0.0.1:0" };
-  await using _ = await joinCluster({ ...(await optionsOfOnePeer()), settings });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining("the secret secures nothing"), "SynodWarning");
-}, 60_000);
+test.each([
+  [{ settings: { tls: "plain" } }, "would protect nothing"],
+  [{ data: undefined }, "data: expected a folder, got undefined"],
+  [{ settings: { backup: "/backup", "backup-key-file": undefined as never } }, "the backup would not be encrypted"],
+])("%j is refused", async (options, message) => {
+  vi.stubEnv("SYNOD_DATA", newFolder());
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(joinCluster({ ...(await optionsOfOnePeer()), ...options })).rejects.toThrow(message);
+});
 
 test("the setting etcd causes a warning", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();

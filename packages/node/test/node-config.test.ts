@@ -5,6 +5,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
+import { newAuthority, newCertificate } from "../src/certificates/authority.ts";
 import { optionsOf } from "../src/node.ts";
 import { newFile } from "./folders.ts";
 
@@ -71,8 +72,14 @@ test("the election timeout is an option of the node's roles", async () => {
 });
 
 test("a configuration with all settings", async () => {
+  const signer = newAuthority(cluster);
+  const own = newCertificate(signer, { cluster, node: 4 });
+  const [authority, certificate, key] = [signer.certificate, own.certificate, own.key].map((pem) =>
+    newFile("a.pem", pem),
+  );
   const file = fileWith({
     node: "node: 4\njoining: true",
+    tls: `tls: { authority: ${authority}, certificate: ${certificate}, key: ${key} }`,
     rest: `listen: "[::]:7000"
 advertise: "[2001:db8::4]:7000"
 observe: 0.0.0.0:9000

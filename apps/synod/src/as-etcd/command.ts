@@ -40,6 +40,10 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   const { peer, options, etcd, furtherListen, format, forcesNewCluster } = yield* lookingAtFolder(() =>
     memberConfigOf(given),
   );
+  if (peer.tls === "plain" && (process.env["SYNOD_SECRET"] || process.env["SYNOD_SECRET_FILE"]))
+    given.faults.push(
+      "the peer URLs have http, so SYNOD_SECRET(_FILE) would protect nothing; use https, or leave it out",
+    );
   const refusal = given.faults.length > 0 ? given.faults.join("\n") : yield* lookingAtFolder(() => importAdvice(peer));
   if (refusal !== undefined) {
     // Other errors are joined to one line, but this one may have commands to copy.
@@ -51,7 +55,7 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   for (const notice of given.notices) tell(notice);
   for (const place of furtherListen) yield* forward(place, peer.listen);
   // etcd has no flag for this.
-  const { backup } = process.env["SYNOD_BACKUP"]?.trim() ? yield* loadBackupConfig({}) : { backup: undefined };
+  const { backup } = "SYNOD_BACKUP" in process.env ? yield* loadBackupConfig({}) : { backup: undefined };
   const isChanging = forcesNewCluster !== (yield* wasForced(peer));
   if (isChanging) yield* requireFree([{ ...peer.listen, flag: "--listen-peer-urls" }, ...etcd.addresses]);
   if (forcesNewCluster) yield* forceOnce(peer, tell);

@@ -38,7 +38,7 @@ const flagOf = (name: string): string => name.replace(/^experimental-/, "");
 function readVariables(environment: Readonly<Record<string, string | undefined>>, { values, notices }: Given): void {
   const unknown: string[] = [];
   for (const [where, text = ""] of Object.entries(environment)) {
-    if (!where.startsWith("ETCD_") || text === "") continue;
+    if (!where.startsWith("ETCD_") || (text === "" && where !== "ETCD_DATA_DIR")) continue;
     const name = flagOf(where.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
     // Images use ETCD_VERSION for the version that they contain.
     if (allFlags.includes(name) && name !== "version") values.set(name, { text: text.trim(), where });

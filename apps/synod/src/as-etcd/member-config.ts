@@ -106,6 +106,8 @@ export function memberConfigOf(given: Given): MemberConfig {
   const read = new Reader(given);
   const name = read.get("name", anyText) ?? "default";
   const data = read.file("data-dir") ?? resolve(`${name}.etcd`);
+  // A variable that is not set must not move the data into a container's own file system.
+  if (given.values.get("data-dir")?.text === "") read.fault("data-dir", `it is empty; name a folder, such as ${data}`);
   const listen = read.get("listen-peer-urls", urls) ?? localUrls(2380);
   const advertise = read.get("initial-advertise-peer-urls", urls) ?? defaultPeerUrls(read, listen);
   const listed = listedIn(read, name, advertise, isThere(join(data, "peer.json")));

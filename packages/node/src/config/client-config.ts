@@ -11,7 +11,7 @@ import { FileKeys } from "../certificates/renewable-keys.ts";
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
 import type { CertificateFiles } from "./node-config.ts";
 import { splitList, type Settings } from "./settings.ts";
-import { nothingGiven, readSources, showCause, type Sources } from "./sources.ts";
+import { nothingGiven, plainFaults, readSources, secretIn, showCause, type Sources } from "./sources.ts";
 import { readTextFile } from "./text-file.ts";
 import { clientVariables, type ClientFlag } from "./variables.ts";
 import { place, plainOr, text, written } from "./written.ts";
@@ -65,7 +65,8 @@ export const loadClientConfig = Effect.fnUntraced(function* (
     const { where } = settings.originOf(["node"]);
     yield* failWithAll([`${where}: this is the configuration of a node; the one for clients is synod.yaml`]);
   }
-  const secret = (sources.environment ?? process.env)["SYNOD_SECRET"] || undefined;
+  const secret = secretIn(sources);
+  yield* failWithAll(plainFaults(settings, secret));
   if ("secretFile" in settings.all || (secret !== undefined && !("tls" in settings.all)))
     return yield* withSecret(settings, secret, misspelt);
   const { whole, sound, faults } = check(clientFields, settings);

@@ -116,9 +116,11 @@ function* backupOfNodeConflicts({ backup, data, protocol }: Draft, { joins }: Jo
   yield* backupConflicts(backup);
 }
 
-function* tlsConflicts({ tls, etcdTls, cluster, node }: Draft): Generator<Conflict> {
+function* tlsConflicts({ tls, etcdTls, clients, cluster, node }: Draft): Generator<Conflict> {
   if (typeof etcdTls === "object" && etcdTls.crl !== undefined && etcdTls.authority === undefined)
     yield [["etcdTls", "crl"], "without an authority, clients of etcd show no certificate that could be revoked"];
+  if (tls === "plain" && clients?.tokens.length)
+    yield [["clients", "tokens"], "tls is plain, so every client has all permissions; leave one of them out"];
   if (tls === undefined || tls === "plain") return;
   for (const [file, message] of checkNodeFiles(tls, { cluster, node }).faults) yield [["tls", file], message];
 }

@@ -11,7 +11,7 @@ import { conflictsOf, type Draft } from "./conflicts.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { nodeFields, type NodeSettings } from "./node-schema.ts";
 import type { Path, Settings } from "./settings.ts";
-import { nothingGiven, readSources, type Sources } from "./sources.ts";
+import { nothingGiven, plainFaults, readSources, secretIn, type Sources } from "./sources.ts";
 import { nodeVariables, type NodeFlag } from "./variables.ts";
 
 /** If the configuration is invalid, fails with one error that has a line for each fault. */
@@ -25,6 +25,7 @@ export const loadNodeConfig = Effect.fnUntraced(function* (
     const { where } = settings.originOf(["endpoints"]);
     yield* failWithAll([`${where}: this is the configuration of a client; the one for nodes is node.yaml`]);
   }
+  yield* failWithAll(plainFaults(settings, secretIn(sources)));
   const { sound, faults } = check(nodeFields, settings);
   const draft = draftOf(sound, settings);
   yield* failWithAll([...misspelt, ...faults, ...showConflicts(settings, yield* conflictsOf(draft))]);

@@ -13,7 +13,7 @@ import { draftOf } from "./load-node-config.ts";
 import type { PeerConfig } from "./node-config.ts";
 import { nodeFields } from "./node-schema.ts";
 import { readSecrets } from "./secret-text.ts";
-import { readSources, showCause, type Sources } from "./sources.ts";
+import { plainFaults, readSources, secretIn, showCause, type Sources } from "./sources.ts";
 import { readTextFile } from "./text-file.ts";
 import { nodeVariables, type NodeFlag } from "./variables.ts";
 import { oneOf, text, wholeNumber, written } from "./written.ts";
@@ -75,17 +75,18 @@ export function hasPeers(sources: Sources<NodeFlag>): boolean {
  */
 export const loadPeerConfig = Effect.fnUntraced(function* (
   sources: Sources<NodeFlag>,
-  secret = (sources.environment ?? process.env)["SYNOD_SECRET"] || undefined,
+  secret = secretIn(sources),
 ): Effect.fn.Return<PeerConfig, ConfigurationError> {
   const { settings, unread, misspelt } = readSources(sources, nodeVariables);
   if (unread.length > 0) yield* failWithAll([...unread, ...misspelt]);
+  yield* failWithAll(plainFaults(settings, secret));
   const { sound, faults } = check(peerFields, settings);
   const { peers, name, size, aliases, secretFile, tls: files, protocol: _, ...shared } = sound;
   const draft = draftOf({ ...shared, ...(files && { tls: files }) }, settings);
   const file = secretFile && settings.fileOf(["secretFile"], secretFile);
   const tls = file ? { secretFile: file } : (draft.tls ?? (secret === undefined ? undefined : { secret }));
   const conflicts = [
-    ...(yield* conflictsOf({ ...draft, tls: undefined })),
+    ...(yield* conflictsOf({ ...draft, tls: tls === "plain" ? tls : undefined })),
     ...peerConflicts(peers, size),
     ...(faults.length > 0 && tls === undefined ? [] : keyConflicts(tls, file !== undefined && files !== undefined)),
   ];

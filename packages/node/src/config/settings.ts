@@ -36,6 +36,8 @@ export interface Variable {
   /** The form of the value and its description, for help texts. */
   readonly value: string;
   readonly about: string;
+  /** What is lost without this setting, if a node or client also runs without it. An empty value is then refused. */
+  readonly protects?: string;
 }
 
 interface Written {
@@ -62,6 +64,11 @@ export class Settings {
     const setting = form === undefined ? text : form === "list" ? splitList(text) : splitMap(text);
     this.#all = withSetting(this.#all, path, setting);
     this.#written.push({ path, origin: { where, saidNames: path.length, folder: process.cwd() } });
+  }
+
+  /** Undefined if it is missing, and also if the file has its name without a value. */
+  at(path: Path): Setting {
+    return path.reduce<Setting>((outer, name) => Object(outer)[name], this.#all);
   }
 
   originOf(path: Path): Origin {

@@ -23,6 +23,7 @@ export interface Read {
   readonly settings: Settings;
   /** Why the file could not be read. Missing settings are not reported in this case. */
   readonly unread: readonly string[];
+  /** Names that are almost right, and values that are empty by mistake. */
   readonly misspelt: readonly string[];
   /** Whether there is no file, no variable and no flag. */
   readonly isEmpty: boolean;
@@ -61,7 +62,43 @@ export function readSources(
     isEmpty = false;
   }
   const unread = read instanceof SettingsFile ? read.faults : read === undefined ? [] : [read];
-  return { settings, unread, misspelt: misspeltIn(environment), isEmpty };
+  const empty = variables.flatMap((variable) => emptyFaultOf(variable, settings, environment, flags));
+  const misspelt = [...misspeltIn(environment), ...empty];
+  return { settings, unread, misspelt, isEmpty };
+}
+
+/** A template leaves a value empty if its own variable is not set. That must not turn a protection off. */
+function emptyFaultOf(variable: Variable, settings: Settings, environment: Environment, flags: object): string[] {
+  const { name, path, protects } = variable;
+  if (protects === undefined || settings.at(path) !== undefined) return [];
+  const section = settings.at(path.slice(0, -1));
+  // Without a backup, its key protects nothing.
+  if (typeof section !== "object" && name !== "backup") return [];
+  const isInFile = section === undefined ? name in settings.all : String(path.at(-1)) in Object(section);
+  const where = [
+    isInFile && `${settings.originOf(path).where}: ${path.join(".")}`,
+    name in flags && name,
+    environment[variableName(variable)] !== undefined && variableName(variable),
+  ].find(Boolean);
+  return where ? [`${where}: it is empty, so ${protects}; give it a value, or leave it out`] : [];
+}
+
+/** The secret of the peers, if a variable has it. */
+export function secretIn({ environment = process.env }: Sources<string>): string | undefined {
+  return environment["SYNOD_SECRET"] || undefined;
+}
+
+/** With `tls: plain`, a secret would only seem to protect. @param secret from the environment or a program */
+export function plainFaults(settings: Settings, secret: string | undefined): readonly string[] {
+  const isPlain =
+    String(settings.at(["tls"]))
+      .trim()
+      .toLowerCase() === "plain";
+  if (!isPlain || (secret === undefined && !("secretFile" in settings.all))) return [];
+  const source =
+    "secretFile" in settings.all ? settings.originOf(["secretFile"]).where : "SYNOD_SECRET or the option secret";
+  const { where } = settings.originOf(["tls"]);
+  return [`${where}: tls is plain, so the secret (${source}) would protect nothing; leave one of them out`];
 }
 
 const allNames = ["SYNOD_CONFIG", "SYNOD_SECRET", ...[...nodeVariables, ...clientVariables].map(variableName)];

@@ -25,6 +25,7 @@ const network = [
   {
     name: "crl",
     path: ["tls", "crl"],
+    protects: "revoked certificates would be accepted",
     value: "FILE",
     about: "The authority's list of revoked certificates, in PEM or DER",
   },
@@ -115,12 +116,14 @@ export const nodeVariables = [
   {
     name: "etcd-authority",
     path: ["etcdTls", "authority"],
+    protects: "clients of etcd would need no certificate",
     value: "FILE",
     about: "The authority of the certificates of etcd clients. Without it, these clients need no certificate",
   },
   {
     name: "etcd-crl",
     path: ["etcdTls", "crl"],
+    protects: "revoked certificates would be accepted",
     value: "FILE",
     about: "That authority's list of revoked certificates, in PEM or DER",
   },
@@ -176,6 +179,7 @@ export const nodeVariables = [
   {
     name: "backup",
     path: ["backup", "target"],
+    protects: "there would be no backup",
     value: "TARGET",
     about: "The folder or s3://BUCKET/PREFIX of the continuous backup",
   },
@@ -189,6 +193,7 @@ export const nodeVariables = [
   {
     name: "backup-key-file",
     path: ["backup", "keyFile"],
+    protects: "the backup would not be encrypted",
     value: "FILE",
     about: "The file with the secret that encrypts the backup",
   },

@@ -2,7 +2,9 @@
 import { runPromise } from "@synod/actors";
 import { connect, type RemoteCluster } from "@synod/client";
 import { requireKnown, type Known } from "@synod/client/internal";
+import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly } from "@synod/machines/internal";
+import { inspect } from "node:util";
 import { loadPeerConfig } from "../config/load-peer-config.ts";
 import { decodeText } from "../config/text-file.ts";
 import { nodeVariables, type NodeFlag } from "../config/variables.ts";
@@ -13,9 +15,9 @@ import { Peer } from "./peer.ts";
 export interface JoinOptions extends Pick<NodeOptions, "machines" | "onNotice" | "meter"> {
   /** `HOST` or `HOST:PORT` of all instances, including this one; as a list, or separated by commas. */
   readonly peers?: string | readonly string[] | undefined;
-  /** The same on all instances, with at least 16 characters, as text or as the bytes of a file. It secures all connections, unless the setting `tls` is given. */
+  /** The same on all instances, with at least 16 characters, as text or as the bytes of a file. It secures all connections, unless certificates are given. */
   readonly secret?: string | Uint8Array | undefined;
-  /** The data folder of this instance. */
+  /** The data folder of this instance; `undefined` is refused. */
   readonly data?: string | undefined;
   /** The address `HOST:PORT` at which this instance listens; `[::]:4400` by default. */
   readonly listen?: string | undefined;
@@ -48,6 +50,10 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   requireKnown("joinCluster", options, known);
   const { peers, secret, data, listen, size, settings, signal, ...ofNode } = options;
   requireKnown("settings", settings, knownSettings);
+  if ("data" in options && !data) {
+    const message = `joinCluster: data: expected a folder, got ${inspect(data)}; to use SYNOD_DATA, leave the option out`;
+    throw new ConfigurationError({ message });
+  }
   const given = { peers: peers?.toString(), data, listen, size: size?.toString() };
   const flags = {
     ...settings,
@@ -56,8 +62,6 @@ export async function joinCluster(options: JoinOptions = {}): Promise<RemoteClus
   signal?.throwIfAborted();
   const text = secret instanceof Uint8Array ? decodeText(secret) : secret;
   const config = await runPromise(loadPeerConfig({ flags }, text));
-  if (secret !== undefined && config.tls === "plain")
-    process.emitWarning("the secret secures nothing, because the setting tls is plain; see SYNOD_TLS", "SynodWarning");
   if (config.etcd !== undefined)
     process.emitWarning(
       "the setting etcd has no effect, because only synod node serves clients of etcd",
