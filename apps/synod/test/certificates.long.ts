@@ -127,6 +127,10 @@ test.each([
   const nodes = await Promise.all([1, 2, 3].map((node) => startNode(dir, node)));
   const ask = (...words: string[]) => runHere([...words, "--config", join(dir, "client", "synod.yaml")]);
   await expect.poll(async () => (await ask("put", "a", "1")).code).toBe(0);
+  if (problem === "no-quorum") {
+    const revoking = await ask("certificate", "revoke", join(dir, "node3"), "--dir", dir);
+    expect(revoking.stderr).toContain("only 2 of 3 members would run, but 3 must");
+  }
   await nodes[1]?.close();
   if (problem === "no-tolerance") await expect.poll(async () => (await ask("put", "a", "2")).code).toBe(0);
   await expect.poll(async () => (await ask("doctor")).stdout).toContain(`(${problem})`);

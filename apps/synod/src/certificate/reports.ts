@@ -22,11 +22,15 @@ export interface NodeReport {
   readonly clients: readonly { readonly name: string; readonly issuer: string }[];
   /** The key with which this command is connected. */
   readonly callerKey: string;
+  /** How many members its settings need; 0 for a majority. */
+  readonly quorum: number;
 }
 
 export interface Reports {
   readonly cluster: RemoteCluster;
   readonly members: readonly number[];
+  /** How many of them must run. */
+  readonly quorum: number;
   /** Of the nodes that answered, also those that are not members. There is at least one. */
   readonly reports: readonly NodeReport[];
   /** Why each of the other members has not answered, also one that is only expected back. */
@@ -70,6 +74,7 @@ export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {
   return {
     cluster,
     members,
+    quorum: Math.max(Math.floor(members.length / 2) + 1, ...reports.map(({ quorum }) => quorum)),
     reports,
     silent,
     revoked: unionOf(reports.map(({ revoked }) => revoked)),
@@ -107,6 +112,7 @@ async function reportOf(cluster: RemoteCluster, node: number): Promise<NodeRepor
       clients,
       revoked: readRevokedKeys(answer.revoked),
       callerKey: String(answer.callerKey),
+      quorum: Number(Object(await cluster.ask(node, "status")).quorum) || 0,
     };
   } catch (failure) {
     const why = errorMessage(failure);

@@ -121,7 +121,7 @@ function whyWrong({ file, key, certificate }: Named, { reports }: Reports): stri
   return named === undefined || named === own ? undefined : `${file} belongs to another cluster, ${named}`;
 }
 
-function whyHarmful(all: readonly RevokedKey[], { members, reports }: Reports): string | undefined {
+function whyHarmful(all: readonly RevokedKey[], { members, quorum, reports }: Reports): string | undefined {
   const keys = new Set(all.map(({ key }) => key));
   // The administrator who revokes always remains, so this is never the last one.
   if (reports.some(({ callerKey }) => keys.has(callerKey))) {
@@ -133,9 +133,9 @@ function whyHarmful(all: readonly RevokedKey[], { members, reports }: Reports): 
   const running = reports.filter(({ node }) => members.includes(node));
   const hit = running.filter(({ certificate }) => keys.has(keyIdOf(certificate))).map(({ node }) => node);
   const left = running.length - hit.length;
-  if (hit.length === 0 || left > members.length / 2) return undefined;
+  if (hit.length === 0 || left >= quorum) return undefined;
   return (
-    `without node ${hit.join(" and ")}, only ${left} of ${members.length} members would run, which is no majority. ` +
+    `without node ${hit.join(" and ")}, only ${left} of ${members.length} members would run, but ${quorum} must. ` +
     "Start the other members, or first give the node a new key (synod certificate renew FOLDER --new-key), and then revoke the old one"
   );
 }
