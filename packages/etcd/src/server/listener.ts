@@ -1,6 +1,7 @@
 /**
  * Serves gRPC and HTTP/1.1 on one port, with or without TLS. The first bytes of a connection show which one it uses.
  */
+import { listeningOptions } from "@synod/transports/network";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer as createNetServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -130,11 +131,10 @@ export class Listener {
   /** Rejects with the error of the operating system when the address cannot be used. */
   static async open(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options);
-    const { host, port } = options;
     try {
       await new Promise<void>((resolve, reject) => {
         listener.#server.once("error", reject);
-        listener.#server.listen({ host, port }, () => resolve());
+        listener.#server.listen(listeningOptions(options), () => resolve());
       });
     } catch (failure) {
       await listener.close();
