@@ -1,4 +1,5 @@
 /** How the flags, variables and file of etcd become the settings of a peer. */
+import { keysFromSecret } from "@synod/node";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -9,6 +10,20 @@ import { newFolder } from "./program.ts";
 function configOf(line: string, variables = {}) {
   const given = readGiven(line.split(" ").filter(Boolean), variables);
   return { ...memberConfigOf(given), notices: given.notices, faults: given.faults };
+}
+
+/** The files of TLS as keys of a section of etcd's file, and the flags that turn TLS on with them. */
+function withTls() {
+  const folder = newFolder();
+  const { certificate, key, authority } = keysFromSecret("u5Qm0c8yVt3kZr7LxW1aHd9fJp2sNe6B");
+  const files = Object.entries({ "cert-file": certificate, "key-file": key, "trusted-ca-file": authority });
+  for (const [name, text] of files) writeFileSync(join(folder, name), text);
+  const flags = (prefix: string) => files.map(([name]) => `--${prefix}${name} ${join(folder, name)}`).join(" ");
+  return {
+    section: files.map(([name]) => `  ${name}: ${join(folder, name)}`),
+    clients: `--listen-client-urls https://127.0.0.1:2379 ${flags("")}`,
+    peers: `--listen-peer-urls https://127.0.0.1:2380 ${flags("peer-")}`,
+  };
 }
 
 test("Patroni's variables and flags describe three members", () => {
@@ -66,6 +81,7 @@ test("a file replaces flags and variables, however it was saved", () => {
     ...["\ufeffname: a", "initial-cluster-state: existing", "discovery:", "proxy: 'off'", "log-outputs: [stderr]"],
     ...["watch-progress-notify-interval: 2000000000", "auto-compaction-retention: 1h30m"],
     ...["cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256]"],
+    ...["listen-client-urls: https://127.0.0.1:2379", "client-transport-security:", ...withTls().section],
     ...["peer-transport-security:", "  cert-file:", "  auto-tls: false", "---", ""],
   ];
   writeFileSync(file, lines.join("\r\n"), "utf16le");
@@ -75,11 +91,42 @@ test("a file replaces flags and variables, however it was saved", () => {
     etcd: { progressMs: 2000, tls: { ciphers: "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305" } },
     faults: [],
   });
-  writeFileSync(file, "peer-transport-security:\n  allowed-cn: [etcd]\n  client-auth: true");
-  expect(configOf(`--config-file ${file}`).faults).toEqual([
-    expect.stringMatching(/client-auth in .*no such setting/),
-    expect.stringMatching(/allowed-cn in .*accepts every certificate/),
-  ]);
+});
+
+test.each(["client", "peer"])("in the section on TLS for a %s, only a key that etcd acts on is refused", (side) => {
+  const file = join(newFolder(), "etcd.yaml");
+  const section = [...withTls().section, "  allowed-cn: [etcd]", "  client-auth: true", "  auto-tls: true"];
+  const lines = [`listen-${side}-urls: https://127.0.0.1:2390`, `${side}-transport-security:`, ...section];
+  writeFileSync(file, lines.join("\n"));
+  expect(configOf(`--config-file ${file}`)).toMatchObject({
+    faults: [expect.stringMatching(/allowed-cn in .*accepts every certificate/)],
+    notices: [expect.stringMatching(/client-auth in .*ignored/), expect.stringMatching(/auto-tls in .*ignored/)],
+  });
+});
+
+test.each([
+  ["--client-cert-allowed-hostname a", "clients", "accepts every certificate"],
+  ["--cipher-suites TLS_RSA_WITH_RC4_128_SHA", "clients", "expected cipher suites"],
+  ["--client-crl-file revoked.pem", "clients", "revoked.pem"],
+  ["--peer-crl-file revoked.pem", "peers", "revoked.pem"],
+  ["--peer-cert-allowed-cn a", "peers", "accepts every certificate"],
+  ["--peer-client-cert-file a.pem", "peers", "one certificate for both directions"],
+] as const)("%s is refused only if %s use TLS", (line, side, reason) => {
+  expect(configOf(`${line} ${withTls()[side]}`).faults).toEqual([expect.stringContaining(reason)]);
+  expect(configOf(line)).toMatchObject({ faults: [], notices: [expect.stringContaining("ignored")] });
+});
+
+test("other flags that have no effect in etcd are ignored with a notice", () => {
+  const { clients, peers } = withTls();
+  for (const line of [
+    ...["--client-cert-auth", "--peer-client-cert-auth", "--auto-tls", "--peer-auto-tls"],
+    ...[`--auto-tls ${clients}`, `--peer-auto-tls ${peers}`, `--host-whitelist a ${clients}`],
+    `--client-crl-file revoked.pem ${clients} --trusted-ca-file=`,
+  ])
+    expect(configOf(line), line).toMatchObject({
+      faults: [],
+      notices: [expect.stringContaining(line.split(" ")[0] ?? "")],
+    });
 });
 
 test.each([
@@ -107,13 +154,11 @@ test.each([
 });
 
 test.each([
-  ["--client-crl-file revoked.pem", "certificates need https"],
-  ["--peer-crl-file revoked.pem", "certificates need https"],
-  ["--auto-tls", "self-signed"],
+  ["--auto-tls --listen-client-urls https://127.0.0.1:2379", "self-signed"],
+  ["--peer-auto-tls --listen-peer-urls https://127.0.0.1:2380", "self-signed"],
+  ["--host-whitelist a", "Host header"],
   ["--auth-token-ttl 300", "24 hours"],
   ["--discovery-srv example.com", "no discovery"],
-  ["--client-cert-auth", "need https"],
-  ["--peer-client-cert-auth=true", "need https"],
   ["--client-cert-auth false", "expected a flag"],
   ["--listen-client-urls https://127.0.0.1:2379", "needs --cert-file"],
   ["--listen-client-urls http://127.0.0.1:2379,https://127.0.0.1:2479", "needs --cert-file"],
@@ -126,7 +171,6 @@ test.each([
   ],
   ["--listen-client-urls unix://etcd:0", "with http or https"],
   ["--initial-cluster other=http://localhost:2380", "expected default=http://localhost:2380"],
-  ["--cipher-suites TLS_RSA_WITH_RC4_128_SHA", "expected cipher suites"],
   ["--auto-compaction-retention soon", "expected a number of hours"],
   ["--data-dirs x", "did you mean --data-dir?"],
   ["--name", "expected a value"],
@@ -143,7 +187,7 @@ test.each([
   ["--tls-min-version TLS1.3", { etcd: { tls: { minVersion: "TLSv1.3" } } }],
   ["--client-cert-auth=false", { etcd: { certificatesNameUsers: false } }],
 ])("%s means what it means to etcd", (line, expected) => {
-  expect(configOf(line)).toMatchObject({ ...expected, faults: [] });
+  expect(configOf(`${line} ${withTls().clients}`)).toMatchObject({ ...expected, faults: [] });
 });
 
 test("limits beyond those of Synod are lowered with a notice", () => {

@@ -37,31 +37,61 @@ export const ignored = words(`
   txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag snapshot-catch-up-entries enable-v2v3
 `);
 
+/** The other settings of a member, on which it depends whether a flag has an effect in etcd. */
+export interface Circumstances {
+  readonly hasPlainClients: boolean;
+  readonly hasClientTls: boolean;
+  readonly hasPeerTls: boolean;
+  readonly isGiven: (flag: SupportedFlag) => boolean;
+}
+
 interface Refusal {
   readonly flags: readonly string[];
+  /** Whether etcd would act on these flags; by default, always. */
+  readonly hasEffect?: (member: Circumstances) => boolean;
   /** Whether a value asks for nothing that Synod lacks. An empty value never does. */
   readonly isHarmless?: (value: string) => boolean;
   readonly why: string;
 }
 
 const isOff = (value: string): boolean => readBoolean(value) === false;
+const anyCertificate =
+  "Synod accepts every certificate of the trusted authority; use an authority that signs only the allowed ones";
+const noSelfSigned =
+  "Synod makes no self-signed certificates; name certificates of your own, or use synod node with a secret";
 
 export const refusals: readonly Refusal[] = [
   {
-    flags: words("client-cert-allowed-hostname peer-cert-allowed-cn peer-cert-allowed-hostname"),
-    why: "Synod accepts every certificate of the trusted authority; use an authority that signs only the allowed ones",
+    // etcd has the first only in its file.
+    flags: words("client-cert-allowed-cn client-cert-allowed-hostname"),
+    hasEffect: ({ hasClientTls }) => hasClientTls,
+    why: anyCertificate,
   },
   {
-    flags: words("auto-tls peer-auto-tls"),
+    flags: words("peer-cert-allowed-cn peer-cert-allowed-hostname"),
+    hasEffect: ({ hasPeerTls }) => hasPeerTls,
+    why: anyCertificate,
+  },
+  {
+    flags: ["auto-tls"],
+    hasEffect: ({ hasClientTls, isGiven }) => hasClientTls && !isGiven("cert-file"),
     isHarmless: isOff,
-    why: "Synod makes no self-signed certificates; name certificates of your own, or use synod node with a secret",
+    why: noSelfSigned,
+  },
+  {
+    flags: ["peer-auto-tls"],
+    hasEffect: ({ hasPeerTls, isGiven }) => hasPeerTls && !isGiven("peer-cert-file"),
+    isHarmless: isOff,
+    why: noSelfSigned,
   },
   {
     flags: words("peer-client-cert-file peer-client-key-file"),
+    hasEffect: ({ hasPeerTls }) => hasPeerTls,
     why: "a member has one certificate for both directions; name one for servers and clients in --peer-cert-file",
   },
   {
     flags: ["host-whitelist"],
+    hasEffect: ({ hasPlainClients }) => hasPlainClients,
     isHarmless: (value) => value === "*",
     why: "Synod does not check the Host header of requests; use TLS",
   },

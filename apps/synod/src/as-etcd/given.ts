@@ -81,14 +81,13 @@ function readFile(file: string, { values, notices, faults }: Given): void {
     return void faults.push(`${file}: cannot be read: ${errorMessage(failure)}`);
   }
   if (!isRecord(content)) return void faults.push(`${file}: expected settings such as "name: default"`);
-  const take = (name: string, value: unknown, key: string, isOfTls = false): void => {
+  const take = (name: string, value: unknown, key: string): void => {
     const [text, where] = [textOf(name, value), `${key} in ${file}`];
     if (text === "") return;
     // A template that was not filled in, such as {{ name }}, is a mapping in YAML.
     if (supported.some((flag) => flag === name) && [value].flat().some(isRecord))
       faults.push(`${where}: expected a value, got a mapping; if it is a template, fill it in`);
     else if (allFlags.includes(name)) values.set(name, { text, where });
-    else if (isOfTls) faults.push(`${where}: etcd has no such setting`);
     else notices.push(`${where} is no setting of etcd, and is ignored`);
   };
   // etcd ignores the letter case of keys.
@@ -100,7 +99,7 @@ function readFile(file: string, { values, notices, faults }: Given): void {
     else if (value !== null && !isRecord(value)) faults.push(`${key} in ${file}: expected settings such as cert-file`);
     else
       for (const [inner, each] of Object.entries(value ?? {}))
-        take(tlsFlagOf(prefix, inner.toLowerCase()), each, `${key}.${inner}`, true);
+        take(tlsFlagOf(prefix, inner.toLowerCase()), each, `${key}.${inner}`);
   }
 }
 

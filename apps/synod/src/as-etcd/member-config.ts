@@ -10,7 +10,7 @@ import { join, resolve } from "node:path";
 import { DEFAULT_CIPHERS } from "node:tls";
 import { keysOf } from "../etcd/certificates.ts";
 import type { EtcdAddress, EtcdSettings } from "../etcd/serve-node.ts";
-import { ignored, refusals, type SupportedFlag } from "./flags.ts";
+import { ignored, refusals, type Circumstances, type SupportedFlag } from "./flags.ts";
 import type { Given } from "./given.ts";
 import {
   anyText,
@@ -39,6 +39,7 @@ type Urls = readonly [Url, ...Url[]];
 
 /** The longest time for which the store can be told to keep its history: 68 years. */
 const foreverSeconds = 2 ** 31 - 1;
+const noHttps = "has no https, so it has no TLS";
 
 /** Reads the values, and adds to their notices and faults. */
 class Reader {
@@ -81,13 +82,17 @@ class Reader {
     return undefined;
   }
 
-  /** As in etcd, the URLs decide about TLS, and files for it are no fault without `https`. */
-  warnOfPlain(flags: readonly SupportedFlag[], urlsFlag: SupportedFlag): void {
-    const unused = flags.filter((flag) => this.file(flag) !== undefined).map((flag) => this.#where(flag));
+  /** Whether a flag has a value, other than "false". */
+  isGiven(flag: SupportedFlag): boolean {
+    const text = this.get(flag, anyText);
+    return text !== undefined && yesOrNo.read(text) !== false;
+  }
+
+  /** For flags that have no effect in etcd either, because of another flag. */
+  ignore(flags: readonly SupportedFlag[], other: SupportedFlag, why: string): void {
+    const unused = flags.filter((flag) => this.isGiven(flag)).map((flag) => this.#where(flag));
     if (unused.length > 0)
-      this.#given.notices.push(
-        `${this.#where(urlsFlag)} has no https, so it has no TLS, and these are ignored: ${unused.join(", ")}`,
-      );
+      this.#given.notices.push(`${this.#where(other)} ${why}, and these are ignored: ${unused.join(", ")}`);
   }
 
   fault(flag: SupportedFlag, message: string): void {
@@ -102,7 +107,6 @@ class Reader {
 
 /** The result may be used only if `given` has no faults afterwards. */
 export function memberConfigOf(given: Given): MemberConfig {
-  judgeUnsupported(given);
   const read = new Reader(given);
   const name = read.get("name", anyText) ?? "default";
   const data = read.file("data-dir") ?? resolve(`${name}.etcd`);
@@ -117,6 +121,13 @@ export function memberConfigOf(given: Given): MemberConfig {
   const addresses = addressesOf(read);
   const clientUrls = clientUrlsOf(read, advertise[0]);
   const mayFound = read.get("initial-cluster-state", oneOf("new", "existing")) !== "existing";
+  const hasClientTls = addresses.some(({ isPlain }) => !isPlain);
+  judgeUnsupported(given, {
+    hasClientTls,
+    hasPlainClients: addresses.some(({ isPlain, hasOnlyPages }) => isPlain && !hasOnlyPages),
+    hasPeerTls: [...listen, ...advertise].some(({ isPlain }) => !isPlain),
+    isGiven: (flag) => read.isGiven(flag),
+  });
   return {
     peer: {
       ...{ name, data, peers, size: peers.length, protocol: "multi", clients: { tokens: [] } },
@@ -126,7 +137,7 @@ export function memberConfigOf(given: Given): MemberConfig {
       observe: { host: "127.0.0.1", port: 0 },
       tls: peerTlsOf(read, [...listen, ...advertise]),
       etcd: { host: addresses[0].host, port: addresses[0].port },
-      etcdTls: addresses.every(({ isPlain }) => isPlain) ? plainClients(read) : clientTlsOf(read),
+      etcdTls: hasClientTls ? clientTlsOf(read) : plainClients(read),
       etcdHistorySeconds: seconds,
       electionTimeoutMs: read.electionTimeout(),
       quotaBytes: read.bounded("quota-backend-bytes", wholeNumber(-Infinity), minQuotaBytes, maxQuotaBytes),
@@ -144,8 +155,8 @@ export function memberConfigOf(given: Given): MemberConfig {
     etcd: {
       addresses,
       keptRevisions,
-      tls: tlsRulesOf(read),
-      certificatesNameUsers: read.get("client-cert-auth", yesOrNo) === true,
+      tls: hasClientTls ? tlsRulesOf(read) : {},
+      certificatesNameUsers: hasClientTls && read.get("client-cert-auth", yesOrNo) === true,
       maxRequestBytes: read.bounded("max-request-bytes", wholeNumber(0), 1, requestBytesLimit),
       maxOperations: read.bounded("max-txn-ops", wholeNumber(0), 1, 4096),
       progressMs: read.bounded("watch-progress-notify-interval", duration, 100, 2 ** 31 - 1),
@@ -157,11 +168,11 @@ export function memberConfigOf(given: Given): MemberConfig {
   };
 }
 
-function judgeUnsupported({ values, notices, faults }: Given): void {
+function judgeUnsupported({ values, notices, faults }: Given, member: Circumstances): void {
   for (const [flag, { text, where }] of values) {
     const refusal = refusals.find(({ flags }) => flags.includes(flag));
-    if (refusal !== undefined && text !== "" && refusal.isHarmless?.(text) !== true)
-      faults.push(`${where}: ${refusal.why}`);
+    const isIdle = text === "" || refusal?.hasEffect?.(member) === false || refusal?.isHarmless?.(text) === true;
+    if (refusal !== undefined && !isIdle) faults.push(`${where}: ${refusal.why}`);
     else if (refusal !== undefined || ignored.includes(flag))
       notices.push(`${where} has no meaning in Synod, and is ignored`);
   }
@@ -251,11 +262,7 @@ function historyOf(read: Reader): { readonly seconds: number; readonly keptRevis
 function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
   const flags = { certificate: "peer-cert-file", key: "peer-key-file", authority: "peer-trusted-ca-file" } as const;
   if (all.every(({ isPlain }) => isPlain)) {
-    if (read.get("peer-client-cert-auth", yesOrNo) === true)
-      read.fault("peer-client-cert-auth", "certificates need https in the peer URLs");
-    if (read.file("peer-crl-file") !== undefined)
-      read.fault("peer-crl-file", "certificates need https in the peer URLs");
-    read.warnOfPlain(Object.values(flags), "listen-peer-urls");
+    read.ignore([...Object.values(flags), "peer-client-cert-auth", "peer-crl-file"], "listen-peer-urls", noHttps);
     return "plain";
   }
   if (all.some(({ isPlain }) => isPlain))
@@ -274,11 +281,9 @@ function peerTlsOf(read: Reader, all: readonly Url[]): PeerConfig["tls"] {
 }
 
 function plainClients(read: Reader): "plain" {
-  if (read.get("client-cert-auth", yesOrNo) === true)
-    read.fault("client-cert-auth", "certificates need https in --listen-client-urls");
-  if (read.file("client-crl-file") !== undefined)
-    read.fault("client-crl-file", "certificates need https in --listen-client-urls");
-  read.warnOfPlain(["cert-file", "key-file", "trusted-ca-file"], "listen-client-urls");
+  const files = ["cert-file", "key-file", "trusted-ca-file", "client-crl-file"] as const;
+  const rules = ["client-cert-auth", "cipher-suites", "tls-min-version", "tls-max-version"] as const;
+  read.ignore([...files, ...rules], "listen-client-urls", noHttps);
   return "plain";
 }
 
@@ -298,9 +303,9 @@ function clientTlsOf(read: Reader): PeerConfig["etcdTls"] {
     read.fault("cert-file", String(failure));
   }
   const crl = read.file("client-crl-file");
-  if (crl === undefined) return { certificate, key, authority };
   if (authority === undefined)
-    read.fault("client-crl-file", "without --trusted-ca-file, clients show no certificate that could be revoked");
+    read.ignore(["client-crl-file"], "trusted-ca-file", "is missing, so clients show no certificates");
+  if (authority === undefined || crl === undefined) return { certificate, key, authority };
   for (const [, message] of checkCertificateFiles({ crl }).faults) read.fault("client-crl-file", message);
   return { certificate, key, authority, crl };
 }
