@@ -20,6 +20,7 @@ x-peer: &peer
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true
+  tmpfs: [/tmp]
   cap_drop: [ALL]
 
 services:

@@ -4,24 +4,31 @@
 #   docker run -v synod:/var/lib/synod -p 4400:4400 -e SYNOD_SECRET synod node --peers a,b,c --data /var/lib/synod/data
 #   docker run -v ./D/node1:/var/lib/synod -p 4400:4400 synod
 #   docker run -v synod:/var/lib/synod --entrypoint etcd --no-healthcheck synod --data-dir /var/lib/synod/data
+# With --target etcd, the image takes the place of etcd's own, as for kubeadm.
 FROM node:24-bookworm-slim AS build
 WORKDIR /synod
 COPY . .
-# The installation builds the packages. The image does not contain the tools for building and testing.
-RUN npm ci --no-audit --no-fund \
-  && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
-  && rm -rf packages/*/src packages/*/test packages/*/bench apps/*/src apps/*/test
+# The first installation builds the program into dist. The second has only what the program needs to run.
+RUN npm ci && npm ci --omit=dev --workspaces=false --ignore-scripts
 
-FROM node:24-bookworm-slim
+FROM node:24-bookworm-slim AS program
 ENV NODE_ENV=production
 WORKDIR /synod
 COPY --from=build /synod/package.json ./
 COPY --from=build /synod/node_modules node_modules
-COPY --from=build /synod/packages packages
-COPY --from=build /synod/apps apps
-RUN ln -s /synod/apps/synod/bin/synod.js /usr/local/bin/synod \
-  && ln -s /synod/apps/synod/bin/synod.js /usr/local/bin/etcd \
-  && install -d -o node -g node -m 0700 /var/lib/synod
+COPY --from=build /synod/dist dist
+RUN chmod +x dist/command/bin/synod.js \
+  && ln -s /synod/dist/command/bin/synod.js /usr/local/bin/synod \
+  && ln -s /synod/dist/command/bin/synod.js /usr/local/bin/etcd
+
+# Runs as root, like etcd's own image: kubeadm names no user, and only root can read its keys and its data folder.
+FROM program AS etcd
+WORKDIR /var/lib/etcd
+EXPOSE 2379 2380
+CMD ["etcd"]
+
+FROM program
+RUN install -d -o node -g node -m 0700 /var/lib/synod
 # A number, so that the host can see that the user is not root.
 USER 1000
 VOLUME /var/lib/synod

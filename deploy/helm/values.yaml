@@ -17,6 +17,15 @@ storageClassName: null
 # A Secret of your own, whose key `secret` has at least 16 characters. Without it, the first pod creates one.
 existingSecret: null
 
+# For a backup, whose target is set in `env`: a Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and
+# optionally AWS_SESSION_TOKEN.
+backupCredentialsSecret: null
+# A Secret whose key `key` encrypts the backup. It may be the same Secret.
+backupKeySecret: null
+
+# Keeps a rollout from stopping a pod while another is down. Installing it needs rights for the whole cluster.
+rolloutGuard: true
+
 # For the names in the certificates.
 clusterDomain: cluster.local
 

@@ -94,7 +94,8 @@ spec:
   serviceName: synod
   replicas: 3
   ordinals: { start: 1 }
-  # A new cluster needs all pods, so none can wait until another is ready.
+  # A new cluster needs all pods, so none can wait until another is ready. With OrderedReady, a pod that is down would also
+  # keep the later ones from being created again.
   podManagementPolicy: Parallel
   # A restarted node may be ready before it has applied its last slots, and a rollout must not stop the next one then.
   minReadySeconds: 10
@@ -128,13 +129,15 @@ spec:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels: { app.kubernetes.io/name: synod }
-      serviceAccountName: synod
       volumes:
+        # For the copy of a snapshot, which commands make while they read a backup.
+        - { name: temporary, emptyDir: {} }
         - name: account
           projected:
             sources:
               - serviceAccountToken: { path: token }
               - configMap: { name: kube-root-ca.crt }
+      serviceAccountName: synod
       initContainers:
         - name: secret
           image: "synod:0.1.0"
@@ -220,6 +223,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/synod }
+            - { name: temporary, mountPath: /tmp }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -228,4 +232,48 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
-# 5a1f12881382fa090be2492d56b41c1910131ac21a9ea94e07991d20d5db6f88
+
+---
+# Before Kubernetes 1.37, a rollout of Parallel pods stops the next pod even while an earlier one is down, and ignores the
+# disruption budget. This policy refuses that deletion, and the controller tries again.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: synod.default
+  labels: { app.kubernetes.io/name: synod }
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  paramKind: { apiVersion: apps/v1, kind: StatefulSet }
+  matchConstraints:
+    objectSelector:
+      matchLabels: { app.kubernetes.io/name: synod }
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE] }
+  matchConditions:
+    - name: by-the-controller
+      expression: >-
+        request.userInfo.username in ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager']
+    - name: of-this-set
+      expression: oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.uid == params.metadata.uid)
+    - name: no-scaling-down
+      expression: int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) <= params.spec.replicas
+    - name: of-a-ready-pod
+      expression: oldObject.status.?conditions.orValue([]).exists(each, each.type == 'Ready' && each.status == 'True')
+  validations:
+    - expression: params.status.?readyReplicas.orValue(0) >= params.spec.replicas
+      message: another pod is not ready, so the rollout waits; repair that pod, or delete it to give it the new version first
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: synod.default
+  labels: { app.kubernetes.io/name: synod }
+  # Once the last binding for StatefulSets is deleted, an API server no longer sees their changes until it restarts:
+  # kubernetes/kubernetes issue 130887.
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  policyName: synod.default
+  # Without a namespace, this is the set in the namespace of the pod.
+  paramRef: { name: synod, parameterNotFoundAction: Allow }
+  validationActions: [Deny]
+# bb4fca30d24aa5e7cccd3a96b66f77aa1275ab2ddd1c8389c5a840bcbebf7900

@@ -10,7 +10,8 @@ spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   ordinals: { start: 1 }
-  # A new cluster needs all pods, so none can wait until another is ready.
+  # A new cluster needs all pods, so none can wait until another is ready. With OrderedReady, a pod that is down would also
+  # keep the later ones from being created again.
   podManagementPolicy: Parallel
   # A restarted node may be ready before it has applied its last slots, and a rollout must not stop the next one then.
   minReadySeconds: 10
@@ -49,14 +50,20 @@ spec:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels: {{ $labels }}
-      {{- if not .Values.existingSecret }}
-      serviceAccountName: {{ $name }}
       volumes:
+        # For the copy of a snapshot, which commands make while they read a backup.
+        - { name: temporary, emptyDir: {} }
+        {{- with .Values.backupKeySecret }}
+        - name: backup-key
+          secret: { secretName: {{ . | quote }}, items: [{ key: key, path: key }] }
+        {{- end }}
+      {{- if not .Values.existingSecret }}
         - name: account
           projected:
             sources:
               - serviceAccountToken: { path: token }
               - configMap: { name: kube-root-ca.crt }
+      serviceAccountName: {{ $name }}
       initContainers:
         - name: secret
           image: {{ .Values.image | quote }}
@@ -105,6 +112,17 @@ spec:
             - { name: SYNOD_QUOTA_BYTES, value: "{{ mul .Values.quotaMiB 1048576 }}" }
             # For commands in `kubectl exec`.
             - { name: SYNOD_ENDPOINTS, value: "127.0.0.1:4400" }
+            {{- with .Values.backupCredentialsSecret }}
+            - name: AWS_ACCESS_KEY_ID
+              valueFrom: { secretKeyRef: { name: {{ . | quote }}, key: AWS_ACCESS_KEY_ID } }
+            - name: AWS_SECRET_ACCESS_KEY
+              valueFrom: { secretKeyRef: { name: {{ . | quote }}, key: AWS_SECRET_ACCESS_KEY } }
+            - name: AWS_SESSION_TOKEN
+              valueFrom: { secretKeyRef: { name: {{ . | quote }}, key: AWS_SESSION_TOKEN, optional: true } }
+            {{- end }}
+            {{- if .Values.backupKeySecret }}
+            - { name: SYNOD_BACKUP_KEY_FILE, value: /etc/synod/backup/key }
+            {{- end }}
             {{- range $variable, $value := .Values.env }}
             - { name: {{ $variable }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
@@ -133,6 +151,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/synod }
+            - { name: temporary, mountPath: /tmp }
+            {{- if .Values.backupKeySecret }}
+            - { name: backup-key, mountPath: /etc/synod/backup, readOnly: true }
+            {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

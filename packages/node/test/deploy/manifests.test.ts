@@ -5,7 +5,7 @@ import { loadPeerConfig } from "@synod/node/internal";
 import { createHash, X509Certificate } from "node:crypto";
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { PeerKeys } from "../../src/peers/peer-keys.ts";
@@ -57,6 +57,33 @@ test("a pod knows the size of its cluster, listens at its ports, and has memory 
     "/readyz",
   ]);
   expect(parseInt(container.resources.limits.memory) * mebibyte).toBeGreaterThan(5 * quotaBytes);
+});
+
+test("a pod and a service of the compose file can write to the temporary folder", () => {
+  const { name } = container.volumeMounts.find(({ mountPath }: { mountPath: string }) => mountPath === "/tmp");
+  expect(template.spec.volumes).toContainEqual({ name, emptyDir: {} });
+  expect(parse(read("compose/compose.yaml"))["x-peer"].tmpfs).toEqual(["/tmp"]);
+});
+
+test("a policy guards the rollout of these pods", () => {
+  const named = (wanted: string) => manifests.find(({ kind }) => kind === wanted);
+  const { metadata, spec } = named("ValidatingAdmissionPolicy");
+  expect(spec.matchConstraints.objectSelector.matchLabels).toEqual(template.metadata.labels);
+  expect(named("ValidatingAdmissionPolicyBinding").spec).toMatchObject({
+    policyName: metadata.name,
+    paramRef: { name: named("StatefulSet").metadata.name },
+    validationActions: ["Deny"],
+  });
+});
+
+test("the images run the program of the package, and the one for kubeadm runs it as root", () => {
+  const stages = read("container/Dockerfile").split(/^FROM /m);
+  const stage = (name: string): string => stages.find((each) => each.includes(` AS ${name}\n`)) ?? expect.unreachable();
+  const { bin } = JSON.parse(read("../package.json"));
+  for (const name of ["synod", "etcd"])
+    expect(stage("program")).toContain(`ln -s ${posix.join("/synod", bin.synod)} /usr/local/bin/${name}`);
+  expect(stage("program") + stage("etcd")).not.toMatch(/^USER /m);
+  expect(stages.at(-1)).toMatch(/^USER 1000$/m);
 });
 
 test("the certificate of a pod has each name of the Service for clients", async () => {
