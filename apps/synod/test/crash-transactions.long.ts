@@ -45,7 +45,7 @@ test.each(["commit", "two-phase"])("%s: kill -9 at random points of transactions
   const data = newFolder();
   let last: { readonly round: number; readonly replies: readonly string[] } | undefined;
   for (let round = 1, interrupted = 0; interrupted < 2; round++) {
-    const program = new Program(...upIn(data), "--protocol", protocol);
+    const program = new Program(...upIn(data), "--protocol", protocol, "--no-strict");
     if (last !== undefined) await check(program, last.round, last.replies);
     const numbers = await open(program, round);
     program.send(`${numbers.map((number) => `commit ${number}`).join("\n")}\n`);
@@ -59,7 +59,7 @@ test.each(["commit", "two-phase"])("%s: kill -9 at random points of transactions
     if (replies.length < perRound) interrupted++;
     last = { round, replies };
   }
-  const program = new Program(...upIn(data), "--protocol", protocol);
+  const program = new Program(...upIn(data), "--protocol", protocol, "--no-strict");
   if (last !== undefined) await check(program, last.round, last.replies);
   expect(await program.end()).toMatchObject({ code: 0 });
 });

@@ -72,8 +72,11 @@ test("a folder with another number of nodes, another format or damage is refused
 test("a node whose disk was lost is replaced at the prompt", async () => {
   const data = await usedFolder();
   rmSync(join(data, "node-2"), { recursive: true });
-  const { stdout, stderr, code } = await runHere(upIn(data), "get k\nrestart 2\nstatus\nreplace 2 4\n");
-  expect(code).toBe(0);
+  const { stdout, stderr, code } = await runHere(
+    [...upIn(data), "--no-strict"],
+    "get k\nrestart 2\nstatus\nreplace 2 4\n",
+  );
+  expect(code).toBe(1);
   expect(stderr).toMatch(/^node 2 starts without its proposer and acceptor: .*the log is missing.*: replace 2 4$/m);
   const lines = linesOf(stdout);
   expect(lines[0]).toBe("x");

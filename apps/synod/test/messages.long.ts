@@ -18,7 +18,7 @@ test("messages that were acknowledged at the prompt are listed at each node, one
     "(0 messages, later ones with: messages 1 1000)",
     "(error) no node 4: expected one of 1, 2, 3",
   ]);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
 });
 
 test("synod messages prints each message as it arrives, up to --count", async () => {

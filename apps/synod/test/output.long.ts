@@ -21,6 +21,6 @@ test("output that fits only partly into its file is an error", () => {
 });
 
 test("a folder as input is an error", () => {
-  const { status, stdout, stderr } = shell(`"$@" up --volatile --nodes 1 --strict < .`);
+  const { status, stdout, stderr } = shell(`"$@" up --volatile --nodes 1 < .`);
   expect([status, `${stdout}${stderr}`]).toEqual([1, expect.stringContaining("standard input is a folder")]);
 });

@@ -3,6 +3,7 @@
  */
 import { withHelp } from "@synod/client/prompt";
 import * as Effect from "effect/Effect";
+import * as Option from "effect/Option";
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { runCommands } from "../src/shell/conversation.ts";
@@ -35,7 +36,7 @@ async function begin() {
     status: async () => ({ leader: 1, roles: [], sentMessages: 0 }),
   };
   const terminal = openPrompt({ stdin, stdout, stderr: stdout });
-  const ended = Effect.runPromise(runCommands(target, terminal, { json: false, strict: false }));
+  const ended = Effect.runPromise(runCommands(target, terminal, { json: false, strict: Option.none() }));
   onTestFinished(() => terminal.close());
   /** Presses keys one after the other, and waits for the output. */
   const press = async (keys: readonly (string | Uint8Array)[], result: RegExp): Promise<void> => {

@@ -53,13 +53,15 @@ test("the first commands work, and the folder opens again", async () => {
 test("members change at the prompt, and the folder remembers them", async () => {
   let data = "";
   const commands = ["put k v", "add 4", "kill 2", "replace 2 5", "restart 2", "replace 1 2"];
-  const { stdout, code } = await changeHere(() => runHere(upIn((data = newFolder())), commands.join("\n")));
+  const { stdout, code } = await changeHere(() =>
+    runHere([...upIn((data = newFolder())), "--no-strict"], commands.join("\n")),
+  );
   expect(linesOf(stdout)).toEqual([
     ...["OK", "OK", "OK", "OK"],
     "(error) no node 2: expected one of 1, 3, 4, 5",
     "(error) refused: the number 2 was used before, and numbers are never reused: expected 6 or more",
   ]);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
   const again = await runHere(upIn(data), "get k\nstatus\n");
   const [value, , ...rows] = linesOf(again.stdout);
   expect(value).toBe("v");
@@ -68,7 +70,7 @@ test("members change at the prompt, and the folder remembers them", async () => 
 
 test("with two of three nodes down, commands fail with NoQuorum, and a restart repairs that", async () => {
   const commands = ["put k before", "kill 1", "kill 2", "put k v", "restart 1", "put k after", "get k"];
-  const { stdout, code } = await runHere(upIn(newFolder()), commands.join("\n"));
+  const { stdout, code } = await runHere([...upIn(newFolder()), "--no-strict"], commands.join("\n"));
   expect(linesOf(stdout)).toEqual([
     ...["OK", "OK", "OK"],
     expect.stringMatching(
@@ -76,12 +78,12 @@ test("with two of three nodes down, commands fail with NoQuorum, and a restart r
     ),
     ...["OK", "OK", "after"],
   ]);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
 });
 
 test("with one thread per node, only whole nodes can be killed", async () => {
   const input = "put k v\nkill 1/acceptor\nkill 1\nput k w\nrestart 1\nkill 2\nget k\nstatus\n";
-  const { stdout, code } = await runHere(upIn(newFolder()), input);
+  const { stdout, code } = await runHere([...upIn(newFolder()), "--no-strict"], input);
   const lines = linesOf(stdout);
   expect(lines.slice(0, 7)).toEqual([
     "OK",
@@ -93,17 +95,17 @@ test("with one thread per node, only whole nodes can be killed", async () => {
     "w",
   ]);
   expect(new Set(lines.slice(8, 17).map((line) => line.split(/\s+/)[2])).size).toBe(3);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
 });
 
 test.each([1, 5])("%d nodes", async (nodes) => {
-  const words = [...upIn(newFolder()), "--nodes", String(nodes)];
+  const words = [...upIn(newFolder()), "--nodes", String(nodes), "--no-strict"];
   const { stdout, code } = await runHere(words, `put k v\nkill ${nodes + 1}\nget k\nstatus\n`);
   const lines = linesOf(stdout);
   const numbers = Array.from({ length: nodes }, (_, index) => index + 1).join(", ");
   expect(lines.slice(0, 3)).toEqual(["OK", `(error) no node ${nodes + 1}: expected one of ${numbers}`, "v"]);
   expect(lines).toHaveLength(4 + 3 * nodes + 1);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
 });
 
 test("--volatile writes no files, and a killed node returns with its votes", async () => {
@@ -118,7 +120,7 @@ test("--volatile writes no files, and a killed node returns with its votes", asy
 
 test("--json distinguishes values from refusals, and encodes bytes as base64", async () => {
   const input = `put k (error) no\nget k\nget none\nappend k !\ndelete k\nget\nleader\n\nput k "\n`;
-  const { stdout, code } = await runHere([...quick, "--json"], `${input}status\nhelp\nsend 1 x\nexit\n`);
+  const { stdout, code } = await runHere([...quick, "--json", "--no-strict"], `${input}status\nhelp\nsend 1 x\nexit\n`);
   const objects: unknown[] = linesOf(stdout).map((line) => JSON.parse(line));
   expect(objects).toEqual([
     { ok: true },
@@ -134,18 +136,7 @@ test("--json distinguishes values from refusals, and encodes bytes as base64", a
     { ok: false, error: "the protocol multi has no plain messages: derecho has them" },
     { ok: true },
   ]);
-  expect(code).toBe(0);
-});
-
-test("--strict stops after the first refusal, and stderr names its line", async () => {
-  const { stdout, stderr, code } = await runHere([...quick, "--strict"], "# a comment\nput k v\nget\nput k w\n");
-  expect(stdout).toBe("OK\n(error) expected get KEY, got 0 words after get\n");
-  expect(stderr).toMatch(/^line 3 was refused, so no further lines are read$/m);
   expect(code).toBe(1);
-  expect(await runHere([...quick, "--strict"], "put k v\nget none\n")).toMatchObject({
-    stdout: "OK\n(nil)\n",
-    code: 0,
-  });
 });
 
 describe("input", () => {
@@ -159,7 +150,10 @@ describe("input", () => {
       `put k ${longest}\nput k ${longest}y\nappend k y\nput ${"k".repeat(limits.largeStoredBytes + 1)} v\n`,
       `put k ${"x".repeat(maxLineBytes)}\ndelete k`,
     ];
-    const { stdout, code } = await runHere(quick, Buffer.concat(lines.map((line) => Buffer.from(line))));
+    const { stdout, code } = await runHere(
+      [...quick, "--no-strict"],
+      Buffer.concat(lines.map((line) => Buffer.from(line))),
+    );
     expect(linesOf(stdout)).toEqual([
       "OK",
       "two words",
@@ -179,7 +173,7 @@ describe("input", () => {
       `(error) line 18 has ${maxLineBytes + 6} bytes: at most ${maxLineBytes} are read`,
       "(integer) 1",
     ]);
-    expect(code).toBe(0);
+    expect(code).toBe(1);
   });
 
   test("may have thousands of lines at once", async () => {

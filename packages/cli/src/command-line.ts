@@ -96,8 +96,10 @@ export const replies = {
     Flag.withDefault(false),
   ),
   strict: Flag.Boolean("strict").pipe(
-    Flag.withDescription("Stop at the first command that is refused, with exit code 1"),
-    Flag.withDefault(false),
+    Flag.withDescription(
+      "Stop at the first command that fails, with exit code 1. This is the default for a pipe or a file; with --no-strict the next line runs, and the exit code is 1 at the end",
+    ),
+    Flag.optional,
   ),
 };
 

@@ -28,7 +28,7 @@ export class RuleBroken extends Data.TaggedError("RuleBroken") {
   override readonly [Runtime.errorReported] = false;
 }
 
-/** A command was refused in a strict run. The refusal is already printed. */
+/** A command has failed. The reason is already printed. */
 export class Refused extends Data.TaggedError("Refused") {
   override readonly [Runtime.errorExitCode] = 1;
   override readonly [Runtime.errorReported] = false;

@@ -1,6 +1,7 @@
 /** Reads commands until there are no more, and answers each before it reads the next. */
 import type { ClusterStatus } from "@synod/client";
 import * as Effect from "effect/Effect";
+import * as Option from "effect/Option";
 import { ProgramError, ReaderGone, Refused } from "@synod/cli/failure";
 import { LineError } from "./lines.ts";
 import { complete, runLine, showJson, showStatus, showText, type Reply } from "@synod/client/prompt";
@@ -17,8 +18,8 @@ export interface CommandTarget {
 export interface ReplyOptions {
   /** Print each reply as a JSON object. */
   readonly json: boolean;
-  /** Stop at the first command that is refused. */
-  readonly strict: boolean;
+  /** Whether to stop at the first command that fails. By default a script does, because later lines rely on earlier ones. */
+  readonly strict: Option.Option<boolean>;
 }
 
 /**
@@ -70,7 +71,8 @@ async function takeCommands(
     await terminal.reply(`\n${showStatus(status)}\n\n${hint}`);
   }
   terminal.prompt();
-  let number = 0;
+  const isStrict = Option.getOrElse(strict, () => terminal.isScript);
+  let [number, hasFailed] = [0, false];
   for await (const line of lines) {
     number += 1;
     const cancelled = new AbortController();
@@ -79,14 +81,15 @@ async function takeCommands(
     if (stopped.aborted) return;
     if (reply !== undefined) await terminal.reply(json ? showJson(reply) : showText(reply));
     if (quitting) break;
-    if (strict && reply !== undefined && "refusal" in reply) {
-      terminal.notice(`line ${number} was refused, so no further lines are read`);
-      prompt.close();
-      throw new Refused();
+    hasFailed ||= reply !== undefined && "refusal" in reply;
+    if (hasFailed && isStrict) {
+      terminal.notice(`line ${number} has failed, so no further lines are read`);
+      break;
     }
     terminal.prompt();
   }
   prompt.close();
+  if (hasFailed && (isStrict || terminal.isScript)) throw new Refused();
 }
 
 async function answer(

@@ -5,7 +5,7 @@
 
 import { recognize, type EncodedText } from "./encoding.ts";
 
-/** A line that cannot be a command. The next line may still be valid. */
+/** A line that cannot be a command. */
 export class LineError extends Error {
   override readonly name = "LineError";
 }

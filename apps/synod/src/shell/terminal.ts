@@ -23,8 +23,10 @@ export interface Keys {
 }
 
 export interface Terminal {
-  /** Whether the input comes from a person at a terminal. */
+  /** Whether a person types the input and sees the output at a terminal. */
   readonly interactive: boolean;
+  /** Whether the input comes from a pipe or a file. In `synod up | tee LOG`, a person still types it. */
+  readonly isScript: boolean;
   /** All lines of the input. Nothing is read before this is called. */
   lines(keys: Keys): AsyncIterable<string | LineError>;
   /** Asks for the next line. */
@@ -71,6 +73,7 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
   };
   return {
     interactive: true,
+    isScript: false,
     lines(keys) {
       // If text follows a tab, the text was pasted, so the tab is kept.
       let isPasted = false;
@@ -129,6 +132,7 @@ function cancelLine(input: Interface, output: NodeJS.WritableStream): void {
 function openPipe(): Terminal {
   return {
     interactive: false,
+    isScript: !process.stdin.isTTY,
     // Node reads a folder as an empty input.
     lines: () =>
       fstatSync(0).isDirectory()
