@@ -93,6 +93,9 @@ function peerMetrics({ probes }: Measured): readonly Metric[] {
   ];
 }
 
+/** These wait for another client, or hash a password. Their durations would fire etcd's alert `etcdGRPCRequestsSlow` in a healthy cluster. */
+const slowByDesign = ["Lock", "Campaign", "Authenticate", "UserAdd", "UserChangePassword"];
+
 function callMetrics({ calls }: Measured): readonly Metric[] {
   const labelsOf = ({ service, method, type }: MethodCounts) => ({
     grpc_method: method,
@@ -104,14 +107,14 @@ function callMetrics({ calls }: Measured): readonly Metric[] {
     Array.from(each.handled, ([code, value]) => ({ value, labels: { grpc_code: code, ...labelsOf(each) } })),
   );
   const durations = calls.methods
-    .filter((each) => each.started > 0)
+    .filter((each) => each.started > 0 && !slowByDesign.includes(each.method))
     .flatMap((each) => histogramOf(labelsOf(each), each.durations, calls.boundsSeconds));
   return [
     counter("etcd_network_client_grpc_received_bytes_total", "Bytes of requests.", calls.receivedBytes),
     counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", calls.sentBytes),
     counter("grpc_server_started_total", "Calls that have begun.", started),
     counter("grpc_server_handled_total", "Calls that have ended.", handled),
-    histogram("grpc_server_handling_seconds", "The duration of calls.", durations),
+    histogram("grpc_server_handling_seconds", "The duration of calls that should be fast.", durations),
   ];
 }
 
