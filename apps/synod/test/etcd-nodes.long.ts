@@ -94,6 +94,13 @@ test("streams that require a leader outlast an election and end with the majorit
   const restarted = await start(members.indexOf(left) + 1);
   expect(await restarted.post("maintenance/status")).toMatchObject({ errors: [message] });
   expect([await restarted.get("/livez"), await restarted.get("/readyz")]).toEqual([200, 503]);
+
+  // Without the URL of the dead leader, `etcdctl endpoint health --cluster` would leave it out.
+  await start(members.indexOf(other) + 1);
+  const withUrl = { clientURLs: [expect.stringMatching(/^http:/)] };
+  await expect
+    .poll(() => restarted.post("cluster/member/list"))
+    .toMatchObject({ members: [withUrl, withUrl, withUrl] });
 });
 
 test("with the longest election timeout, a watch that requires a leader waits for more than two timeouts", async () => {

@@ -42,7 +42,8 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
   };
   const known = Array.from({ length: Math.max(3, delaysMs.length) }, (_, index) => index + 1);
   const nodes = new Map(known.map((node) => [node, `node${node}:4400`]));
-  return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 }, () => statusOf(1));
+  const local = { statusOf: () => statusOf(1), clientUrlOf: (node: number) => `http://node${node}` };
+  return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 }, local);
 }
 
 /** Drives the clock until all nodes have answered. Returns the result, and how long it took. */

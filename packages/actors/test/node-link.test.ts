@@ -17,6 +17,7 @@ interface Own {
   /** The port under which the node says that it is reached. */
   readonly advertised?: number;
   readonly applied?: AppliedValues;
+  readonly clientUrl?: string;
 }
 
 /** The link of a node that was told of these others, by their ports. */
@@ -24,7 +25,7 @@ function newLink(
   node: number,
   port: number,
   others: Readonly<Record<number, number>>,
-  { folder = newFolder(), advertised = port, applied }: Own = {},
+  { folder = newFolder(), advertised = port, applied, clientUrl }: Own = {},
 ) {
   const notices: string[] = [];
   const link = new NodeLink({
@@ -39,6 +40,7 @@ function newLink(
     listen: { host: "127.0.0.1", port },
     advertise: `127.0.0.1:${advertised}`,
     nodes: Object.fromEntries(Object.entries(others).map(([other, at]) => [other, `127.0.0.1:${at}`])),
+    clientUrl,
     tls: undefined,
     tokens: [],
     outdated: ({ message }) => void notices.push(`outdated: ${message}`),
@@ -79,6 +81,28 @@ test("a node reports once for each other node that it cannot be reached, with it
     `disconnected: node 1 at 127.0.0.1:${first} cannot be reached: nothing listens there (ECONNREFUSED): is it started?`,
     `disconnected: node 2 at 127.0.0.1:${second} cannot be reached: nothing listens there (ECONNREFUSED): is it started?`,
   ]);
+});
+
+test("the client URL of a node that is down outlasts a restart, reaches a new node, and changes only by its own word", async () => {
+  const [first = 0, second = 0, third = 0] = await freePorts(3);
+  const folders = [newFolder(), newFolder(), newFolder()];
+  const start = async (node: number, clientUrl?: string) => {
+    const own = { folder: folders[node - 1] ?? "", ...(clientUrl && { clientUrl }) };
+    const { link } = newLink(node, [first, second, third][node - 1] ?? 0, { 1: first, 2: second }, own);
+    await link.open();
+    return link;
+  };
+  const [one, two] = [await start(1, "http://one:2379"), await start(2, "http://two:2379")];
+  const both = { 1: "http://one:2379", 2: "http://two:2379" };
+  await expect.poll(() => two.clientUrls.all).toEqual(both);
+  one.close();
+  two.close();
+
+  await start(2, "http://two:2379");
+  const three = await start(3);
+  await expect.poll(() => three.clientUrls.all).toEqual(both);
+  await start(1);
+  await expect.poll(() => three.clientUrls.all).toEqual({ 2: "http://two:2379" });
 });
 
 test("a node that has left is called less often, and a node that will join as often as all others", async () => {

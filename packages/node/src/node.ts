@@ -195,6 +195,7 @@ export class Node implements AsyncDisposable {
       access: plan.access,
       listen: config.listen,
       advertise: showPlace(config.advertise),
+      clientUrl: etcdUrlOf(config),
       isPeer: config.isPeer,
       nodes: Object.fromEntries(
         Object.entries(config.isPeer ? { [node]: config.advertise } : { ...config.joined, ...config.nodes }).map(

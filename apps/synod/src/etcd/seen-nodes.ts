@@ -1,4 +1,5 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
+import type { LocalNode } from "@synod/actors/internal";
 import { witnessesOf } from "@synod/client/internal";
 import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteCluster } from "@synod/client";
 import type { SeenMember } from "@synod/etcd";
@@ -7,7 +8,7 @@ import type { NodeConfig, NodeStatus } from "@synod/node";
 import type { PeerOfNode } from "@synod/node/internal";
 import { setImmediate } from "node:timers/promises";
 import { expectedMembers } from "../remote/expected-members.ts";
-import { LastRound, type Answer, type StatusOf } from "./last-round.ts";
+import { LastRound, type Answer } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
 const remainingMs = 200;
@@ -24,8 +25,7 @@ export class SeenNodes {
   readonly #node: number;
   readonly #scheme: string;
   readonly #namesOf: NamesOf | undefined;
-  /** The last known addresses for clients of etcd, for nodes that do not answer now. */
-  readonly #clientUrls = new Map<number, string>();
+  readonly #clientUrlOf: LocalNode["clientUrlOf"];
   readonly #witnesses = new Set<number>();
   readonly #lastRound: LastRound;
   #nextRound: Promise<readonly Answer[]> | undefined;
@@ -33,10 +33,11 @@ export class SeenNodes {
   constructor(
     cluster: Asked,
     { tls, node }: Pick<NodeConfig, "tls" | "node">,
-    ownStatusOf: StatusOf,
+    { statusOf: ownStatusOf, clientUrlOf }: Pick<LocalNode, "statusOf" | "clientUrlOf">,
     namesOf?: NamesOf,
   ) {
     this.#lastRound = new LastRound(node, ownStatusOf);
+    this.#clientUrlOf = clientUrlOf;
     this.#namesOf = namesOf;
     this.#node = node;
     this.#cluster = cluster;
@@ -103,7 +104,6 @@ export class SeenNodes {
         () => undefined,
       );
       if (status === undefined) return;
-      if (status.etcd !== undefined) this.#clientUrls.set(node, status.etcd);
       for (const witness of witnessesOf(status.roles)) this.#witnesses.add(witness);
       statuses.set(node, status);
       if (isOver || waitsForAll || !statuses.has(this.#node)) return;
@@ -129,8 +129,8 @@ export class SeenNodes {
     return answers();
   }
 
-  #seen({ node }: Answer): SeenMember {
-    const clientUrl = this.#clientUrls.get(node);
+  #seen({ node, status }: Answer): SeenMember {
+    const clientUrl = status?.etcd ?? this.#clientUrlOf(node);
     return {
       node,
       name: `node${node}${this.#witnesses.has(node) ? "-witness" : ""}`,

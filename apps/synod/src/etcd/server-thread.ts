@@ -193,7 +193,7 @@ function sourceOf(
   main: Remote<ServerMain>,
 ): ClusterSource {
   const { node, electionTimeoutMs } = config;
-  const nodes = new SeenNodes(cluster, config, local.statusOf, peer && peerNamesIn(cluster, peer.cluster, peer));
+  const nodes = new SeenNodes(cluster, config, local, peer && peerNamesIn(cluster, peer.cluster, peer));
   const status = () => nodes.status(false);
   const ownRoles = async () =>
     (["proposer", "learner"] as const).map((role) => {

@@ -10,8 +10,8 @@ export class KnownPlaces {
   #kept = "";
 
   /** @param folder the data folder of the node */
-  constructor(folder: string) {
-    this.#path = join(folder, "places.json");
+  constructor(folder: string, name = "places.json") {
+    this.#path = join(folder, name);
   }
 
   /** The stored addresses. They must be checked like those that another node reports. */

@@ -13,6 +13,8 @@ export interface LocalNode {
   readonly host: Pick<Host<AnyMessage>, "attach" | "detach" | "send" | "wake">;
   /** Empty if the role does not run. */
   readonly statusOf: (role: NodeRole) => RoleStatus;
+  /** The URL at which a node serves clients of etcd, also while it is down. */
+  readonly clientUrlOf: (node: number) => string | undefined;
   readonly replica: Pick<LocalReplica, "query" | "follow">;
   /** Lets everybody use a peer port without TLS, whenever `when` returns true. */
   readonly admitStrangers: (when: () => boolean) => void;
@@ -29,6 +31,7 @@ export function localNodeOf(
     node,
     ...roles,
     admitStrangers: (when) => link.admitStrangers(when),
+    clientUrlOf: (of) => link.clientUrls.all[of],
     openPort() {
       const { port1, port2 } = new MessageChannel();
       transport.accept(port2);

@@ -16,6 +16,7 @@ import { AddressBook } from "./address-book.ts";
 import { Agreement } from "./agreement.ts";
 import { answerAboutCertificates } from "./certificate-questions.ts";
 import { maySend, type ClientMessage } from "./client-permissions.ts";
+import { ClientUrls } from "./client-urls.ts";
 import type { NetworkNotice, NoticeEvent, Question, RevokedKeys } from "../control.ts";
 import type { MemberFacts } from "../member-facts.ts";
 import { NodeStarts } from "../node-starts.ts";
@@ -62,6 +63,7 @@ const installedBytesPerSecond = 4 * 1024 * 1024;
 export class NodeLink {
   readonly transport: NetworkTransport;
   readonly starts: NodeStarts;
+  readonly clientUrls: ClientUrls;
   readonly traffic = new TrafficCounters();
   /** Undefined in protocols with other messages. */
   readonly slow: SlowConnections | undefined;
@@ -87,6 +89,7 @@ export class NodeLink {
   constructor(options: NodeLinkOptions) {
     this.#options = options;
     this.#places = new KnownPlaces(options.folder);
+    this.clientUrls = new ClientUrls(options.folder, options.node, options.clientUrl);
     this.#agreement = options.applied && new Agreement(options.applied);
     this.#book = new AddressBook(options.nodes, (before) => {
       this.#reportAddresses();
@@ -111,7 +114,7 @@ export class NodeLink {
           options.facts?.setConnected(nodeOf(endpoint), true);
           this.slow?.opened(endpoint);
           // This is sent before any frame, and the other end stores it before it relies on later messages.
-          this.transport.say(endpoint, JSON.stringify({ start: this.starts.latest }));
+          this.transport.say(endpoint, JSON.stringify({ start: this.starts.latest, clientUrls: this.clientUrls.all }));
           this.#reportEvent(`node ${nodeOf(endpoint)}`, "is connected", "connected");
           this.#places.keep(this.#book.nodes);
         },
@@ -284,9 +287,11 @@ export class NodeLink {
 
   /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, revoked, start, applied } = readSaid(text);
+    const { nodes, clientUrls, revoked, start, applied } = readSaid(text);
     this.#revocations.add(revoked);
     this.#book.addHints(nodes);
+    if (clientUrls !== undefined && this.clientUrls.hear(node, clientUrls, this.#book.numbers))
+      this.#sayToNodes({ clientUrls: this.clientUrls.all });
     this.#gate.reportedStart(node, start);
     const slots = this.#agreement?.compareReport(node, applied);
     if (slots === undefined) return;

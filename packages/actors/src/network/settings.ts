@@ -31,6 +31,8 @@ export interface NodeNetwork {
   readonly listen: Place;
   /** The address `HOST:PORT` at which others can reach this node. */
   readonly advertise: string;
+  /** The URL at which it serves clients of etcd, if it does. */
+  readonly clientUrl?: string | undefined;
   /** The known addresses of other nodes. More follow from the nodes that answer. */
   readonly nodes: Readonly<Record<number, string>>;
   /** Undefined for a network without TLS, where nobody proves an identity. */

@@ -18,6 +18,7 @@ const files = [
   "disks.json",
   "starts.json",
   "places.json",
+  "client-urls.json",
   "machine-version",
 ];
 const isOfCluster = (name: string): boolean =>
