@@ -43,7 +43,18 @@ const store = { isCurrent: true, revision: 9, compacted: 1, sizeBytes: 790, hist
 
 function findings(nodes: readonly SeenNode[], more: Partial<Findings> = {}): Findings {
   const usual = { ...store, isFull: false, imported: undefined };
-  return { nowMs, nodes, store: usual, clientCertificateEndsMs: undefined, ...more };
+  const commits = nodes.some(({ status }) => {
+    const { role, report } = status?.roles[0] ?? {};
+    return role === "proposer" && (report?.status["leader"] !== 0 || report.status["state"] === "member");
+  });
+  return {
+    nowMs,
+    nodes,
+    commitFailure: commits ? undefined : "no answer",
+    store: usual,
+    clientCertificateEndsMs: undefined,
+    ...more,
+  };
 }
 
 function found(nodes: readonly SeenNode[], more?: Partial<Findings>): readonly string[] {
@@ -130,6 +141,19 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   expect(found(nodes)).toEqual(expected);
 });
 
+test("a cluster that does not commit is critical, whatever its nodes report", () => {
+  const failed = { commitFailure: "no answer" };
+  expect(found(third({}), failed)).toEqual(["critical no-commit"]);
+  expect(found([up(1), down(2), down(3)], failed)[0]).toBe("critical no-quorum 2,3");
+  // Node 2 still hears its leader, so nobody should think of a recovery.
+  expect(found([down(1), up(2), down(3)], failed)[0]).toBe("critical no-commit 1,3");
+});
+
+test("a failing backup is a problem on every node, also on one that is no member yet", () => {
+  const backup = { target: "/b", isWriting: false, failure: "not mounted" };
+  expect(found([...third({ backup }), up(4, { backup })])).toEqual(["warning backup 3", "warning backup 4"]);
+});
+
 test("the quota is a problem from 80 %, and critical once a write was refused", () => {
   const filled = (sizeBytes: number, isFull: boolean, quotaBytes = 1000) =>
     found(third({}), { store: { ...store, sizeBytes, isFull, quotaBytes, imported: undefined } });
@@ -160,13 +184,15 @@ test("a node that may not open its files needs another owner, not another disk",
   expect(problem?.remedy).toContain("chown -R");
 });
 
-test("what an earlier release or a silent store does not report is named, not assumed to be well", () => {
+test("what an earlier release or a silent store does not report is a problem", () => {
   const { roles = [] } = up(3).status ?? {};
   const earlier = { ...down(3), status: { cluster: "c", node: 3, roles, abilities: [] } };
   const { problems, unchecked } = diagnose(findings([up(1), up(2), earlier], { store: "no answer" }));
   expect(problems).toMatchObject([
     { kind: "backup", nodes: [3] },
     { problem: expect.stringMatching(/1.0.0 on nodes 1, 2; an earlier release on node 3/) },
+    { kind: "unchecked", problem: expect.stringContaining("the quota") },
+    { kind: "unchecked", problem: expect.stringContaining("the certificates of node 3") },
   ]);
   expect(unchecked).toEqual([expect.stringContaining("the quota"), expect.stringContaining("of node 3")]);
 });

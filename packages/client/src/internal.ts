@@ -11,7 +11,7 @@ export { pagesOf } from "./key-value/local-pages.ts";
 export { ChangeInReply, type EncodedRecords, type RecordInReply } from "@synod/store/internal";
 export { forwarded, pageTakerOf, withMinRevision, type PageTaker } from "./base/forwarded.ts";
 export { abortedBy, type Signal } from "./base/abort-listeners.ts";
-export { connectWith, generationOf } from "./remote/connect.ts";
+export { commitNothing, connectWith, generationOf } from "./remote/connect.ts";
 export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, warnOfMisspelled, type Known } from "./base/known-options.ts";

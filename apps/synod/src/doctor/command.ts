@@ -1,5 +1,6 @@
-/** `synod doctor` asks all nodes for their status, and prints the problems that follow from the answers. */
+/** `synod doctor` tries to commit, asks all nodes for their status, and prints the problems that follow. */
 import { NotAnswered, Timeout, type ConnectOptions, type RemoteCluster } from "@synod/client";
+import { commitNothing } from "@synod/client/internal";
 import { showJson, visible } from "@synod/client/prompt";
 import type { NodeStatus } from "@synod/node";
 import { errorMessage } from "@synod/storage";
@@ -17,14 +18,19 @@ import { diagnose, type Diagnosis } from "./diagnose.ts";
 import { isAboutCertificate, named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
 
 async function examine(cluster: RemoteCluster, { tls }: ConnectOptions): Promise<Findings> {
-  const [nodes, store] = await Promise.all([
+  const [commitFailure, before, store] = await Promise.all([
+    commitNothing(cluster).then(() => undefined, errorMessage),
     Promise.all([...cluster.nodes].map(([node, address]) => askNode(cluster, node, address))),
     cluster.machine.startsWith("kv/") ? askStore(cluster) : undefined,
   ]);
+  // A node learns of a full disk or a lost leader only through the attempt to commit.
+  const nodes = await Promise.all(
+    before.map(async (seen) => (seen.status === undefined ? seen : askNode(cluster, seen.node, seen.address))),
+  );
   const certificate = tls === "plain" ? undefined : tls.certificate;
   const clientCertificateEndsMs =
     certificate === undefined ? undefined : Date.parse(new X509Certificate(certificate).validTo);
-  return { nowMs: Date.now(), nodes, store, clientCertificateEndsMs };
+  return { nowMs: Date.now(), nodes, commitFailure, store, clientCertificateEndsMs };
 }
 
 /** `connect` waits only briefly for the other nodes once one has answered, and a busy node needs longer. */
@@ -51,11 +57,10 @@ function askStore(cluster: RemoteCluster): Promise<Findings["store"]> {
     .catch((failure: unknown) => (failure instanceof Timeout ? "timeout" : errorMessage(failure)));
 }
 
-function show({ members, problems, unchecked }: Diagnosis): string {
+function show({ members, problems }: Diagnosis): string {
   const count = problems.length === 0 ? "no problems" : `${problems.length} problem${problems.length === 1 ? "" : "s"}`;
   return [
     ...problems.flatMap(({ kind, severity, problem, remedy }) => [`${severity} (${kind}): ${problem}`, `  ${remedy}`]),
-    ...unchecked.map((what) => `not checked: ${what}`),
     `${count} in the cluster of ${named(members)}`,
   ]
     .map(visible)
@@ -103,7 +108,7 @@ export const doctorCommand = Command.make(
   ),
 ).pipe(
   Command.withDescription(
-    "Check a running cluster, and print each problem with its remedy. One node that answers is enough. The exit code is 1 if there is a problem",
+    "Check whether a running cluster can commit, and print each problem with its remedy. One node that answers is enough. The exit code is 1 if there is a problem",
   ),
   Command.withShortDescription("checks a running cluster, and prints each problem with its remedy"),
 );

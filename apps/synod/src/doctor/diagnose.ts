@@ -1,6 +1,6 @@
 /** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
 import { showBytes } from "@synod/client/prompt";
-import { named, type AnsweringNode, type Findings, type Problem } from "./findings.ts";
+import { named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
 import { diskProblems, roleProblems } from "./node-rules.ts";
@@ -9,7 +9,7 @@ export interface Diagnosis {
   readonly members: readonly number[];
   /** The critical ones come first. */
   readonly problems: readonly Problem[];
-  /** What could not be checked, and why. */
+  /** What could not be checked, and why. Each is also a problem. */
   readonly unchecked: readonly string[];
 }
 
@@ -23,20 +23,25 @@ const backupSeconds = 5;
 export function diagnose(findings: Findings): Diagnosis {
   const members = membersAmong(findings.nodes);
   const { answering } = members;
+  const unchecked = [...uncheckedIn(findings, answering)];
   const problems = [
-    ...[quorumProblems, downProblems, apartProblems, behindProblems].flatMap((rule) => [...rule(members)]),
+    ...quorumProblems(members, findings.commitFailure),
+    ...[downProblems, apartProblems, behindProblems].flatMap((rule) => [...rule(members)]),
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node)]),
     ...quotaProblems(findings),
     ...certificateProblems(findings, answering),
-    ...backupProblems(members),
+    ...backupSettingProblems(members),
+    ...findings.nodes.flatMap((node) => [...backupProblems(node)]),
     ...releaseProblems(members),
+    ...unchecked.map(uncheckedProblem),
   ].sort((one, other) => Number(other.severity === "critical") - Number(one.severity === "critical"));
-  return { members: members.all, problems, unchecked: [...unchecked(findings, answering)] };
+  return { members: members.all, problems, unchecked };
 }
 
 function* quotaProblems({ store }: Findings): Generator<Problem> {
   if (typeof store !== "object" || store.quotaBytes === 0) return;
-  const { sizeBytes, quotaBytes, isFull } = store;
+  const { sizeBytes, quotaBytes } = store;
+  const isFull = store.isFull || sizeBytes >= quotaBytes;
   if (!isFull && sizeBytes < quotaShare * quotaBytes) return;
   const size = `the store has ${showBytes(sizeBytes)} of its quota of ${showBytes(quotaBytes)}`;
   yield {
@@ -67,7 +72,7 @@ function* certificateProblems(findings: Findings, answering: readonly AnsweringN
   }
 }
 
-function* backupProblems({ answering, witnesses }: Members): Generator<Problem> {
+function* backupSettingProblems({ answering, witnesses }: Members): Generator<Problem> {
   const problemOf = (nodes: readonly AnsweringNode[], problem: string, remedy: string): Problem => {
     return { kind: "backup", severity: "warning", nodes: nodes.map(({ node }) => node), problem, remedy };
   };
@@ -88,25 +93,37 @@ function* backupProblems({ answering, witnesses }: Members): Generator<Problem> 
       setting,
     );
   }
-  for (const seen of replicas) {
-    const { target, behindSeconds = 0, failure } = seen.status.backup ?? {};
-    if (behindSeconds <= backupSeconds && failure === undefined) continue;
-    const state = behindSeconds > backupSeconds ? `is ${Math.round(behindSeconds)} seconds behind` : "fails";
-    const problem = `the backup of node ${seen.node} in ${target} ${state}${failure === undefined ? "" : `: ${failure}`}`;
-    yield problemOf(
-      [seen],
-      problem,
-      "Check that the node reaches the target, may list it and write to it, and that it has room.",
-    );
-  }
   if (without.length === 0 && !replicas.some(({ status }) => status.backup?.isWriting)) {
     yield problemOf([], "no node that answers writes the backup", "The leader writes it, so check that one works.");
   }
 }
 
-function* unchecked({ store }: Findings, answering: readonly AnsweringNode[]): Generator<string> {
+function* backupProblems({ node, status }: SeenNode): Generator<Problem> {
+  const { target, behindSeconds = 0, failure } = status?.backup ?? {};
+  if (behindSeconds <= backupSeconds && failure === undefined) return;
+  const state = behindSeconds > backupSeconds ? `is ${Math.round(behindSeconds)} seconds behind` : "fails";
+  yield {
+    kind: "backup",
+    severity: "warning",
+    nodes: [node],
+    problem: `the backup of node ${node} in ${target} ${state}${failure === undefined ? "" : `: ${failure}`}`,
+    remedy:
+      "Unless the reason says what to do, check that the node reaches the target, may list it and write to it, and that it has room.",
+  };
+}
+
+function* uncheckedIn({ store }: Findings, answering: readonly AnsweringNode[]): Generator<string> {
   if (typeof store === "string") yield `the quota, because the store does not answer: ${store}`;
   const earlier = answering.filter(({ status }) => status.release === undefined).map(({ node }) => node);
   if (earlier.length > 0)
     yield `the certificates of ${named(earlier)}, because an earlier release does not report them`;
+  for (const { node, status } of answering) {
+    if (status.roles.some(({ running, report }) => running && report === undefined))
+      yield `the roles of node ${node}, because they have not reported`;
+  }
+}
+
+function uncheckedProblem(what: string): Problem {
+  const remedy = "Correct the other problems, or finish the upgrade, and check again.";
+  return { kind: "unchecked", severity: "warning", nodes: [], problem: `could not check ${what}`, remedy };
 }

@@ -20,6 +20,8 @@ export interface Findings {
   readonly nowMs: number;
   /** All nodes that the cluster knows, also former and future members. */
   readonly nodes: readonly SeenNode[];
+  /** Why the cluster has not committed an entry; undefined if it has. */
+  readonly commitFailure: string | undefined;
   /** The reason if it did not answer; undefined if the cluster runs another state machine. */
   readonly store: StoreStatus | string | undefined;
   /** The end of the certificate with which the command has connected. */
@@ -27,8 +29,8 @@ export interface Findings {
 }
 
 export const problemKinds = [
-  ...["no-quorum", "no-leader", "down", "no-tolerance", "stopped", "apart", "behind", "different"],
-  ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "releases"],
+  ...["no-quorum", "no-leader", "no-commit", "down", "no-tolerance", "stopped", "apart", "behind", "different"],
+  ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "releases", "unchecked"],
 ] as const;
 
 export interface Problem {

@@ -42,19 +42,34 @@ export function membersAmong(nodes: readonly SeenNode[]): Members {
   return { all, answering: seen.filter(answers), silent, witnesses, onlyMain, leftOut, hasViews: reportsViews(roles) };
 }
 
-export function* quorumProblems(members: Members): Generator<Problem> {
+/** Only a commit shows that the cluster works: a node may still name a leader that has lost its majority. */
+export function* quorumProblems(members: Members, commitFailure: string | undefined): Generator<Problem> {
   const { all, answering, witnesses, onlyMain, leftOut, hasViews } = members;
   const voting = answering.filter(votes).map(({ node }) => node);
   const needed = Math.max(0, ...answering.map(({ status }) => status.quorum ?? 0)) || Math.floor(all.length / 2) + 1;
   const missing = all.filter((node) => !voting.includes(node));
   const count = `${voting.length} of ${all.length} members ${voting.length === 1 ? "works" : "work"}`;
-  const isServing = answering.some(hasViews ? (node) => roleOf(node, "learner")["state"] === "member" : knowsLeader);
+  const isServing = commitFailure === undefined;
+  const hasLeader = answering.some(hasViews ? (node) => roleOf(node, "learner")["state"] === "member" : knowsLeader);
   const damaged = answering
     .filter((node) => roleOf(node, "acceptor")["state"] === "recovering")
     .map(({ node }) => node);
   const isRefused = members.silent.some(({ why = "" }) => isAboutCertificate(why));
   const voteless = voting.filter((node) => leftOut.includes(node));
-  if (!isServing && !isRefused && onlyMain !== undefined && missing.includes(onlyMain)) {
+  const isLeaderHidden = members.silent.some(({ node }) =>
+    answering.some(
+      (each) => roleOf(each, "proposer")["leader"] === node && nodesIn(each, "connectedNodes").includes(node),
+    ),
+  );
+  if (!isServing && isLeaderHidden) {
+    yield {
+      kind: "no-commit",
+      severity: "critical",
+      nodes: missing,
+      problem: `other members follow a leader that does not answer here, so this client cannot write: ${commitFailure}`,
+      remedy: "Check that this machine reaches all nodes.",
+    };
+  } else if (!isServing && !isRefused && onlyMain !== undefined && missing.includes(onlyMain)) {
     yield {
       kind: "no-quorum",
       severity: "critical",
@@ -82,6 +97,14 @@ export function* quorumProblems(members: Members): Generator<Problem> {
       nodes: damaged,
       problem: `${named(damaged)} cannot elect a leader without the entries of a damaged log, so the cluster cannot write`,
       remedy: `${missing.length > 0 ? `Start ${named(missing)}` : "Check again in a minute"}. If it stays so, use synod recover, which joins the intact entries of all logs; docs/recovery.md has the steps.`,
+    };
+  } else if (!isServing && hasLeader) {
+    yield {
+      kind: "no-commit",
+      severity: "critical",
+      nodes: [],
+      problem: `${count}, but the cluster cannot write: ${commitFailure}`,
+      remedy: "Correct the other problems first. If there are none, read the log of the leader, and check its load.",
     };
   } else if (!isServing) {
     yield {

@@ -2,7 +2,8 @@
  * A backup from one node of a cluster, part by part, as fast as its reader takes them.
  */
 import type { Connection } from "../session/connection.ts";
-import { CommandRefused, NotPermitted } from "../errors.ts";
+import { NotPermitted } from "../errors.ts";
+import { readNothing } from "./empty-read.ts";
 import { NotAnswered } from "./errors.ts";
 import type { Questions } from "./questions.ts";
 
@@ -49,7 +50,7 @@ async function begin(options: BackupOptions): Promise<{ node: number; backup: un
   for (const node of nodes) {
     try {
       const arrivals = questions.arrivalsOf(node);
-      await catchUp(connect(node), signal);
+      await readNothing(connect(node), { signal });
       const backup = await questions.ask(node, "backup", {}, writingMs, signal);
       // A node that was disconnected meanwhile may have restarted, and may not have caught up yet.
       if (questions.arrivalsOf(node) === arrivals) return { node, backup };
@@ -61,19 +62,4 @@ async function begin(options: BackupOptions): Promise<{ node: number; backup: un
     }
   }
   throw failure;
-}
-
-/** Reads nothing, linearizably. Any answer shows that this replica has applied everything acknowledged before. */
-async function catchUp(connection: Connection, signal: AbortSignal): Promise<void> {
-  try {
-    await connection.session.query(
-      () => undefined,
-      () => undefined,
-      { signal },
-    );
-  } catch (failure) {
-    if (!(failure instanceof CommandRefused)) throw failure;
-  } finally {
-    connection.close();
-  }
 }

@@ -8,7 +8,7 @@ import type { TlsKeys } from "@synod/transports/network";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
 import { requireKnown, type Known } from "../base/known-options.ts";
 import { admit, type CallOptions } from "../base/admission.ts";
-import { Connection } from "../session/connection.ts";
+import { Connection, type ConnectionOptions } from "../session/connection.ts";
 import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
 import { ChangeRefused, NotPermitted } from "../errors.ts";
 import { KeyValueClient } from "../key-value/key-value.ts";
@@ -23,6 +23,7 @@ import { MessageMemory } from "../messages/message-memory.ts";
 import { MulticastClient, requireMember } from "../messages/multicast.ts";
 import { clusterStatusOf, membersIn, type ClusterStatus, type RoleState } from "../status.ts";
 import { takeBackup } from "./backup.ts";
+import { readNothing } from "./empty-read.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
 import { whileCopying, type JoiningOptions } from "./joining.ts";
 import type { ClientNetwork, NetworkSettings } from "./network.ts";
@@ -85,6 +86,18 @@ export function generationOf(cluster: RemoteCluster): number {
   return networks.get(cluster)?.generation ?? 0;
 }
 
+const loggingConnections = new WeakMap<RemoteCluster, () => Connection>();
+
+/**
+ * Resolves once the cluster has committed and applied a log entry. The entry is an empty read, so it changes no state and needs only the
+ * permission `read`. Rejects as clients do.
+ */
+export async function commitNothing(cluster: RemoteCluster, options: CallOptions = {}): Promise<void> {
+  const open = loggingConnections.get(cluster);
+  if (open === undefined) throw new TypeError("expected a cluster from connect");
+  await readNothing(open(), options);
+}
+
 type RemoteClient = AttachedClient & { readonly isClosed: boolean };
 
 export class RemoteCluster implements AsyncDisposable {
@@ -103,6 +116,9 @@ export class RemoteCluster implements AsyncDisposable {
   constructor(network: ClientNetwork) {
     this.#network = network;
     networks.set(this, network);
+    loggingConnections.set(this, () =>
+      this.#connection({ access: Object.assign(network.access, { reads: "logged" }) }),
+    );
     network.watchPaths((endpoint, isOpen) => {
       for (const client of this.#clients) {
         if (isOpen) client.connect(endpoint);
@@ -312,9 +328,9 @@ export class RemoteCluster implements AsyncDisposable {
   #connection({
     learner,
     replica,
-  }: { readonly learner?: number; readonly replica?: number | undefined } = {}): Connection {
+    access = this.#network.access,
+  }: Partial<Pick<ConnectionOptions, "learner" | "replica" | "access">> = {}): Connection {
     const localReplica = this.#network.local?.replica;
-    const { access } = this.#network;
     const commandRefusal = this.#writeRefusal;
     const { may } = this.#network.cluster;
     const administrationRefusal = may === "administer" ? undefined : new NotPermitted({ may });
