@@ -1,9 +1,10 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { resetAccounts, type ResetOptions } from "./auth/reset-accounts.ts";
-export { followEtcd, isTemporary, type Followed, type FollowOptions, type FollowProgress } from "./copy/follow-etcd.ts";
+export { followEtcd, type Followed, type FollowOptions, type FollowProgress } from "./copy/follow-etcd.ts";
 export { awaitNewestWrites, importSnapshot, temporarySnapshot } from "./copy/import-from-etcd.ts";
 export { ImportRefused } from "./copy/import-refused.ts";
 export { etcdError } from "./errors.ts";
+export { isTemporary } from "./remote/connection.ts";
 export { withMajorityFirst } from "./remote/majority-first.ts";
 export type { CallCounts, MethodCounts } from "./server/call-counts.ts";
 export { requestBytesLimit } from "./services/kv.ts";

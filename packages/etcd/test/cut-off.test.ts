@@ -168,15 +168,12 @@ test("the status says that there is no leader, and has details only if the node 
   expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 2 } });
 });
 
-test("an import from a member without a majority says that writes may be missing", async () => {
+test("an import from a member without a majority is refused", async () => {
   hasMajority = true;
   using source = await EtcdConnection.open({ endpoints: [`127.0.0.1:${server.port}`] });
-  const notices: string[] = [];
-  await awaitNewestWrites(source, (text) => notices.push(text));
-  expect(notices).toEqual([]);
+  await awaitNewestWrites(source);
   hasMajority = false;
-  await awaitNewestWrites(source, (text) => notices.push(text));
-  expect(notices).toEqual([expect.stringContaining("may lack the newest writes")]);
+  await expect(awaitNewestWrites(source)).rejects.toThrow("may lack the newest writes");
 });
 
 test("a copy prefers the endpoint that has a majority, and keeps the order if none has", async () => {

@@ -1,6 +1,6 @@
 /** Moves from a real etcd to Synod. What etcd answers is what Synod must answer afterwards. */
 import { internalsOf } from "@synod/client/internal";
-import { rmSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { createConnection, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
@@ -77,6 +77,68 @@ test("revisions, history, leases and users are those of etcd, and a watch resume
     (await etcdctl(endpoint, "watch key --prefix --rev 30 --prev-kv", [], 60)).split("\n").slice(0, 60);
   expect(await watched(synod)).toEqual(await watched(etcd));
   expect(await put(synod, "next", "1")).toEqual(await put(etcd, "next", "1"));
+});
+
+test("the folder of a killed etcd is refused until etcd has applied its log", async () => {
+  const { etcd, synod } = await start();
+  await put(etcd, "early", "1");
+  await etcd.kill("SIGTERM");
+  await etcd.run(etcd.endpoint, "--backend-batch-interval=1h");
+  await put(etcd, "late", "1");
+  const acknowledged = await stateOf(etcd);
+  await etcd.kill();
+  await expect(importFromEtcd(etcd.database, synod.store)).rejects.toThrow("has writes that the database lacks");
+  expect(await stateOf(synod)).toEqual({ revision: "1" });
+
+  await etcd.run();
+  await etcd.kill("SIGTERM");
+  await importFromEtcd(etcd.database, synod.store);
+  expect(await stateOf(synod)).toEqual(acknowledged);
+
+  const wal = join(etcd.database, "../../wal");
+  const file = join(wal, readdirSync(wal).find((name) => name.endsWith(".wal")) ?? "");
+  const bytes = readFileSync(file);
+  bytes.write("lost", bytes.indexOf("late"));
+  writeFileSync(file, bytes);
+  await expect(importFromEtcd(etcd.database, synod.store)).rejects.toThrow("torn or damaged");
+});
+
+test("a folder is refused only if a request in its log would change its database", async () => {
+  const { etcd, synod } = await start();
+  const [key, missing] = [base64("key"), base64("missing")];
+  const putIf = (compare: object) => post(etcd, "kv/txn", { compare: [compare], success: [{ request_put: { key } }] });
+  await post(etcd, "lease/grant", { ID: "7", TTL: 600 });
+  await put(etcd, "leased", "1", "7");
+  await put(etcd, "key", "1");
+  await etcd.ctl("role add early");
+  await post(etcd, "lease/grant", { ID: "8", TTL: 600 });
+  await post(etcd, "lease/grant", { ID: "9", TTL: 600 });
+  await post(etcd, "lease/revoke", { ID: "9" });
+  await put(etcd, "key", "of no lease", "5");
+  await remove(etcd, "missing");
+  await putIf({ key, target: "MOD", mod_revision: 2 });
+  await putIf({ key: missing, target: "VALUE", result: "NOT_EQUAL", value: key });
+  await etcd.ctl("role list");
+  await etcd.kill("SIGTERM");
+  expect(await importFromEtcd(etcd.database, synod.store)).toMatchObject({ keys: 2, leases: 2 });
+
+  const [data, saved] = [join(etcd.folder, "data"), join(etcd.folder, "saved")];
+  cpSync(data, saved, { recursive: true });
+  for (const write of [
+    () => putIf({ key, target: "MOD", mod_revision: 3 }),
+    () => post(etcd, "kv/deleterange", all),
+    () => post(etcd, "lease/grant", { ID: "10", TTL: 600 }),
+    () => post(etcd, "lease/revoke", { ID: "7" }).then(() => post(etcd, "lease/grant", { ID: "7", TTL: 600 })),
+    () => etcd.ctl("role add late"),
+  ]) {
+    cpSync(saved, data, { recursive: true });
+    await etcd.run();
+    await write();
+    await etcd.kill();
+    // The database as if etcd had not committed since its start.
+    cpSync(join(saved, "member/snap/db"), etcd.database);
+    await expect(importFromEtcd(etcd.database, synod.store), String(write)).rejects.toThrow("has writes that");
+  }
 });
 
 test.each(["a new store", "a store with data"])(

@@ -403,7 +403,7 @@ describe("a repeated import", () => {
   );
 });
 
-test("a damaged file changes nothing, and a database without a checksum is imported with a notice", async () => {
+test("a damaged file changes nothing, and neither does a database without etcd's log", async () => {
   const store = await newStore();
   const bytes = readFileSync(await snapshotOf([[2, "balance", "amount=1000"]]));
   const database = bytes.subarray(0, -32);
@@ -421,9 +421,8 @@ test("a damaged file changes nothing, and a database without a checksum is impor
     await expect(importing).rejects.toThrow(NoBoltFile);
     await expect(importing).rejects.toThrow(reason);
   }
+  await expect(imported(store, fileOf(database))).rejects.toThrow("etcd's log is not in");
   expect(await stateOf(store)).toEqual([1]);
-  expect(await imported(store, fileOf(database))).toContain("the file has no SHA-256");
-  expect(await stateOf(store)).toEqual([2, "balance=amount=100 2 2 1"]);
 });
 
 test("an etcd that was restored with --bump-revision is imported with its raised revision", async () => {

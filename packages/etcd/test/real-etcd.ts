@@ -40,17 +40,21 @@ export class RealEtcd {
     return etcd;
   }
 
-  async run(endpoint = this.endpoint): Promise<void> {
+  get database(): string {
+    return join(this.folder, "data", "member", "snap", "db");
+  }
+
+  async run(endpoint = this.endpoint, ...flags: readonly string[]): Promise<void> {
     const url = `http://${endpoint}`;
     const urls = [`--listen-peer-urls=${this.#peer}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
     const timing = ["--heartbeat-interval=20", "--election-timeout=200"];
-    this.#process = spawn("etcd", [...this.#memberFlags(), ...urls, ...timing], { stdio: "ignore" });
+    this.#process = spawn("etcd", [...this.#memberFlags(), ...urls, ...timing, ...flags], { stdio: "ignore" });
     await once(this.#process, "spawn");
     await vi.waitFor(() => fetch(`${url}/health`).then((answer) => answer.text()), { timeout: 60_000 });
   }
 
-  async kill(): Promise<void> {
-    if (this.#process?.kill("SIGKILL") === true) await once(this.#process, "exit");
+  async kill(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
+    if (this.#process?.kill(signal) === true) await once(this.#process, "exit");
   }
 
   /** Runs etcd at another address for a while, so that it changes without its clients noticing. */

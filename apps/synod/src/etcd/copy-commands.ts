@@ -29,7 +29,6 @@ import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { json, plainFlag } from "@synod/cli/command-line";
@@ -94,11 +93,11 @@ const importEtcd = Effect.fnUntraced(
       return yield* followUntilStopped(yield* addressOf(endpoints, flags), client, asJson, show);
     }
     const etcd = endpoints && (yield* open(endpoints, flags));
-    const file = async () => {
-      if (etcd === undefined) return openFile(resolve(where));
-      await awaitNewestWrites(etcd, noticeAbove(show));
-      return temporarySnapshot(etcd, (bytes) => show(`received ${bytes} bytes`));
+    const download = async (from: EtcdConnection) => {
+      await awaitNewestWrites(from);
+      return temporarySnapshot(from, (bytes) => show(`received ${bytes} bytes`));
     };
+    const file = etcd === undefined ? resolve(where) : () => download(etcd);
     const copied = yield* attemptCopy(where, () =>
       importSnapshot(file, client, (done, keys) => show(`${done} of ${keys} keys`), { onNotice: noticeAbove(show) }),
     );
@@ -282,7 +281,10 @@ export const copyCommands = [
   Command.make(
     "import",
     {
-      where: where("from-etcd", "The endpoints of etcd, or a file from etcdctl snapshot save"),
+      where: where(
+        "from-etcd",
+        "The endpoints of etcd, a file from etcdctl snapshot save, or member/snap/db in its data folder",
+      ),
       follow: plainFlag("follow").pipe(
         Flag.withDescription("Keep copying the changes, deletions and leases of etcd until this command is stopped"),
       ),

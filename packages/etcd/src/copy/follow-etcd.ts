@@ -2,10 +2,10 @@
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
-import { codes, etcdError, GrpcError } from "../errors.ts";
+import { codes, GrpcError } from "../errors.ts";
 import { LeaseLeasesRequest, LeaseLeasesResponse } from "../messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../messages/watch.ts";
-import { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "../remote/connection.ts";
+import { EtcdConnection, isTemporary, type EtcdAddress } from "../remote/connection.ts";
 import { leaseIn } from "../remote/lease.ts";
 import { withMajorityFirst } from "../remote/majority-first.ts";
 import { presentHeader } from "../remote/present-header.ts";
@@ -238,16 +238,4 @@ function fingerprintOf({ record: { key, value, version } }: KeyChange): number {
 function anotherEtcd(evidence: string): ImportRefused {
   const what = `etcd is another cluster now, or was restored from a backup (${evidence})`;
   return new ImportRefused(`${what}: import it into a new cluster`);
-}
-
-/** Whether a new connection may help. It also gets a new token. */
-export function isTemporary(failure: unknown): failure is Error {
-  if (!(failure instanceof GrpcError)) return failure instanceof EtcdUnreachable;
-  const final: readonly number[] = [
-    codes.invalidArgument,
-    codes.permissionDenied,
-    codes.failedPrecondition,
-    codes.unimplemented,
-  ];
-  return !final.includes(failure.code) || failure.message === etcdError("authOldRevision").message;
 }

@@ -5,26 +5,28 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { GrpcError } from "../errors.ts";
 import { Nothing, SnapshotResponse } from "../messages/cluster.ts";
-import type { EtcdConnection } from "../remote/connection.ts";
+import { isTemporary, type EtcdConnection } from "../remote/connection.ts";
 import { presentHeader } from "../remote/present-header.ts";
 import { NoBoltFile } from "../snapshot/bolt-reader.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import type { EtcdStore } from "../store.ts";
-import { Importer, type Imported, type ImportOptions } from "./importer.ts";
+import { ImportRefused } from "./import-refused.ts";
+import { Importer, type Imported, type ImportOptions, type SnapshotSource } from "./importer.ts";
 
 const maxCatchUpMs = 10_000;
 
 /**
- * Waits until the connected member has all acknowledged writes, because its snapshot contains only what it has itself. A failure is only a
- * notice, so that the data of an etcd without a majority can still be copied.
+ * Waits until the connected member has all acknowledged writes, because its snapshot contains only what it has itself. Rejects with
+ * ImportRefused if it has no majority.
  */
-export async function awaitNewestWrites(etcd: EtcdConnection, onNotice: (text: string) => void): Promise<void> {
+export async function awaitNewestWrites(etcd: EtcdConnection): Promise<void> {
   try {
     await presentHeader(etcd, maxCatchUpMs);
   } catch (failure) {
-    if (!(failure instanceof GrpcError)) throw failure;
+    if (!(failure instanceof GrpcError) || !isTemporary(failure)) throw failure;
     const problem = `etcd at ${etcd.endpoint} may lack the newest writes, because a linearizable read failed (${failure.message})`;
-    onNotice(`${problem}; if another member has a majority, import again from that one`);
+    const remedy = "start a majority of its members; if they are lost for good, import a file of etcdctl snapshot save";
+    throw new ImportRefused(`${problem}: ${remedy}`);
   }
 }
 
@@ -79,18 +81,18 @@ export function importFromEtcd(
   tell: (copied: number, keys: number) => void = () => undefined,
   options?: ImportOptions,
 ): Promise<Imported> {
-  return importSnapshot(() => open(path), store, tell, options);
+  return importSnapshot(path, store, tell, options);
 }
 
 /** Like `importFromEtcd`, for a file that may have to be downloaded first. */
 export async function importSnapshot(
-  openFile: () => Promise<FileHandle>,
+  source: SnapshotSource,
   store: EtcdStore,
   tell: (copied: number, keys: number) => void,
   options?: ImportOptions,
 ): Promise<Imported> {
   using importer = new Importer(store, options);
-  const imported = await importer.copySnapshot(openFile, tell);
+  const imported = await importer.copySnapshot(source, tell);
   await importer.leases.renewAll();
   return imported;
 }

@@ -2,10 +2,11 @@
 import { LimitError } from "@synod/client";
 import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import { randomUUID } from "node:crypto";
-import type { FileHandle } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { Access } from "../auth/access.ts";
 import { merge, type Accounts, type User } from "../auth/accounts.ts";
+import { requireAllWrites } from "../data-folder/require-all-writes.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
 import { endedLease, pagesOf, readable, refusalOf } from "../snapshot/read-store.ts";
@@ -26,6 +27,9 @@ export interface ImportOptions extends CallOptions {
   /** Gets what the operator must know, for example that clients will see other revisions than in etcd. */
   readonly onNotice?: ((text: string) => void) | undefined;
 }
+
+/** The path of a file, or a function that downloads a snapshot and checks its SHA-256. */
+export type SnapshotSource = string | (() => Promise<FileHandle>);
 
 /** How long each call of the store may take, in milliseconds. */
 const defaultDeadlineMs = 60_000;
@@ -68,19 +72,19 @@ export class Importer implements Disposable {
   }
 
   /**
-   * Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged.
-   *
-   * @param open may download the file. Another import that advances meanwhile would make the snapshot look like an old one.
+   * Copies what the store lacks of a snapshot. Nothing is written if the snapshot is damaged or lacks writes. The download
+   * comes second, because another import that advances meanwhile would make the snapshot look like an old one.
    */
-  async copySnapshot(open: () => Promise<FileHandle>, tell: (copied: number, keys: number) => void): Promise<Imported> {
+  async copySnapshot(source: SnapshotSource, tell: (copied: number, keys: number) => void): Promise<Imported> {
     const { imported: last, quotaBytes, revision: revisionBefore } = await this.#status();
-    await using file = await open();
+    await using file = await (typeof source === "string" ? open(source) : source());
     const snapshot = new EtcdSnapshot(file.fd);
     const hasChecksum = await verifyChecksum(file);
     const contents = await contentsOf(snapshot, last);
     const { keys, revision, histories, usedLeases } = contents;
     const accounts = snapshot.accounts();
     const leases = [...snapshot.leases()];
+    if (!hasChecksum && typeof source === "string") requireAllWrites(snapshot, source);
     if (!hasChecksum) this.#notice(noChecksum);
     if (contents.sizeBytes > quotaBytes) {
       const sizes = `etcd has ${contents.sizeBytes} bytes of keys and values, but the quota of the cluster is ${quotaBytes}`;
@@ -280,8 +284,7 @@ function shown(names: readonly string[]): string {
 
 const anotherImport = "another import runs in this cluster: stop it first";
 const lostChanges = "the cluster has lost copied changes in a recovery or restore: run the import again";
-const noChecksum =
-  "the file has no SHA-256, like a database from a data folder, so damaged values cannot be detected; it may also lack the last writes, which etcdctl snapshot save includes";
+const noChecksum = "the database of a data folder has no SHA-256, so damaged values cannot be detected";
 const startsAgain =
   "the keys of the last import have changed in the cluster, or the snapshot is older, so everything is copied again";
 const otherWriters =

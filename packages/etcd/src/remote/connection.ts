@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { connect, type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from "node:http2";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { SecureContextOptions } from "node:tls";
-import { codes, GrpcError } from "../errors.ts";
+import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AuthenticateRequest, AuthenticateResponse } from "../messages/auth.ts";
 import { Nothing, StatusResponse } from "../messages/cluster.ts";
 import { decode } from "../protobuf/decode.ts";
@@ -192,4 +192,16 @@ function endOf(stream: ClientHttp2Stream): Promise<void> {
       reject(new GrpcError(Number(status), decodeURIComponent(String(told["grpc-message"] ?? ""))));
     });
   });
+}
+
+/** Whether a new connection may help. It also gets a new token. */
+export function isTemporary(failure: unknown): failure is Error {
+  if (!(failure instanceof GrpcError)) return failure instanceof EtcdUnreachable;
+  const final: readonly number[] = [
+    codes.invalidArgument,
+    codes.permissionDenied,
+    codes.failedPrecondition,
+    codes.unimplemented,
+  ];
+  return !final.includes(failure.code) || failure.message === etcdError("authOldRevision").message;
 }

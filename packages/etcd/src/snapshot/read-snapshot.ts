@@ -67,6 +67,13 @@ export class EtcdSnapshot {
     return Math.max(1, ...revisions);
   }
 
+  /** The database has applied the entries of etcd's log at least up to this index. */
+  consistentIndex(): number {
+    const index = this.#valuesOf(buckets.meta).get(metaKey.consistentIndex);
+    if (index !== undefined && index.length !== 8) throw damaged();
+    return Number(index?.readBigUInt64BE() ?? 0);
+  }
+
   #valuesOf(bucket: string): ReadonlyMap<string, Buffer> {
     return new Map(Array.from(this.#file.entries(bucket), ({ key, value }) => [key.toString(), value]));
   }
