@@ -421,6 +421,7 @@ test("a damaged file changes nothing, and neither does a database without etcd's
     await expect(importing).rejects.toThrow(NoBoltFile);
     await expect(importing).rejects.toThrow(reason);
   }
+  await expect(imported(store, folder)).rejects.toThrow("name its file member/snap/db");
   await expect(imported(store, fileOf(database))).rejects.toThrow("etcd's log is not in");
   expect(await stateOf(store)).toEqual([1]);
 });

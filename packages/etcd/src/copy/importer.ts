@@ -78,6 +78,7 @@ export class Importer implements Disposable {
   async copySnapshot(source: SnapshotSource, tell: (copied: number, keys: number) => void): Promise<Imported> {
     const { imported: last, quotaBytes, revision: revisionBefore } = await this.#status();
     await using file = await (typeof source === "string" ? open(source) : source());
+    if ((await file.stat()).isDirectory()) throw new ImportRefused("it is a folder: name its file member/snap/db");
     const snapshot = new EtcdSnapshot(file.fd);
     const hasChecksum = await verifyChecksum(file);
     const contents = await contentsOf(snapshot, last);
