@@ -142,7 +142,7 @@ test.each([
   await nodes[0]?.close();
   await runHere(["certificate", "client", "billing", "--may", "read", "--dir", dir]);
   const revoked = await ask("certificate", "revoke", join(dir, "client-billing"), "--dir", dir);
-  expect(revoked.stdout).toContain("no majority of the members has the list yet");
+  expect(revoked).toMatchObject({ code: 1, stderr: expect.stringContaining("no majority of the members has") });
 });
 
 test("the commands find a node that the configuration of the first client does not name", async () => {

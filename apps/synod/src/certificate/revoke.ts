@@ -70,7 +70,7 @@ export const revokeCommand = Command.make(
         else yield* Console.log(`${why}; it gets the revoked keys as soon as it reaches another node`);
       }
       if (asked.members.filter((node) => confirmed.includes(node)).length <= asked.members.length / 2)
-        yield* Console.log(withoutMajority);
+        failures.push(withoutMajority);
       if (failures.length > 0) return yield* new ProgramError({ message: failures.join("; ") });
     },
     Effect.scoped,
