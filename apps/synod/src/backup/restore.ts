@@ -92,13 +92,14 @@ export const restoreCommand = Command.make(
       work.onProgress("writing the state");
       if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
       const { point, problems } = replayed;
+      const related = all.filter((each) => [archive.cluster, cluster].includes(each.cluster));
       return {
         ...{ target, file, unremoved },
         ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
         warnings: [...doubtsAbout(archive, all, target, cluster), ...replayed.warnings],
         used: {
-          latestGeneration: Math.max(...all.map(({ generation }) => generation)),
-          highestRevision: await highestRevisionOf(all.filter((each) => each.cluster === archive.cluster)),
+          latestGeneration: Math.max(...related.map(({ generation }) => generation)),
+          highestRevision: await highestRevisionOf(related),
         },
       };
     });
@@ -159,7 +160,7 @@ function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): 
 
 async function highestRevisionOf(archives: readonly Archive[]): Promise<number> {
   const ends = archives.map(async (each) => [(await each.newestLog())?.last, await each.newestSnapshot()]);
-  return Math.max(0, ...(await Promise.all(ends)).flat().map((end) => end?.revision ?? 0));
+  return Math.max(0, ...(await Promise.all(ends)).flat().flatMap((end) => [end?.revision ?? 0, end?.slot ?? 0]));
 }
 
 /** The members may have changed after the cluster was restored or recovered. */

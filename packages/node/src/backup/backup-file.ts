@@ -60,16 +60,24 @@ export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Genera
   return undefined;
 }
 
+/** Lua writes numbers with 14 digits, so its clients of etcd, such as APISIX, lose the end of a longer revision. */
+const shortNumbers = 10 ** 14;
+/** At this rate, the numbers stay short until 2057. */
+const [clockStartMs, slotsPerMs] = [Date.UTC(2026, 0), 100];
+
 /**
  * Clients remember revisions and lock tokens of the cluster that wrote the backup, and of clusters that were restored
  * from it earlier. These numbers are derived from slots, and must never be used again. So a restored cluster continues
- * at a slot equal to the number of microseconds since 1970, which grows faster than any cluster fills slots.
+ * at a slot that comes from the clock, and grows faster than a cluster fills slots or revisions in the long run.
+ *
+ * @param used the highest number that is known to be used
  */
-export function restoredSlotOf(slot: number, nowMs: number): number {
-  const now = nowMs * 1000;
+export function restoredSlotOf(used: number, nowMs: number): number {
+  // Longer numbers began as microseconds since 1970, and must go on like that.
+  const now = used < shortNumbers ? (nowMs - clockStartMs) * slotsPerMs : nowMs * 1000;
   // If the clock was set back, the number must still grow. At 10,000 slots a second, a cluster needs three years to
   // fill this many.
-  return now > slot ? now : slot + 2 ** 40;
+  return now > used ? now : used + 2 ** 40;
 }
 
 /** An open backup file. */

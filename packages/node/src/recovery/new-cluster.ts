@@ -12,7 +12,7 @@ import { lockFolder, writeWholeFile } from "@synod/storage";
 import { showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
-import type { Backup } from "../backup/backup-file.ts";
+import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
 import { writeFirstState } from "../backup/first-state.ts";
 import { keepsMemberships } from "../backup/memberships.ts";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -78,7 +78,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   if (isPeer && !mayReplaceRunning) yield* requireNoOtherCluster(target, cluster);
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const used = Math.max(latest, highestRevision);
-  const generation = backup.restoredSlot > used ? backup.restoredSlot : used + 2 ** 40;
+  const generation = backup.restoredSlot > used ? backup.restoredSlot : restoredSlotOf(used, Date.now());
   const replaceable = { generation: latest, evenIfWorking: mayReplaceRunning || isRollback };
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
