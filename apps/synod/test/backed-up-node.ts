@@ -13,16 +13,20 @@ import { expect, onTestFinished, vi } from "vitest";
 import { patiently } from "./peers.ts";
 import { newFolder } from "./program.ts";
 
+type Source = Parameters<typeof openArchive>[0] & { readonly source?: string };
+
 export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
   const dir = newFolder();
   const hosts = new Map([[1, `127.0.0.1:${(await freePorts(1))[0]}`]]);
   await Effect.runPromise(Effect.scoped(initCluster({ dir, hosts })));
   const file = join(dir, "node1", "node.yaml");
-  const config = await loadNodeConfigPromise({ file, flags: { observe: "127.0.0.1:0", ...flags } });
+  const configWith = (more: typeof flags) =>
+    loadNodeConfigPromise({ file, flags: { observe: "127.0.0.1:0", ...flags, ...more } });
+  const config = await configWith({});
   const { backup = expect.unreachable(), machines } = config;
   const notices: string[] = [];
-  const start = async (): Promise<Node> => {
-    const started = await Node.start(config, { onNotice: (notice) => notices.push(notice) });
+  const start = async (more: typeof flags = {}): Promise<Node> => {
+    const started = await Node.start(await configWith(more), { onNotice: (notice) => notices.push(notice) });
     onTestFinished(() => started.close());
     return started;
   };
@@ -30,13 +34,30 @@ export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
   cpSync(config.data, unused, { recursive: true });
   const node = await start();
   const settings = await loadClientConfigPromise({ file: join(dir, "client", "synod.yaml") });
-  const reach = () => connect({ ...settings, deadlineMs: patiently.timeout });
+  const reach = async (endpoints = settings.endpoints) => {
+    const reached = await connect({ ...settings, endpoints, deadlineMs: patiently.timeout });
+    onTestFinished(() => reached.close());
+    return reached;
+  };
   const cluster = await reach();
-  onTestFinished(() => cluster.close());
   const client = cluster.client();
   const spans = async () => spansOf(await (await openArchive(backup)).catalog());
+  const valuesIn = async (from: Source, goal: Goal, keys: readonly string[]) => {
+    const { store } = await replay(await openArchive(from, from.source), { goal, machines });
+    return keys.map((key) => {
+      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      encodeGet(query, key);
+      store?.query(new ByteReader(query.view()), reply);
+      return readValue(new ByteReader(reply.view()));
+    });
+  };
   return {
     ...{ dir, node, start, cluster, client, notices, spans, backup, reach },
+    /** Starts the node, and stops it as soon as it serves. */
+    async runOnce(more: typeof flags = {}): Promise<void> {
+      await using _ = await start(more);
+      await (await reach()).client().get("");
+    },
     /** Replaces the data folder of the stopped node by the one from before its first start. */
     async empty(): Promise<void> {
       await cluster.close();
@@ -50,15 +71,9 @@ export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
       return revision;
     },
     /** The values of keys in a restored state. */
-    async restored(goal: Goal, ...keys: readonly string[]): Promise<readonly (string | undefined)[]> {
-      const { store } = await replay(await openArchive(backup), { goal, machines });
-      return keys.map((key) => {
-        const [query, reply] = [new ByteWriter(), new ByteWriter()];
-        encodeGet(query, key);
-        store?.query(new ByteReader(query.view()), reply);
-        return readValue(new ByteReader(reply.view()));
-      });
-    },
+    restored: (goal: Goal, ...keys: readonly string[]) => valuesIn(backup, goal, keys),
+    restoredFrom: (from: string | Source, ...keys: readonly string[]) =>
+      valuesIn(typeof from === "string" ? { target: from } : from, {}, keys),
     /** The flags with which `synod backup` reads it. */
     words: Object.entries(flags).flatMap(([name, value]) => (/bytes$/.test(name) ? [] : [`--${name}`, value])),
   };

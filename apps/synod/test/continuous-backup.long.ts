@@ -200,45 +200,6 @@ test("a target that fails is reported, and the backup continues afterwards", { t
   expect(readFileSync(earlier, "utf8")).toBe("earlier");
 });
 
-test("a folder that was unmounted for a while gets the writes of that time", { timeout }, async () => {
-  const target = join(newFolder(), "backup");
-  const world = await backedUpNode({ backup: target });
-  await world.client.put("state", "before");
-  await world.backedUp();
-  renameSync(target, `${target}.away`);
-  await world.client.put("state", "meanwhile");
-  const meanwhile = await world.backedUp();
-  await vi.waitFor(() => {
-    rmSync(target, { recursive: true, force: true });
-    renameSync(`${target}.away`, target);
-  }, patiently);
-  expect(await world.backedUp()).toBe(meanwhile);
-  expect(await world.restored({}, "state")).toEqual(["meanwhile"]);
-  expect(await world.spans()).toHaveLength(1);
-  expect(world.notices).toContainEqual(expect.stringContaining("has disappeared: is the target still mounted?"));
-});
-
-test("a cluster that starts again from empty folders does not continue its old backup", { timeout }, async () => {
-  const world = await backedUpNode({ backup: join(newFolder(), "backup"), "backup-buffer-bytes": String(2 ** 20) });
-  await world.client.put("state", "old");
-  await world.backedUp();
-  await world.node.close();
-  const before = await world.spans();
-  await world.empty();
-  const node = await world.start();
-  await using cluster = await world.reach();
-  for (let count = 0; count < 100; count++) await cluster.client().put("state", "new");
-  const failure = expect.stringContaining("has the log of another cluster with the same name");
-  await vi.waitFor(async () => expect((await node.status()).backup).toMatchObject({ failure }), patiently);
-  // These push the compared slots out of the node's buffer.
-  for (let count = 0; count < 8; count++) await cluster.client().put("large", String(count).repeat(400_000));
-  await node.close();
-  const restarted = await world.start();
-  await vi.waitFor(async () => expect((await restarted.status()).backup).toMatchObject({ failure }), patiently);
-  expect(await world.spans()).toEqual(before);
-  expect(await world.restored({}, "state")).toEqual(["old"]);
-});
-
 test("a revision inside a batch of an import is refused, with the nearest ones", { timeout }, async () => {
   const world = await backedUpNode({ backup: join(newFolder(), "backup") });
   await world.backedUp();

@@ -2,7 +2,7 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
-import type { LogRecords } from "@synod/machines/internal";
+import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
 import type { QuotaWish } from "@synod/store/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage";
@@ -132,6 +132,8 @@ export interface TailReport {
   readonly snapshotBytes: number;
   /** The replicas have differed, or a machine has migrated, up to this slot. So the log before it may not give their state. */
   readonly settledSlot?: number;
+  /** Undefined if the state has no record of the backup. */
+  readonly record?: BackupRecord | undefined;
   readonly records: LogRecords | undefined;
 }
 
@@ -148,8 +150,8 @@ export interface WorkerControl {
   report(): readonly ThreadReport[];
   /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
   snapshot(): Promise<void>;
-  /** Includes the applied values after a slot, if they have at least `minBytes`. */
-  tail(after: number, minBytes: number): TailReport;
+  /** Includes the applied values after a slot, if they have at least `minBytes`. A leader proposes the report until the next call. */
+  tail(after: number, minBytes: number, report: BackupReport | undefined): TailReport;
   /** Sends the answer to a question of a client, over the network; undefined if there is none. */
   answer(client: Endpoint, text: string | undefined): void;
   /** Accepts a client of this process, as if it came over the network; or runs the module `service` with this port. */

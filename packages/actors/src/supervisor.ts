@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect";
 import * as Scope from "effect/Scope";
 import type { TlsKeys } from "@synod/transports/network";
 import type { MessagePort } from "node:worker_threads";
-import type { RoleRecovery, RoleReport, TailReport, ThreadReport, WorkerMessage } from "./control.ts";
+import type { RoleRecovery, RoleReport, TailReport, ThreadReport, WorkerControl, WorkerMessage } from "./control.ts";
 import { eventOf, type WorkerNotice } from "./control.ts";
 import { UnknownActor, type ActorError } from "./errors.ts";
 import { answerBy } from "./network/answering.ts";
@@ -95,8 +95,8 @@ export class Supervisor {
   );
 
   /** See `WorkerControl.tail`, for a node on a network. Undefined while its thread does not run. */
-  tail(after: number, minBytes: number): Effect.Effect<TailReport | undefined, ActorError> {
-    return this.#children.threads()[0]?.[1].tail(after, minBytes) ?? Effect.undefined;
+  tail(...asked: Parameters<WorkerControl["tail"]>): Effect.Effect<TailReport | undefined, ActorError> {
+    return this.#children.threads()[0]?.[1].tail(...asked) ?? Effect.undefined;
   }
 
   /** Ends the threads of a node, or of one of its roles, immediately, as a crash would. */

@@ -32,7 +32,7 @@ export interface ActorThread {
   readonly report: Effect.Effect<readonly ThreadReport[], ActorError>;
   /** Makes each learner write a snapshot of everything applied so far. */
   readonly snapshot: Effect.Effect<void, ActorError>;
-  readonly tail: (after: number, minBytes: number) => Effect.Effect<TailReport, ActorError>;
+  readonly tail: (...asked: Parameters<WorkerControl["tail"]>) => Effect.Effect<TailReport, ActorError>;
   /** Sends the answer to a question of a client. */
   readonly answer: (client: Endpoint, text: string | undefined) => Effect.Effect<void, ActorError>;
   /** Makes another member the leader, if this node on a network leads. */
@@ -100,7 +100,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     disconnect: (endpoint) => ask((remote) => remote.disconnect(endpoint)),
     report: ask((remote) => remote.report()),
     snapshot: ask((remote) => remote.snapshot()),
-    tail: (after, minBytes) => ask((remote) => remote.tail(after, minBytes)),
+    tail: (...asked) => ask((remote) => remote.tail(...asked)),
     answer: (client, text) => ask((remote) => remote.answer(client, text)),
     accept: (port, service) => ask((remote) => remote.accept(Comlink.transfer(port, [port]), service)),
     renew: (tls) => ask((remote) => remote.renew(tls)),

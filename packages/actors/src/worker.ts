@@ -30,8 +30,10 @@ const settings: ThreadSettings = workerData;
 const ports = new MessagePortTransport({ bell: settings.bell });
 /** Records the applied commands, to compare them with those of other nodes. */
 const applied = settings.network && new AppliedValues();
-const tail = settings.network?.tailBytes === undefined ? undefined : new LogTail(settings.network.tailBytes);
+const backup = settings.network?.backup;
+const tail = backup && new LogTail(backup.tailBytes);
 const facts = new MemberFacts(settings.quota, settings.network && settings.node, settings.network?.isPeer);
+if (backup !== undefined) facts.own["backup"] = backup.target;
 const link = settings.network && (await openLink(settings.network));
 const transport = link?.transport ?? ports;
 const protocol = await loadProtocol(settings.protocol);
@@ -72,6 +74,8 @@ const parts: ThreadParts = {
     ((slot, value) => {
       applied.add(slot, value);
       tail?.add(slot, value, facts.revision, Date.now());
+      const date = tail && facts.store?.lastDate;
+      if (date?.slot === slot) tail?.date(date.revision, date.atMs);
     }),
   members: (members, absent, highest) => {
     facts.setMembers(members, absent);
@@ -170,7 +174,9 @@ const control: WorkerControl = {
     if (learners.length === 0 && link !== undefined) throw new Error("the learner of this node does not run");
     await Promise.all(learners.map((learner) => freshSnapshot(learner, () => runningLearners().includes(learner))));
   },
-  tail(after, minBytes) {
+  tail(after, minBytes, report) {
+    const { store } = facts;
+    if (store !== undefined) store.backupReport = report;
     const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = statusOf("learner");
     const status = {
       leader: Number(statusOf("proposer")["leader"] ?? 0),
@@ -181,7 +187,7 @@ const control: WorkerControl = {
     };
     const records = tail?.read(after, minBytes);
     const moved = records === undefined ? [] : [records.bytes.buffer as ArrayBuffer];
-    return Comlink.transfer({ ...status, revision: facts.revision, records }, moved);
+    return Comlink.transfer({ ...status, revision: facts.revision, record: store?.backup, records }, moved);
   },
   answer(client, text) {
     link?.answer(client, text);

@@ -2,6 +2,7 @@
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
+import { backupRecord } from "./backup-record.ts";
 import { builtInMachines } from "./built-in.ts";
 import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.ts";
 import { writeValue } from "./defined/value-bytes.ts";
@@ -36,9 +37,10 @@ export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string
   if (machineName !== storeMachine) return parts;
   const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
   const { states, store } = splitSnapshot(restOf(reader));
-  // The names of peers belong to the old cluster, and so does the history.
+  // The names of peers belong to the old cluster, and so do the history and the backup.
   states.delete(peerNames.name);
   states.delete(revisionTimes.name);
+  states.delete(backupRecord.name);
   // These protocols are restored only with a new authority, which has not signed the revoked keys.
   states.delete(revokedKeys.name);
   for (const [machine, { state }] of states) {

@@ -1,3 +1,4 @@
+import { backupRecord } from "./backup-record.ts";
 import type { MachineDefinition } from "./defined/definition.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
@@ -9,4 +10,9 @@ import { revokedKeys } from "./revoked-keys.ts";
 export const firstBuiltInMachines: readonly MachineDefinition[] = [peerNames, queues, schedules];
 
 /** The machines that every node has. Clusters replay their logs with this code, so a change needs a new version. */
-export const builtInMachines: readonly MachineDefinition[] = [...firstBuiltInMachines, revisionTimes, revokedKeys];
+export const builtInMachines: readonly MachineDefinition[] = [
+  ...firstBuiltInMachines,
+  revisionTimes,
+  revokedKeys,
+  backupRecord,
+];

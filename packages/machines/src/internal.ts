@@ -1,5 +1,6 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export * from "./index.ts";
+export { backupRecord, maxEpochs, type BackupPlace, type BackupRecord, type BackupReport } from "./backup-record.ts";
 export { builtInMachines, firstBuiltInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
 export type { ErrorClasses } from "./defined/definition.ts";

@@ -30,7 +30,8 @@ import * as Scope from "effect/Scope";
 import { dirname, join } from "node:path";
 import type { Backup } from "./backup/backup-file.ts";
 import { Backups } from "./backup/backups.ts";
-import { continuousBackup, defaultBufferBytes, type BackupStatus } from "./backup/continuous/writer.ts";
+import { NodeBackup } from "./backup/continuous/node-backup.ts";
+import type { BackupSource, BackupStatus } from "./backup/continuous/writer.ts";
 import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
 import { RevokedOfNode } from "./certificates/revoked.ts";
@@ -97,6 +98,12 @@ const abilities = [revisionsAbility, storeFormat];
 const supervisors = new WeakMap<Node, Supervisor>();
 const observers = new WeakMap<Node, Observer>();
 const revocations = new WeakMap<Node, RevokedOfNode>();
+const agreements = new WeakMap<Node, Promise<void>>();
+
+/** Resolves when the node may serve, because it has all writes of its backup. */
+export function agreementOf(node: Node): Promise<void> {
+  return agreements.get(node) ?? Promise.resolve();
+}
 
 export function revokedOf(node: Node): RevokedOfNode {
   return revocations.get(node) ?? new RevokedOfNode();
@@ -184,6 +191,7 @@ export class Node implements AsyncDisposable {
     });
     if (config.machine !== undefined) yield* requireVersion(data, version);
     let keys = yield* readKeys(config);
+    const backup = config.backup && new NodeBackup(config.backup);
     const network: NodeNetwork = {
       cluster,
       machine: behaviour,
@@ -205,7 +213,7 @@ export class Node implements AsyncDisposable {
       tls: keys,
       tokens: config.clients.tokens,
       ownerToken: options.peer?.token,
-      tailBytes: config.backup && (config.backup.bufferBytes ?? defaultBufferBytes),
+      backup: backup?.ofThread,
     };
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.
     const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
@@ -260,10 +268,10 @@ export class Node implements AsyncDisposable {
       Effect.sync(() => new Backups(snapshots)),
       (opened) => Effect.sync(() => opened.close()),
     );
-    const tail = (after: number, minBytes: number) =>
-      runPromise(Effect.orElseSucceed(supervisor.tail(after, minBytes), () => undefined));
-    observer.backup =
-      config.backup && (yield* continuousBackup(config.backup, { node, data, snapshots, tail, onNotice }));
+    const tail: BackupSource["tail"] = (...asked) =>
+      runPromise(Effect.orElseSucceed(supervisor.tail(...asked), () => undefined));
+    const isWitness = observer.witnesses.includes(node);
+    observer.backup = backup && (yield* backup.run(data, { node, isWitness, snapshots, tail, onNotice }));
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
     // The plan has only the first members, so it says nothing about the majority of members that change.
@@ -271,6 +279,7 @@ export class Node implements AsyncDisposable {
     supervisors.set(started, supervisor);
     observers.set(started, observer);
     revocations.set(started, revoked);
+    if (backup !== undefined) agreements.set(started, backup.agreed);
     whenStarted.resolve(started);
     return started;
   });

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
 import { BackupError } from "../src/backup/continuous/backup-error.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
+import { findHead } from "../src/backup/continuous/head.ts";
 import { findMissing } from "../src/backup/continuous/missing-files.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { BackupWriter, type BackupSource } from "../src/backup/continuous/writer.ts";
@@ -17,6 +18,7 @@ function leaderOf(folder: string) {
   const archive = new Archive(target, "cluster", []);
   let slot = 0;
   const source = {
+    ...{ target: folder, name: () => "cluster", open: () => archive, holdClients: () => undefined },
     ...{ node: 1, onNotice: () => undefined, snapshots: { folder: newFolder(), makeSnapshot: async () => undefined } },
     tail: async (after: number) => ({
       leader: 1,
@@ -27,9 +29,14 @@ function leaderOf(folder: string) {
       records: log.read(after, 0),
     }),
   } as unknown as BackupSource;
-  const writer = new BackupWriter(() => archive, { target: folder }, source);
+  const writer = new BackupWriter({ target: folder }, source);
   const running = writer.run(stop.signal);
-  onTestFinished(() => (stop.abort(), running));
+  onTestFinished(() => {
+    // A leader would try to complete the backup.
+    Object.assign(source, { tail: async () => ({ leader: 2, slot }) });
+    stop.abort();
+    return running;
+  });
   return { target, archive, writer, source, apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()) };
 }
 
@@ -38,7 +45,7 @@ test("a folder that is replaced by an earlier state just before a write gets the
   const { target, archive, apply } = leaderOf(folder);
   const backUp = async (slot: number): Promise<void> => {
     apply();
-    await expect.poll(async () => (await archive.newestLog())?.last.slot).toBe(slot);
+    await expect.poll(async () => (await findHead(archive))?.filesInFolder).toBe(slot);
   };
   await backUp(1);
   cpSync(folder, earlier, { recursive: true });
@@ -54,20 +61,23 @@ test("a folder that is replaced by an earlier state just before a write gets the
   await expect.poll(slots).toEqual(["1-1", "2-3"]);
 });
 
-test("a leader that stays behind the end of the backup says so", async () => {
+test("a node that is behind the end of its backup holds its clients until it has caught up", async () => {
   const folder = newFolder();
-  const name = logName(logFolder(90), { first: 90, last: { slot: 99, revision: 99, atMs: 1 }, since: 1 });
+  const name = logName(logFolder(2), { first: 2, last: { slot: 2, revision: 2, atMs: 1 }, since: 1 });
   await new Archive(new FolderTarget(folder), "cluster", []).write(name, Uint8Array.of());
-  const { writer, apply } = leaderOf(folder);
+  const { writer, source, apply } = leaderOf(folder);
+  const holding = vi.spyOn(source, "holdClients");
   apply();
-  await expect.poll(() => writer.status.isWriting).toBe(true);
-  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
-  onTestFinished(() => clock.mockRestore());
-  await expect.poll(() => writer.status.failure).toContain("ends at slot 99, which this node has not reached");
+  await expect.poll(() => writer.status.waiting).toMatch(/has writes that this node lacks.*synod backup restore/);
+  expect(holding).not.toHaveBeenCalled();
+  apply();
+  await expect.poll(() => holding.mock.calls).toEqual([[false]]);
+  expect(writer.status.waiting).toBeUndefined();
 });
 
 test("a new writer calls no backup current that it has not read or that has no snapshot, and reports it later", async () => {
   const { archive, writer, apply } = leaderOf(newFolder());
+  await expect.poll(() => writer.status.waiting).toBeUndefined();
   const reading = Promise.withResolvers<undefined>();
   vi.spyOn(archive, "newestLog").mockReturnValueOnce(reading.promise);
   const nowMs = Date.now();

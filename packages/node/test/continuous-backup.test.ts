@@ -10,14 +10,12 @@ import { join, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
-import { BackupError } from "../src/backup/continuous/backup-error.ts";
 import { CautiousClock } from "../src/backup/continuous/cautious-clock.ts";
 import { BackupKey } from "../src/backup/continuous/encryption.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { lastMembership } from "../src/backup/continuous/last-membership.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { openArchive } from "../src/backup/continuous/open.ts";
-import { requireOwnLog } from "../src/backup/continuous/own-log.ts";
 import { newestFirst, replay } from "../src/backup/continuous/replay.ts";
 import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
@@ -188,33 +186,6 @@ test("a snapshot that loses a part while it is written does not count as complet
   expect(await archive.newestSnapshot()).toBeUndefined();
 });
 
-test("a target that fails does not hide the log of another cluster, and one unreadable file does not stop the backup", async () => {
-  const target = new FolderTarget(newFolder());
-  const archive = new Archive(target, cluster, []);
-  const recordOf = (value: number): Uint8Array => {
-    const record = new ByteWriter();
-    record.integer(0);
-    record.integer(0);
-    record.bytes(Uint8Array.of(value));
-    return record.view();
-  };
-  const newest = { name: "log/1", first: 1, last: pointOf(1), since: 1 };
-  await archive.write(newest.name, recordOf(1));
-  const compare = () => requireOwnLog(archive, newest, { first: 1, bytes: recordOf(2) });
-  const failure = new BackupError("it cannot be read", { cause: new Error("403") });
-  const read = vi.spyOn(target, "read").mockRejectedValue(failure);
-  await compare();
-  read.mockRejectedValueOnce(new BackupError("it cannot be read: EIO: i/o error, read"));
-  await expect(compare()).rejects.toThrow("EIO: i/o error, read; if only this file stays unreadable, remove it");
-  vi.spyOn(target, "list").mockRejectedValueOnce(failure);
-  await expect(compare()).rejects.toBe(failure);
-
-  read.mockReset().mockRejectedValueOnce(failure);
-  await expect(compare()).rejects.toThrow("has the log of another cluster");
-  read.mockRejectedValue(failure);
-  await expect(compare()).rejects.toBe(failure);
-});
-
 test("the last members are those of the newest readable snapshot, or of the log after it", async () => {
   const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
   const change = (number: number, ...members: number[]) =>
@@ -253,15 +224,38 @@ test("any secret of the key file decrypts, and a file cannot take the place of a
   await expect(archive(old).read("two")).rejects.toThrow(`two is damaged: it has the contents of ${cluster}/one`);
 });
 
-test("of several clusters in a target, one must be chosen", async () => {
+/** A backup with a snapshot at each of these times. */
+async function addBackup(target: string, name: string, ...timesMs: readonly number[]): Promise<void> {
+  const archive = new Archive(new FolderTarget(target), name, []);
+  for (const atMs of timesMs)
+    await archive.write(manifestName(snapshotFolder({ slot: atMs, revision: 1, atMs })), body);
+}
+
+test("the generation that has followed all others is restored, and of copies side by side one must be chosen", async () => {
   const target = newFolder();
   await expect(openArchive({ target })).rejects.toThrow("contains no continuous backup");
-  for (const name of [cluster, `${cluster}.17`])
-    await new Archive(new FolderTarget(target), name, []).write("one", body);
+  await addBackup(target, cluster, 10, 20);
+  await addBackup(target, `${cluster}.17`, 30, 40);
+  await addBackup(target, `${cluster}.100`, 50, 60);
+  expect(await openArchive({ target })).toMatchObject({ name: `${cluster}.100`, cluster, generation: 100 });
+  // The last one was a rehearsal, during which production went on.
+  await addBackup(target, `${cluster}.17`, 55);
   await expect(openArchive({ target })).rejects.toThrow("choose one with --source");
+  await addBackup(target, `${cluster}.17`, 70);
+  await expect(openArchive({ target })).rejects.toThrow(`choose one with --source: ${cluster}.17 (ends 1970`);
   expect(await openArchive({ target }, cluster.toUpperCase())).toMatchObject({ name: cluster });
-  expect(await openArchive({ target }, `${cluster}.1`)).toMatchObject({ name: `${cluster}.17`, cluster });
   await expect(openArchive({ target: join(target, cluster) })).rejects.toThrow("contains no continuous backup");
+});
+
+test.each([
+  ["another cluster", cluster.replace("6", "7")],
+  ["a branch", `${cluster}-0123abcd`],
+])("the later backup of %s is not restored without a choice", async (_, name) => {
+  const target = newFolder();
+  await addBackup(target, cluster, 10, 20);
+  await addBackup(target, name, 30, 40);
+  await expect(openArchive({ target })).rejects.toThrow("choose one with --source");
+  expect(await openArchive({ target }, name)).toMatchObject({ name, cluster: name.slice(0, 36), generation: 0 });
 });
 
 test("the settings come from a node's file or the environment, and faults are named", async () => {

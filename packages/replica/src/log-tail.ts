@@ -4,14 +4,14 @@
  *
  *     time in milliseconds integer | revision after the slot integer | value bytes
  */
-import { ByteReader, ByteWriter } from "@synod/wire";
+import { ByteReader, ByteWriter, setIntegerAt } from "@synod/wire";
 
 /** A state of a replica. */
 export interface LogPoint {
   readonly slot: number;
   /** 0 for a state machine without revisions. */
   readonly revision: number;
-  /** When the node applied the slot, in milliseconds since 1970. */
+  /** When the slot was written, in milliseconds since 1970: see `LogTail.date`. */
   readonly atMs: number;
 }
 
@@ -25,12 +25,16 @@ export interface LogRecords {
 interface Chunk {
   readonly first: number;
   readonly writer: ByteWriter;
+  /** The records before this offset have their final times. */
+  datedBytes: number;
 }
 
 const headBytes = 20;
 const chunkBytes = 256 * 1024;
 /** `read` returns whole chunks until it has this many bytes. */
 const readBytes = 8 * 1024 * 1024;
+/** A node that applies a slot within this time has the more exact one, because a time in the log dates many slots. */
+const promptMs = 1000;
 
 export class LogTail {
   readonly #maxBytes: number;
@@ -50,6 +54,23 @@ export class LogTail {
     writer.integer(atMs);
     writer.integer(revision);
     writer.bytes(value);
+  }
+
+  /**
+   * The log says that the slots since its last time, up to a revision, were written before this time. A node that replays its log, or
+   * catches up, applies them much later.
+   */
+  date(revision: number, atMs: number): void {
+    const dated = this.#chunks.findLastIndex(({ writer, datedBytes }) => datedBytes === writer.length);
+    for (const chunk of this.#chunks.slice(dated + 1)) {
+      const reader = new ByteReader(chunk.writer.view(), chunk.datedBytes);
+      for (; chunk.datedBytes < chunk.writer.length; chunk.datedBytes = reader.offset) {
+        const appliedMs = reader.integer("time");
+        if (reader.integer("revision") > revision) return;
+        if (appliedMs > atMs + promptMs) setIntegerAt(reader.numbers, chunk.datedBytes, atMs);
+        reader.skip(reader.u32("value length"), "value");
+      }
+    }
   }
 
   /**
@@ -96,7 +117,7 @@ export class LogTail {
       length >= needed && this.#sizeBytes + length <= Math.max(needed, this.#maxBytes);
     const writer = spare !== undefined && fits(spare.memory.length) ? spare : new ByteWriter(needed);
     writer.clear();
-    this.#chunks.push({ first: slot, writer });
+    this.#chunks.push({ first: slot, writer, datedBytes: 0 });
     this.#sizeBytes += writer.memory.length;
     return writer;
   }

@@ -1,7 +1,15 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
 import { mayPass, type Remote } from "@synod/actors/internal";
 import { etcdUrlOf, type Node, type Notice } from "@synod/node";
-import { clusterOf, hasJoined, observationOf, prometheusText, revokedOf, serviceOf } from "@synod/node/internal";
+import {
+  clusterOf,
+  hasJoined,
+  agreementOf,
+  observationOf,
+  prometheusText,
+  revokedOf,
+  serviceOf,
+} from "@synod/node/internal";
 import { setAwaitsEtcd, statusOf, type PeerOfNode } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
@@ -50,6 +58,7 @@ export const serveNode = Effect.fnUntraced(function* (
           followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate")),
           tell,
         );
+  yield* Effect.promise(() => agreementOf(node));
   for (;;) {
     yield* retried(serveInThread({ node, settings, keys: { own, shown }, peer, tell }), tell);
     setAwaitsEtcd(node, true);

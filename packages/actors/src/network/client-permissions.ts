@@ -7,13 +7,14 @@ import {
   peerNames,
   revisionTimes,
   revokedKeys,
+  backupRecord,
 } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand } from "@synod/protocol";
 import { permissions, type Permission } from "@synod/transports/network";
 
 /** Only clients that may administer can send commands to these machines. */
-const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name];
+const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name, backupRecord.name];
 
 /** The permission that a client needs for each kind of message. Clients must not send other kinds. */
 const clientMessages: Readonly<Record<string, Permission>> = {

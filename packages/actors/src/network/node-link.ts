@@ -226,6 +226,7 @@ export class NodeLink {
       return true;
     }
     this.traffic.countReceived(message.kind);
+    if (this.#options.backup?.holdsClients[0] === 1) return false;
     const client = this.#gate.clientAt(networkEndpointOf(from));
     return client !== undefined && maySend(client.may, message, this.#options.machine);
   }

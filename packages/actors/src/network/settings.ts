@@ -40,6 +40,15 @@ export interface NodeNetwork {
   readonly tokens: readonly KnownToken[];
   /** Set for a member that was started as etcd. Without TLS, it admits other members, and clients with this token. */
   readonly ownerToken?: string | undefined;
-  /** How many bytes of applied values the thread keeps for a continuous backup; undefined without one. */
-  readonly tailBytes?: number | undefined;
+  /** Undefined without a continuous backup. */
+  readonly backup?: BackupOfThread | undefined;
+}
+
+export interface BackupOfThread {
+  /** The node's setting, which it tells the other nodes. */
+  readonly target: string;
+  /** How many bytes of applied values the thread keeps. */
+  readonly tailBytes: number;
+  /** One number in shared memory. While it is 1, the node takes no calls of clients. */
+  readonly holdsClients: Int32Array;
 }

@@ -12,6 +12,7 @@ import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/repli
 import { failedMigrationSlot, unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
+import { backupRecord, dueBackupReport, type BackupRecord, type BackupReport } from "../backup-record.ts";
 import { dueMark, revisionTimes, type TimeMark } from "../revision-times.ts";
 import { dueKeys, revokedKeys, type RevokedKey } from "../revoked-keys.ts";
 import { keyOfQuery } from "./answer-checksums.ts";
@@ -60,6 +61,10 @@ export class StoreWithMachines implements StateMachine {
   [failedMigrationSlot] = 0;
   /** The revoked keys that the node knows and the state lacks. They are not part of the state, and only decide what is proposed. */
   unrecordedKeys: readonly RevokedKey[] = [];
+  /** From the node's writer of the backup. Like those keys, it only decides what is proposed. */
+  backupReport: BackupReport | undefined;
+  /** The last time of a leader's clock in the log, and its slot. It dates the slots before, up to its revision. Not part of the state. */
+  lastDate: TimeMark & { readonly slot: number } = { slot: 0, revision: 0, atMs: 0 };
 
   constructor(store: KeyValueMachine, definitions: readonly MachineDefinition[] = [], host = noHost) {
     this.store = store;
@@ -94,6 +99,11 @@ export class StoreWithMachines implements StateMachine {
     return (this.#states.get(revokedKeys.name)?.state as ReturnType<typeof revokedKeys.initial> | undefined)?.byKey;
   }
 
+  /** Undefined until all members have been connected. */
+  get backup(): BackupRecord | undefined {
+    return this.#states.get(backupRecord.name)?.state as BackupRecord | undefined;
+  }
+
   get fingerprint(): number {
     const running = Array.from(this.#states, ([name, { version }]) => this.#versions.find(name, version));
     return fingerprintOf(
@@ -112,17 +122,15 @@ export class StoreWithMachines implements StateMachine {
 
   /** Whether a node with these facts runs a release that lacks a machine that has begun. */
   needsLaterRelease(facts: NodeFacts): boolean {
-    if (this.revoked !== undefined && !has(facts, revokedKeys.name, 1)) return true;
-    if (this.marks !== undefined) return !has(facts, revisionTimes.name, 1);
+    const lacks = ({ name }: MachineDefinition): boolean => this.#states.has(name) && !has(facts, name, 1);
+    if ([revisionTimes, revokedKeys, backupRecord].some(lacks)) return true;
     return this.hasMachines && facts["machines"] === undefined;
   }
 
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
     switch (command.source[command.offset]) {
-      case callKind.command: {
-        const [machine, name] = readAddress(command);
-        return void this.#running(machine).command(name, inputOf(command), reply);
-      }
+      case callKind.command:
+        return this.#command(command, reply, slot ?? 0);
       case callKind.time:
         return this.#passTime(command, slot ?? 0);
       case callKind.activate:
@@ -197,7 +205,16 @@ export class StoreWithMachines implements StateMachine {
     yield* this.#nextVersions.due(this.#states, host ?? { nowMs: 0, members: [] });
     yield* this.#times.due(this.#states, this.#time.now);
     yield* dueKeys(this.revoked, this.unrecordedKeys);
+    yield* dueBackupReport(this.backup, this.backupReport, host?.members ?? []);
     return yield* dueMark(this.marks, this.store.revisions, this.#host);
+  }
+
+  #command(command: ByteReader, reply: ByteWriter, slot: number): void {
+    const [machine, name] = readAddress(command);
+    const running = this.#running(machine);
+    const input = machine === backupRecord.name ? { ...Object(inputOf(command)), slot } : inputOf(command);
+    const failure = running.command(name, input, reply);
+    if (machine === revisionTimes.name && failure === undefined) this.lastDate = { ...(input as TimeMark), slot };
   }
 
   #activate(command: ByteReader, slot: number): void {
@@ -225,7 +242,9 @@ export class StoreWithMachines implements StateMachine {
   #passTime(command: ByteReader, slot: number): void {
     command.u8("kind");
     if (!this.hasMachines) throw new RefusalError("no machine needs the time");
-    this.#time.advance(command.integer("time"), command.integer("seed"));
+    const atMs = command.integer("time");
+    this.#time.advance(atMs, command.integer("seed"));
+    this.lastDate = { slot, revision: Infinity, atMs };
     if (this.#timed.slot !== slot) this.#timed = { slot, machines: new Set() };
     for (const [name, { timers }] of this.#states) {
       if (timers.size > 0 && this.#running(name).runTimers(this.#host)) this.#timed.machines.add(name);

@@ -39,6 +39,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   // A rollout stops the next node when this one is ready, so the cluster must be able to rely on this one by then.
   const standing = standingIn(seen);
   if (standing === "no member") return "it is not a member";
+  if (seen.backup?.waiting !== undefined) return seen.backup.waiting;
   if (missesLeader === true) return `it hears nothing from the leader, node ${leader}: check the network between them`;
   if (standing === "catching up") return "it has just become a member, and is catching up";
   if (lostView === true) {

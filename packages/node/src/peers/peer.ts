@@ -17,6 +17,7 @@ import { locate, observationOf, revokedOf, type Node, type NodeOptions } from ".
 import { hasJoined } from "../observe/readiness.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
+import { whyNotToForm } from "./earlier-backup.ts";
 import { beginOrGiveWay } from "./first-start.ts";
 import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
@@ -290,13 +291,16 @@ export class Peer implements AsyncDisposable {
       case "retire":
         this.#host.lose("it is not a member any more");
         return "its node has stopped";
-      case "found":
+      case "found": {
+        const obstacle = await whyNotToForm(clusterOf(step.founders), this.#config);
+        if (obstacle !== undefined) return obstacle;
         await this.#host.create(own, step.founders, step.node);
         this.#tell(
           `the cluster ${clusterOf(step.founders)} was formed by ${step.founders.map(({ name }) => name).join(", ")}`,
           "members",
         );
         return "its node is starting";
+      }
       case "claim": {
         const claimed = await this.#claim(step, own, places).catch(errorMessage);
         if (typeof claimed === "string") return `the cluster has not given it a number: ${claimed}`;

@@ -22,7 +22,7 @@ test.each([
   ["synod_authority_end_timestamp_seconds", { certificateEnds: 1000, authorityEnds: 7000 }, 7],
   ["synod_backup_failing", { backup: { target: "b", isWriting: true, failure: "EIO" } }, 1],
   ["synod_backup_failing", { backup: { target: "b", isWriting: true } }, 0],
-  ["synod_backup_failing", { backup: { target: "b", isWriting: false, failure: "EIO" } }, 0],
+  ["synod_backup_failing", { backup: { target: "b", isWriting: false, failure: "EIO" } }, 1],
 ])("%s of %j is %i", (name, seen, value) => {
   const metric = metrics.find((each) => each.name === name);
   expect(metric?.read({ ...observed(), ...seen })).toEqual([{ value }]);

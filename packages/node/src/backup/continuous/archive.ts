@@ -1,5 +1,5 @@
 /**
- * The files of one cluster in a target. Each is written once, and never changed:
+ * The files of one cluster in a target. Except for the head, each is written once and never changed:
  *
  *     a line in JSON | the body, perhaps encrypted | CRC-32C of both u32
  */
@@ -9,6 +9,8 @@ import * as Schema from "effect/Schema";
 import { BackupError, BadFile } from "./backup-error.ts";
 import { BackupKey } from "./encryption.ts";
 import {
+  chainAmong,
+  lastSlotIn,
   logFolder,
   logFoldersAmong,
   logsAmong,
@@ -44,28 +46,47 @@ export interface Catalog {
 export interface ArchivedFile {
   readonly body: Uint8Array;
   readonly previous: string | undefined;
+  readonly isEncrypted: boolean;
+}
+
+/** What a reader knows about a backup before it reads the files. */
+export interface Expected {
+  /** The newest file of the log, or why the head does not name it. Undefined for a backup that has never had a head. */
+  readonly end: LogEntry | BadFile | undefined;
+  /** A file with later slots must be encrypted. */
+  readonly plainThrough: number;
 }
 
 export class Archive {
-  /** The folder in the target: the name of the cluster, and after a restore or recovery a dot and its generation. */
+  /** The folder in the target: the name of the cluster, after a restore or recovery a dot and its generation, and for a branch a dash and its id. */
   readonly name: string;
+  readonly expected: Expected;
   readonly #target: Target;
   readonly #keys: readonly BackupKey[];
 
   /** @param keys the first one encrypts */
-  constructor(target: Target, name: string, keys: readonly BackupKey[]) {
+  constructor(target: Target, name: string, keys: readonly BackupKey[], expected?: Expected) {
     this.name = name;
+    this.expected = expected ?? { end: undefined, plainThrough: Infinity };
     this.#target = target;
     this.#keys = keys;
   }
 
   get cluster(): string {
-    return this.name.replace(/\.\d+$/, "");
+    return this.name.replace(/(\.\d+)?(-[\da-f]{8})?$/, "");
   }
 
   /** The slot at which its cluster was restored or recovered; 0 if it never was. */
   get generation(): number {
-    return Number(this.name.slice(this.cluster.length + 1));
+    return Number(/\.(\d+)/.exec(this.name)?.[1] ?? 0);
+  }
+
+  get encrypts(): boolean {
+    return this.#keys.length > 0;
+  }
+
+  expecting(expected: Expected): Archive {
+    return new Archive(this.#target, this.name, this.#keys, expected);
   }
 
   show(name = ""): string {
@@ -78,11 +99,6 @@ export class Archive {
 
   async newestSnapshot(): Promise<SnapshotEntry | undefined> {
     return (await this.snapshots()).findLast(({ isComplete }) => isComplete);
-  }
-
-  /** Whether the top folder of this backup lists a file. */
-  async has(name: string): Promise<boolean> {
-    return (await this.#target.list(this.name)).includes(name);
   }
 
   /** The names of the files in a folder. */
@@ -107,18 +123,18 @@ export class Archive {
     return undefined;
   }
 
-  async catalog(): Promise<Catalog> {
-    const [snapshots, folders] = [await this.snapshots(), await this.logFolders()];
+  /** Also the files beside the chain. */
+  async logs(): Promise<readonly LogEntry[]> {
+    const folders = await this.logFolders();
     const logs: (readonly LogEntry[])[] = [];
     for (let at = 0; at < folders.length; at += listsAtOnce) {
       logs.push(...(await Promise.all(folders.slice(at, at + listsAtOnce).map((folder) => this.logsIn(folder)))));
     }
-    return { snapshots, logs: logs.flat().sort((one, other) => one.first - other.first) };
+    return logs.flat();
   }
 
-  /** Whether a file that was written has disappeared. False if the target is not asked that. */
-  async hasLost(name: string): Promise<boolean> {
-    return (await this.#target.lacks?.(this.#path(name))) === true;
+  async catalog(): Promise<Catalog> {
+    return { snapshots: await this.snapshots(), logs: chainAmong(await this.logs()) };
   }
 
   async write(name: string, body: Uint8Array, previous?: string): Promise<void> {
@@ -159,7 +175,9 @@ export class Archive {
       throw new BackupError(`${shown} has format ${format}, and this version of synod reads format ${formatVersion}`);
     if (file !== this.#path(name)) throw new BadFile(`${shown} is damaged: it has the contents of ${file}`);
     const body = bytes.subarray(line.length, end);
-    if (encryption === undefined) return { body, previous };
+    if (encryption === undefined && lastSlotIn(name) > this.expected.plainThrough)
+      throw new BadFile(`${shown} is not encrypted, although earlier files are, so anybody may have written it`);
+    if (encryption === undefined) return { body, previous, isEncrypted: false };
     const key = this.#keys.find(({ id }) => id === encryption.key);
     if (key === undefined) {
       const remedy =
@@ -167,10 +185,18 @@ export class Archive {
       throw new BackupError(`${shown} is encrypted; ${remedy}`);
     }
     try {
-      return { body: key.decrypt(body, encryption.salt, line), previous };
+      return { body: key.decrypt(body, encryption.salt, line), previous, isEncrypted: true };
     } catch (cause) {
       throw new BadFile(`${shown} is damaged: it was changed after it was encrypted`, { cause });
     }
+  }
+
+  /** Like `read`, but resolves with a BadFile. */
+  readOrBad(name: string): Promise<ArchivedFile | BadFile> {
+    return this.read(name).catch((failure: unknown) => {
+      if (failure instanceof BadFile) return failure;
+      throw failure;
+    });
   }
 
   /** Reads the next files while the caller uses one, which hides the latency of a server. */

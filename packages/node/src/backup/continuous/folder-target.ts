@@ -5,7 +5,7 @@
 import { errorCode } from "@synod/storage";
 import { syncFolderLater } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
-import { mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { showCause } from "../../config/sources.ts";
 import { BackupError } from "./backup-error.ts";
@@ -32,10 +32,6 @@ export class FolderTarget implements Target {
 
   read(name: string): Promise<Uint8Array | undefined> {
     return this.#ifThere(name, "read", (path) => readFile(path));
-  }
-
-  async lacks(name: string): Promise<boolean> {
-    return (await this.#ifThere(name, "read", (path) => stat(path))) === undefined;
   }
 
   async write(name: string, pieces: readonly Uint8Array[]): Promise<void> {

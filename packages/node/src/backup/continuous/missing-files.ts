@@ -1,7 +1,7 @@
 /** Finds out whether files have disappeared that a restore of the end of the backup needs. Only `verify` reads their contents. */
 import type { Archive } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
-import { isPartName, type LogEntry, type SnapshotEntry } from "./names.ts";
+import { chainAmong, isPartName, type LogEntry, type SnapshotEntry } from "./names.ts";
 import { partsOf, readManifest } from "./snapshots.ts";
 import { logsAfter } from "./spans.ts";
 
@@ -14,7 +14,7 @@ async function findMissingPart(archive: Archive, snapshot: SnapshotEntry): Promi
   const [manifest] = await Promise.allSettled([readManifest(archive, snapshot)]);
   if (manifest.status === "rejected" && manifest.reason instanceof BadFile) return manifest.reason.message;
   const there = new Set((await archive.filesIn(snapshot.folder)).filter(isPartName));
-  // The credentials may not permit reading, or the snapshot may have another key. Then only the last parts can go unnoticed.
+  // The snapshot may have another key. Then only the last parts can go unnoticed.
   const parts = manifest.status === "fulfilled" ? manifest.value.parts : Math.max(1, there.size);
   const missing = partsOf(snapshot, { parts }).find(({ name }) => !there.has(name));
   return missing && `${archive.show(missing.name)} is missing`;
@@ -27,8 +27,8 @@ async function findMissingLog(archive: Archive, after: number, end: number): Pro
   for (const folder of (await archive.logFolders()).toReversed()) {
     if (reached >= end) break;
     const later = (await archive.logsIn(folder)).filter(({ last }) => last.slot > after);
-    logs = [...later, ...logs].sort((one, other) => one.first - other.first);
-    reached = logsAfter(logs, after).at(-1)?.last.slot ?? after;
+    logs = [...later, ...logs];
+    reached = logsAfter(chainAmong(logs), after).at(-1)?.last.slot ?? after;
   }
   return reached >= end ? undefined : `the file with slot ${reached + 1} is missing in ${archive.show("log")}`;
 }

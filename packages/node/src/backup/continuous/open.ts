@@ -6,6 +6,7 @@ import { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { BackupKey } from "./encryption.ts";
 import { FolderTarget } from "./folder-target.ts";
+import { expectedOf } from "./head.ts";
 import { bucketOf, openBucket } from "./s3-target.ts";
 import type { Target } from "./target.ts";
 
@@ -20,32 +21,70 @@ export function keysOf({ keyFile }: BackupConfig): readonly BackupKey[] {
   return secrets.flatMap(({ text, rest }) => [text, ...rest]).map((line) => new BackupKey(line));
 }
 
+const archivePattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}(\.\d+)?(-[\da-f]{8})?$/;
+
+/** All backups in a target. Rejects with a BackupError. */
+export async function archivesIn(config: BackupConfig): Promise<readonly Archive[]> {
+  const [target, keys] = [await openTarget(config), keysOf(config)];
+  const names = (await target.list("")).filter((name) => archivePattern.test(name)).toSorted();
+  return names.map((name) => new Archive(target, name, keys));
+}
+
 /**
  * The backups in a target; at least one. Rejects with a BackupError.
  *
- * @param cluster the name of a cluster, or its beginning; by default, all clusters
+ * @param source the name of a backup, or its beginning; by default, all backups
  */
-export async function openArchives(config: BackupConfig, cluster = ""): Promise<readonly [Archive, ...Archive[]]> {
-  const target = await openTarget(config);
-  const names = (await target.list("")).toSorted();
-  const clusters = names.filter((name) => /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}(\.\d+)?$/.test(name));
-  const keys = keysOf(config);
-  const typed = cluster.trim().toLowerCase();
-  const wanted = clusters.includes(typed) ? [typed] : clusters.filter((name) => name.startsWith(typed));
-  const [first, ...others] = wanted.map((name) => new Archive(target, name, keys));
+export async function openArchives(config: BackupConfig, source = ""): Promise<readonly [Archive, ...Archive[]]> {
+  const all = await archivesIn(config);
+  const typed = source.trim().toLowerCase();
+  const exact = all.filter(({ name }) => name === typed);
+  const [first, ...others] = exact.length > 0 ? exact : all.filter(({ name }) => name.startsWith(typed));
   if (first !== undefined) return [first, ...others];
-  if (clusters.length > 0)
-    throw new BackupError(`${config.target} has no backup of ${cluster}; it has ${clusters.join(", ")}`);
+  if (all.length > 0)
+    throw new BackupError(
+      `${config.target} has no backup of ${source}; it has ${all.map(({ name }) => name).join(", ")}`,
+    );
+  const names = await (await openTarget(config)).list("");
   const hint = names.includes("snapshots") ? "name the folder above it" : "name the target that the nodes had";
   throw new BackupError(`${config.target} contains no continuous backup; ${hint}`);
 }
 
-/** The backup of one cluster. The newest is not always the right one: it may be a cluster that began empty by mistake. */
-export async function openArchive(config: BackupConfig, cluster?: string): Promise<Archive> {
-  const archives = await openArchives(config, cluster);
-  if (archives.length === 1) return archives[0];
-  const names = archives.map((archive) => archive.name).join(", ");
+/** The backup to restore or verify. Of a cluster that was restored or recovered, that is the generation that has followed all others. */
+export async function openArchive(config: BackupConfig, source?: string): Promise<Archive> {
+  const archives = await openArchives(config, source);
+  const archive = archives.length === 1 ? archives[0] : successorOf(await Promise.all(archives.map(periodOf)), config);
+  return archive.expecting(await expectedOf(archive));
+}
+
+interface Period {
+  readonly archive: Archive;
+  /** Undefined if it has no complete snapshot. */
+  readonly fromMs: number | undefined;
+  /** 0 if it has no files. */
+  readonly toMs: number;
+}
+
+async function periodOf(archive: Archive): Promise<Period> {
+  const snapshots = (await archive.snapshots()).filter(({ isComplete }) => isComplete);
+  const toMs = Math.max(snapshots.at(-1)?.atMs ?? 0, (await archive.newestLog())?.last.atMs ?? 0);
+  return { archive, fromMs: snapshots[0]?.atMs, toMs };
+}
+
+/** Backups that were written at the same time, as by a rehearsal or a clone beside production, each have writes that the other lacks. */
+function successorOf(periods: readonly Period[], { target }: BackupConfig): Archive {
+  const sorted = periods.toSorted((one, other) => other.toMs - one.toMs);
+  const [last, ...others] = sorted;
+  const precedes = ({ archive, toMs }: Period): boolean =>
+    toMs === 0 ||
+    (archive.cluster === last?.archive.cluster &&
+      archive.generation < last.archive.generation &&
+      toMs <= (last.fromMs ?? 0));
+  if (last?.fromMs !== undefined && others.every(precedes)) return last.archive;
+  const shown = sorted.map(({ archive, toMs }) =>
+    toMs === 0 ? `${archive.name} (empty)` : `${archive.name} (ends ${new Date(toMs).toISOString()})`,
+  );
   throw new BackupError(
-    `${config.target} has backups of several clusters; see synod backup list, and choose one with --source: ${names}`,
+    `${target} has backups of several clusters, or of copies that ran side by side; see synod backup list, and choose one with --source: ${shown.join(", ")}`,
   );
 }

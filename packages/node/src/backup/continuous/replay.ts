@@ -235,7 +235,7 @@ class Replay {
     const { atMs: goalMs = Infinity, revision = Infinity } = this.#options.goal ?? {};
     const { replica } = this.#begun;
     for (const { slot, atMs, value } of recordsOf(log.first, records)) {
-      if (slot <= replica.appliedSlot) continue;
+      if (slot <= replica.appliedSlot || slot > log.last.slot) continue;
       // The time of a node's clock that was far ahead must not hide later slots that are early enough. If there are
       // none, it may as well be this machine's clock that is behind.
       if (atMs > goalMs && (atMs <= this.#nowMs || slot > this.#earlySlot)) return true;
@@ -270,6 +270,12 @@ class Replay {
     const next = this.#catalog.logs.find(({ last }) => last.slot > lastGood.slot);
     const snapshot = this.#catalog.snapshots.find(({ slot, isComplete }) => isComplete && slot > lastGood.slot);
     if (next === undefined && snapshot === undefined) {
+      const { end } = this.#archive.expected;
+      if (end instanceof BadFile) throw new BackupError(`${end.message}, so later files may be lost`, { lastGood });
+      if (end !== undefined && end.last.slot > lastGood.slot) {
+        const slots = `slots ${lastGood.slot + 1} to ${end.last.slot}`;
+        throw new BackupError(`${this.#archive.show(end.name)} is missing, so the backup lacks ${slots}`, { lastGood });
+      }
       if (revision !== undefined) throw new BackupError(`the backup ends before revision ${revision}`, { lastGood });
       return;
     }
@@ -284,10 +290,8 @@ export async function explainGap(archive: Archive, after: number, next: LogEntry
   if (next === undefined) return `the log after slot ${after} is missing in ${archive.show("log")}`;
   const slots = `slots ${after + 1} to ${next.first - 1}`;
   if (next.since === next.first) return `the backup has a gap: the nodes could not write ${slots}`;
-  const { previous } = await archive.read(next.name).catch((failure: unknown) => {
-    if (!(failure instanceof BadFile)) throw failure;
-    return { previous: undefined };
-  });
+  const read = await archive.readOrBad(next.name);
+  const previous = read instanceof BadFile ? undefined : read.previous;
   const file = previous === undefined ? `the file before ${archive.show(next.name)}` : archive.show(previous);
   return `${file} is missing, so the backup lacks ${slots}`;
 }

@@ -18,11 +18,17 @@ const Manifest = Schema.Struct({
 });
 export type Manifest = typeof Manifest.Type;
 
+interface Upload {
+  readonly signal?: AbortSignal;
+  /** Called before the snapshot counts as complete, which it prevents by rejecting. */
+  readonly confirm?: () => Promise<void>;
+}
+
 export async function uploadSnapshot(
   archive: Archive,
   file: Pick<SnapshotFile, "info" | "read">,
   about: Omit<Manifest, "parts"> & Omit<LogPoint, "slot">,
-  signal?: AbortSignal,
+  { signal, confirm }: Upload = {},
 ): Promise<void> {
   const { revision, atMs, machine, version } = about;
   const folder = snapshotFolder({ slot: file.info.slot, revision, atMs });
@@ -38,6 +44,7 @@ export async function uploadSnapshot(
   const lost = partsOf({ folder }, { parts }).find(({ name }) => !there.has(name));
   if (lost !== undefined)
     throw new BadFile(`${archive.show(lost.name)} has disappeared while the snapshot was written`);
+  await confirm?.();
   await archive.write(manifestName(folder), Buffer.from(JSON.stringify({ machine, version, parts })));
 }
 

@@ -6,8 +6,6 @@ export interface Target {
   list(folder: string): Promise<readonly string[]>;
   /** Undefined if the file does not exist. */
   read(name: string): Promise<Uint8Array | undefined>;
-  /** Whether a file does not exist. Only for a target that can change unnoticed, as a folder does when it is mounted. */
-  lacks?(name: string): Promise<boolean>;
   /** Writes a file completely or not at all, and resolves when it is durable. */
   write(name: string, pieces: readonly Uint8Array[]): Promise<void>;
   /** Removes a file, if it exists. */

@@ -1,25 +1,21 @@
 /**
- * Writes the continuous backup of a node. The leader writes, and a new leader reads from the target where to go on. Two
- * writers do no harm, because all nodes apply the same values. The log and the snapshots have a loop each, so the log
- * stays current while a large snapshot is copied. The roles never wait for either.
+ * Writes the continuous backup of a node. The leader writes, and a new leader reads from the target where to go on. The log
+ * and the snapshots have a loop each, so the log stays current while a large snapshot is copied. The roles never wait for either.
  */
-import { readGeneration, type NoticeEvent, type TailReport } from "@synod/actors";
-import { ConfigurationError } from "@synod/cluster";
-import type { LogRecords } from "@synod/machines/internal";
+import type { NoticeEvent, TailReport } from "@synod/actors";
+import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage";
-import * as Effect from "effect/Effect";
-import type * as Scope from "effect/Scope";
+import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import type { BackupsOptions } from "../backups.ts";
-import { Archive } from "./archive.ts";
-import { BackupError } from "./backup-error.ts";
+import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";
+import { headMs, LogWriter } from "./log-writer.ts";
 import { findMissing } from "./missing-files.ts";
-import { logFolder, logName, snapshotFolder, type LogEntry, type SnapshotEntry } from "./names.ts";
-import { keysOf, openTarget } from "./open.ts";
-import { otherClusterRemedy, requireOwnLog } from "./own-log.ts";
+import { snapshotFolder, type SnapshotEntry } from "./names.ts";
+import { OwnBackup, type OwnBackupOptions } from "./own-backup.ts";
 import { removeOldFiles } from "./retention.ts";
 import { uploadSnapshot } from "./snapshots.ts";
 
@@ -31,14 +27,18 @@ export interface BackupStatus {
   readonly behindSeconds?: number | undefined;
   /** Why the last attempt failed, until one succeeds. */
   readonly failure?: string | undefined;
+  /** Why the node does not serve yet. */
+  readonly waiting?: string | undefined;
 }
 
-export interface BackupSource {
+export interface BackupSource extends Omit<OwnBackupOptions, "tail"> {
   readonly node: number;
-  /** The node's data folder. */
-  readonly data: string;
+  /** A witness has no state to compare with the backup. */
+  readonly isWitness?: boolean;
   readonly snapshots: BackupsOptions;
-  readonly tail: (after: number, minBytes: number) => Promise<TailReport | undefined>;
+  readonly tail: (after: number, minBytes: number, report: BackupReport | undefined) => Promise<TailReport | undefined>;
+  /** While it holds its clients, the node takes no calls. It starts like that. */
+  readonly holdClients: (holds: boolean) => void;
   readonly onNotice: (notice: string, event: NoticeEvent) => void;
 }
 
@@ -49,12 +49,8 @@ const [fileMs, fileBytes] = [1000, 4 * 1024 * 1024];
 const pollMs = 200;
 /** Without a leader for this long, every node writes the log that it has: the others may be lost. */
 const leaderlessMs = 1500;
-/** A leader that has not reached the end of the backup after this time reports that. */
-const catchingUpMs = 10_000;
 /** After this time, a writer that knows of no restorable state reports as its lag how long it has been writing. */
 const startingMs = 5000;
-/** An S3 server lists this many files in one answer. */
-const filesPerFolder = 1000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
 const [logFactor, minLogBytes] = [4, 256 * 1024 * 1024];
 /** The time between two removals of old files, and after one has failed. */
@@ -65,19 +61,21 @@ const checkMs = 600_000;
 const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
 const retryFactor = 3;
-/** A node that stops waits this long for its last file. */
-const stopMs = 3000;
+/** A node that stops tries this long to complete the backup. It gives up earlier if the target fails, but not before the log has the time of its last write. */
+const [stopMs, failingMs] = [8000, 1500];
+/** Calls that a node has taken are usually applied within this time. */
+const lastCallsMs = 50;
 
-type Task = "back up its log" | "back up a snapshot" | "remove old files of the backup";
+type Task =
+  | "back up its log"
+  | "back up if it becomes the leader"
+  | "back up a snapshot"
+  | "remove old files of the backup";
 
 /** What a node knows about the target while it writes. */
 interface Position {
   readonly archive: Archive;
-  newest: LogEntry | undefined;
-  /** Whether `newest` is known to belong to the log of this node. */
-  isOwnLog: boolean;
-  folder: string | undefined;
-  filesInFolder: number;
+  readonly log: LogWriter;
   snapshot: { readonly slot: number; readonly atMs: number } | undefined;
   /** The slot of a state that the node has from a snapshot, without the log before it. */
   unloggedSlot: number;
@@ -92,30 +90,32 @@ interface Position {
 }
 
 export class BackupWriter {
-  readonly #openArchive: () => Archive;
+  readonly #backup: OwnBackup;
   readonly #config: BackupConfig;
   readonly #source: BackupSource;
   readonly #failures = new Map<Task, string>();
   readonly #clock = new CautiousClock();
+  #waiting: string | undefined = "it compares its data with its backup";
   #position: Position | undefined;
   /** Undefined while another node writes. */
-  #writesSinceMs: number | undefined;
+  #writing: { readonly sinceMs: number; readonly epoch: string } | undefined;
   #sawLeaderAtMs = Date.now();
+  #checked = { atMs: 0, archive: "" };
   #leads = false;
   #snapshotBytes = 0;
   #settledSlot = 0;
   /** The earliest time for the next snapshot, on the clock of `performance`. */
   #nextSnapshotAt = 0;
 
-  constructor(openArchive: () => Archive, config: BackupConfig, source: BackupSource) {
-    this.#openArchive = openArchive;
+  constructor(config: BackupConfig, source: BackupSource) {
+    this.#backup = new OwnBackup({ ...source, tail: (after) => this.#tail(after) });
     this.#config = config;
     this.#source = source;
   }
 
   get status(): BackupStatus {
     const restorableAtMs = this.#position?.restorableAtMs;
-    const sinceMs = restorableAtMs ?? this.#writesSinceMs;
+    const sinceMs = restorableAtMs ?? this.#writing?.sinceMs;
     const behindMs = Math.max(0, Date.now() - (sinceMs ?? 0));
     const [failure] = this.#failures.values();
     const isStarting = restorableAtMs === undefined && behindMs < startingMs;
@@ -123,25 +123,83 @@ export class BackupWriter {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
       behindSeconds: sinceMs === undefined || isStarting ? undefined : behindMs / 1000,
-      failure,
+      failure: this.#failures.get("back up its log") ?? failure,
+      waiting: this.#waiting,
     };
   }
 
-  /** Writes until the signal aborts, and then the rest of the log. Never rejects. */
+  /** Writes until the signal aborts, and then completes the backup, or says that it could not. Never rejects. */
   async run(stop: AbortSignal): Promise<void> {
-    const pause = (ms: number) => setTimeout(ms, undefined, { signal: stop }).catch(() => stop.reason);
-    const writeLog = async (): Promise<void> => {
-      for (let isLast = false; !isLast;) {
-        isLast = stop.aborted;
-        const hasMore = await this.#attempt("back up its log", () => this.#logStep(isLast));
-        if (hasMore === true) isLast = false;
-        else await pause(hasMore === undefined ? fileMs : pollMs);
-      }
-    };
+    await Promise.race([this.#awaitAgreement(stop), aborted(stop)]);
+    if (this.#waiting !== undefined) return;
+    const end = new AbortController();
     const writeSnapshots = async (): Promise<void> => {
-      for (; !stop.aborted; await pause(pollMs)) await this.#snapshotStep(stop);
+      for (; !end.signal.aborted; await pause(pollMs, end.signal)) await this.#snapshotStep(end.signal);
     };
-    await Promise.all([writeLog(), writeSnapshots()]);
+    void writeSnapshots();
+    const completing = this.#writeLogUntil(stop).then(() => this.#complete(end.signal));
+    const late = aborted(stop).then(() => pause(stopMs, end.signal));
+    const isComplete = await Promise.race([completing, late.then(() => this.#writing === undefined)]);
+    end.abort();
+    if (isComplete) return;
+    const why = this.status.failure ?? "the target is too slow";
+    this.#tell(`stops before the backup has all its writes, so keep its data folder: ${why}`, "backupFailed");
+  }
+
+  /** A node whose backup has writes that it lacks would serve old data, and give out revisions and lock tokens again. */
+  async #awaitAgreement(stop: AbortSignal): Promise<void> {
+    let why: string | undefined;
+    for (const since = performance.now(); !stop.aborted && this.#source.isWitness !== true;) {
+      // A target that fails must not stop the cluster. The steps that follow report it.
+      why = await this.#backup.disagreement().catch(() => why);
+      if (why === undefined) break;
+      const waitedMs = performance.now() - since;
+      this.#waiting = why;
+      if (waitedMs >= startingMs && this.#failures.get("back up its log") !== why) {
+        this.#failures.set("back up its log", why);
+        this.#tell(`waits: ${why}`, "waiting");
+      }
+      await pause(Math.min(fileMs, 20 + waitedMs / 10), stop);
+    }
+    if (stop.aborted) return;
+    this.#failures.clear();
+    this.#waiting = undefined;
+    this.#source.holdClients(false);
+  }
+
+  async #writeLogUntil(stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) {
+      const hasMore = await this.#attempt("back up its log", () => this.#logStep(false));
+      if (hasMore !== true) await pause(hasMore === undefined ? fileMs : pollMs, stop);
+    }
+  }
+
+  /** Resolves with true when all that the node has applied can be restored, or another node writes. */
+  async #complete(end: AbortSignal): Promise<boolean> {
+    for (
+      let [holds, workedAt] = [false, performance.now()];
+      !end.aborted && performance.now() < workedAt + failingMs;
+    ) {
+      const hasMore = await this.#attempt("back up its log", () => this.#logStep(true));
+      if (hasMore !== undefined) workedAt = performance.now();
+      const position = this.#position;
+      const isComplete =
+        position === undefined ||
+        position.log.standing === "ahead" ||
+        (position.log.isCurrent && isRestorable(position));
+      const isDone = hasMore === false && isComplete;
+      if (isDone && holds) return true;
+      // Clients wait only for the last file, and not for a target that fails.
+      holds = hasMore !== undefined && isComplete;
+      this.#source.holdClients(holds);
+      if (hasMore !== true && this.#writing !== undefined) await pause(isDone ? lastCallsMs : pollMs, end);
+    }
+    return false;
+  }
+
+  #tail(after: number, minBytes = 0): Promise<TailReport | undefined> {
+    const report = this.#writing && { epoch: this.#writing.epoch, place: this.#position?.log.place };
+    return this.#source.tail(after, minBytes, report);
   }
 
   /** Reports when a task begins to fail, and when it works again. Returns undefined if it has failed. */
@@ -164,22 +222,26 @@ export class BackupWriter {
     const isDue =
       isLast || this.#failures.has("back up its log") || Math.abs(nowMs - (position?.loggedAtMs ?? 0)) >= fileMs;
     const minBytes = Math.min(fileBytes, (this.#config.bufferBytes ?? defaultBufferBytes) / 4);
-    const after = position === undefined ? Infinity : (position.newest?.last.slot ?? 0);
-    const report = await this.#source.tail(after, isDue ? 0 : minBytes);
-    if (report === undefined || !this.#writes(report, nowMs)) return false;
-    if (position === undefined) {
-      this.#position = await this.#readPosition();
-      return true;
+    const after = position?.log.isCurrent === true ? (position.log.newest?.last.slot ?? 0) : undefined;
+    const report = await this.#tail(after ?? Infinity, isDue ? 0 : minBytes);
+    if (report === undefined) return false;
+    const { records, record } = report;
+    const epoch = this.#epochIfWriting(report, nowMs, isLast);
+    if (epoch === undefined) {
+      if (!isLast && report.slot > 0) await this.#checkWhenDue(record);
+      return false;
     }
-    const { records } = report;
-    if (isDue) await this.#requireNewest(position);
-    if (!position.isOwnLog && report.slot >= after) await this.#requireOwnLog(position);
+    const archive = this.#backup.archiveOf(record);
+    if (position?.archive.name !== archive.name) return this.#findEnd(this.#begin(archive, epoch), record);
+    if (after === undefined) return this.#findEnd(position, record);
     if (records !== undefined) {
       // A node whose log begins later would need a snapshot, and only the leader writes those.
-      if (records.first > after + 1 && !this.#leads) return false;
-      await this.#writeLog(position, records);
+      if (records.first > after + 1 && !this.#leads) {
+        position.unloggedSlot = records.first - 1;
+        return false;
+      }
+      if (!(await this.#writeLog(position, records, report))) return true;
     } else if (!isDue) return false;
-    else if (report.slot < after) return this.#waitForSlot(position, after, nowMs);
     // The node has restored a snapshot, and applied nothing since.
     else if (report.snapshotSlot > after) position.unloggedSlot = report.snapshotSlot;
     const hasMore = records !== undefined && records.last.slot < report.slot;
@@ -188,110 +250,95 @@ export class BackupWriter {
     return hasMore;
   }
 
-  #writes({ leader, slot, snapshotBytes, settledSlot = 0 }: TailReport, nowMs: number): boolean {
+  #epochIfWriting(
+    { leader, slot, snapshotBytes, settledSlot = 0 }: TailReport,
+    nowMs: number,
+    isLast: boolean,
+  ): string | undefined {
     this.#snapshotBytes = snapshotBytes;
     this.#settledSlot = settledSlot;
     if (leader !== 0) this.#sawLeaderAtMs = nowMs;
     this.#leads = leader === this.#source.node;
-    const wrote = this.#writesSinceMs !== undefined;
+    const wrote = this.#writing !== undefined;
     const writes =
-      slot > 0 && (this.#leads || (leader === 0 && (wrote || nowMs - this.#sawLeaderAtMs >= leaderlessMs)));
-    this.#writesSinceMs = writes ? (this.#writesSinceMs ?? nowMs) : undefined;
-    if (writes) return true;
+      slot > 0 && (this.#leads || (leader === 0 && (wrote || isLast || nowMs - this.#sawLeaderAtMs >= leaderlessMs)));
+    if (writes === wrote) return this.#writing?.epoch;
+    this.#writing = writes ? { sinceMs: nowMs, epoch: LogWriter.newEpoch() } : undefined;
     this.#position = undefined;
     this.#failures.clear();
-    return false;
+    return this.#writing?.epoch;
   }
 
-  async #readPosition(): Promise<Position> {
-    const archive = this.#openArchive();
-    const newest = await archive.newestLog();
-    const snapshot = await archive.newestSnapshot();
-    const position = {
-      ...{ archive, newest, folder: undefined, filesInFolder: 0, bytesSinceSnapshot: 0, loggedAtMs: 0, tidiedAtMs: 0 },
-      ...{ snapshot, unloggedSlot: 0, isOwnLog: false, isIncomplete: false, checkedAtMs: 0 },
-    };
-    const restorable = isRestorable(position) ? newest?.last : snapshot;
-    return { ...position, restorableAtMs: restorable?.atMs };
+  /** Otherwise a share that is not mounted would be noticed only after an election. */
+  async #checkWhenDue(record: BackupRecord | undefined): Promise<void> {
+    const place = this.#backup.ownOf(record?.place);
+    if (place === undefined || place.head === 0) return;
+    if (Math.abs(Date.now() - this.#checked.atMs) < headMs && place.archive === this.#checked.archive) return;
+    this.#checked = { atMs: Date.now(), archive: place.archive };
+    await this.#attempt("back up if it becomes the leader", () => this.#backup.check(record));
   }
 
-  /** After a folder was unmounted or mounted again, the log would otherwise continue behind a gap. */
-  async #requireNewest({ archive, newest }: Position): Promise<void> {
-    if (newest === undefined || !(await archive.hasLost(newest.name))) return;
-    this.#position = undefined;
-    throw new BackupError(
-      `${archive.show(newest.name)} has disappeared: is the target still mounted? If another node has led meanwhile, it may have removed the file, which is harmless`,
-    );
-  }
-
-  async #requireOwnLog(position: Position): Promise<void> {
-    const { archive, newest } = position;
-    const { tail } = this.#source;
-    if (newest !== undefined) await requireOwnLog(archive, newest, (await tail(newest.first - 1, 0))?.records);
-    position.isOwnLog = true;
-  }
-
-  /** A new leader may still be catching up, but not for long. */
-  #waitForSlot({ archive }: Position, slot: number, nowMs: number): false {
-    if (!this.#leads || nowMs - (this.#writesSinceMs ?? nowMs) < catchingUpMs) return false;
-    const advice = `unless it is catching up, that is the log of another cluster with the same name: ${otherClusterRemedy}`;
-    throw new BackupError(`${archive.show()} ends at slot ${slot}, which this node has not reached; ${advice}`);
-  }
-
-  async #writeLog(position: Position, { first, last, bytes }: LogRecords): Promise<void> {
-    const { newest } = position;
-    const wasRestorable = isRestorable(position);
-    const previous = newest?.last.slot === first - 1 ? newest : undefined;
-    const isFull = position.filesInFolder >= filesPerFolder || previous === undefined;
-    const folder = isFull || position.folder === undefined ? logFolder(first) : position.folder;
-    const entry = { first, last, since: previous?.since ?? first };
-    const name = logName(folder, entry);
-    await position.archive.write(name, bytes, previous?.name);
-    await this.#requireNewest(position).catch(async (failure: unknown) => {
-      // Its name says that there is no gap before it.
-      await position.archive.remove(name);
-      throw failure;
+  #begin(archive: Archive, epoch: string): Position {
+    const log = new LogWriter(this.#backup, archive, epoch, (what) => this.#tell(what, "backupFailed"));
+    return (this.#position = {
+      ...{ archive, log, snapshot: undefined, unloggedSlot: 0, isIncomplete: false, bytesSinceSnapshot: 0 },
+      ...{ loggedAtMs: 0, restorableAtMs: undefined, tidiedAtMs: 0, checkedAtMs: 0 },
     });
-    position.filesInFolder = folder === position.folder ? position.filesInFolder + 1 : 1;
-    position.folder = folder;
-    position.newest = { ...entry, name };
-    position.bytesSinceSnapshot += bytes.length;
-    if (newest === undefined || !wasRestorable || isRestorable(position)) return;
-    const slots = `slots ${newest.last.slot + 1} to ${first - 1}`;
+  }
+
+  /** Returns whether the node can continue there. */
+  async #findEnd(position: Position, record: BackupRecord | undefined): Promise<boolean> {
+    const { archive, log } = position;
+    const known = log.newest?.name;
+    await log.findEnd(record, this.#leads);
+    if (!log.isCurrent || (log.newest?.name === known && position.loggedAtMs > 0)) return log.isCurrent;
+    position.snapshot = await archive.newestSnapshot();
+    position.restorableAtMs ??= (isRestorable(position) ? log.newest?.last : position.snapshot)?.atMs;
+    return true;
+  }
+
+  async #writeLog(position: Position, records: LogRecords, report: TailReport): Promise<boolean> {
+    const [{ newest }, wasRestorable] = [position.log, isRestorable(position)];
+    if (!(await position.log.append(records, report))) return false;
+    position.bytesSinceSnapshot += records.bytes.length;
+    if (newest === undefined || !wasRestorable || isRestorable(position)) return true;
+    const slots = `slots ${newest.last.slot + 1} to ${records.first - 1}`;
     this.#tell(`no longer has ${slots} for the backup, which continues with a new snapshot`, "backupFailed");
+    return true;
   }
 
   async #snapshotStep(stop: AbortSignal): Promise<void> {
     const position = this.#position;
-    if (position === undefined || !this.#leads) return;
+    if (position?.log.standing !== "own" || !this.#leads) return;
     const canWrite = position.loggedAtMs > 0 && !this.#failures.has("back up its log");
     const isDue = this.#failures.has("back up a snapshot") || this.#isSnapshotDue(position);
     if (canWrite && isDue && performance.now() >= this.#nextSnapshotAt)
       await this.#attempt("back up a snapshot", () => this.#writeSnapshot(position, stop), stop);
     const waitMs = this.#failures.has("remove old files of the backup") ? tidyAgainMs : tidyMs;
-    if (stop.aborted || !position.isOwnLog || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
+    if (stop.aborted || Math.abs(Date.now() - position.tidiedAtMs) < waitMs) return;
     await this.#attempt("remove old files of the backup", () => this.#tidy(position), stop);
     position.tidiedAtMs = Date.now();
   }
 
   #isSnapshotDue(position: Position): boolean {
-    const { snapshot, newest, bytesSinceSnapshot } = position;
+    const { snapshot, log, bytesSinceSnapshot } = position;
     if (snapshot === undefined || !isRestorable(position)) return true;
     // A restore would run the command again that made the replicas differ, or a migration whose code has changed since.
     if (snapshot.slot < this.#settledSlot) return true;
     // A snapshot may have the time of a clock that was far ahead.
     const isOld = Math.abs(Date.now() - snapshot.atMs) >= (this.#config.snapshotHours ?? defaultSnapshotHours) * hourMs;
     const isLong = bytesSinceSnapshot >= Math.max(minLogBytes, logFactor * this.#snapshotBytes);
-    return (isOld || isLong) && (newest?.last.slot ?? 0) > snapshot.slot;
+    return (isOld || isLong) && (log.newest?.last.slot ?? 0) > snapshot.slot;
   }
 
   async #writeSnapshot(position: Position, stop: AbortSignal): Promise<void> {
-    const { snapshots, tail } = this.#source;
+    const { snapshots } = this.#source;
     const [known, since] = [position.snapshot?.slot, performance.now()];
     this.#nextSnapshotAt = since + fileMs;
     // An earlier leader may have finished one meanwhile.
     if ((await this.#findSnapshot(position))?.slot !== known) position.bytesSinceSnapshot = 0;
     if (!this.#isSnapshotDue(position)) return;
+    await position.log.requireOwn();
     const bytesBefore = position.bytesSinceSnapshot;
     const beganAt = performance.now();
     await snapshots.makeSnapshot().finally(() => {
@@ -300,13 +347,14 @@ export class BackupWriter {
     const file = openNewestSnapshot(snapshots.folder);
     if (file === undefined) return;
     try {
-      const report = await tail(Infinity, 0);
+      const report = await this.#tail(Infinity);
       if (report === undefined) return;
       const point = { slot: file.info.slot, revision: report.revision, atMs: Date.now() };
       // The point includes the writes that were applied while the snapshot was made, and only the log has those.
       if (report.slot > point.slot) await this.#waitForLog(position, report.slot, stop);
       if (stop.aborted) return;
-      await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, stop).catch(async (failure) => {
+      const upload = { signal: stop, confirm: () => position.log.requireOwn() };
+      await uploadSnapshot(position.archive, file, { ...snapshots.about, ...point }, upload).catch(async (failure) => {
         // Otherwise repeated attempts would fill the target.
         if (!stop.aborted) await Promise.allSettled([position.archive.removeSnapshot(snapshotFolder(point))]);
         this.#nextSnapshotAt = Math.max(this.#nextSnapshotAt, since + (performance.now() - since) * retryFactor);
@@ -323,7 +371,7 @@ export class BackupWriter {
 
   /** Gives up if the log may never reach the slot, because the snapshot may then be all that can be restored. */
   async #waitForLog(position: Position, slot: number, stop: AbortSignal): Promise<void> {
-    while (Math.max(position.newest?.last.slot ?? 0, position.unloggedSlot) < slot) {
+    while (Math.max(position.log.newest?.last.slot ?? 0, position.unloggedSlot) < slot) {
       if (stop.aborted || !this.#leads || this.#position !== position || this.#failures.has("back up its log")) return;
       await setTimeout(pollMs);
     }
@@ -349,8 +397,8 @@ export class BackupWriter {
 
   async #checkFiles(position: Position, snapshot: SnapshotEntry): Promise<void> {
     if (!isRestorable(position)) return;
-    const { archive, newest } = position;
-    const missing = await findMissing(archive, snapshot, newest?.last.slot ?? 0);
+    const { archive, log } = position;
+    const missing = await findMissing(archive, snapshot, log.newest?.last.slot ?? 0);
     position.checkedAtMs = Date.now();
     if (missing === undefined) return;
     position.isIncomplete = true;
@@ -363,33 +411,16 @@ export class BackupWriter {
 }
 
 /** Whether the log continues the newest snapshot without a gap. */
-function isRestorable({ snapshot, newest, unloggedSlot, isIncomplete }: Omit<Position, "restorableAtMs">): boolean {
-  return snapshot !== undefined && !isIncomplete && snapshot.slot >= Math.max(unloggedSlot, (newest?.since ?? 0) - 1);
+function isRestorable({ snapshot, log, unloggedSlot, isIncomplete }: Position): boolean {
+  const firstNeeded = Math.max(unloggedSlot, (log.newest?.since ?? 0) - 1);
+  return snapshot !== undefined && !isIncomplete && snapshot.slot >= firstNeeded;
 }
 
-/** Writes the backup until the scope closes. */
-export const continuousBackup = Effect.fnUntraced(function* (
-  config: BackupConfig,
-  source: BackupSource,
-): Effect.fn.Return<BackupWriter, ConfigurationError, Scope.Scope> {
-  const [stop, giveUp] = [new AbortController(), new AbortController()];
-  const [target, keys] = yield* Effect.tryPromise({
-    try: async () => [await openTarget(config, giveUp.signal), keysOf(config)] as const,
-    catch: (cause) => new ConfigurationError({ message: `backup: ${errorMessage(cause)}`, cause }),
-  });
-  // A node that joins learns the generation from the members, before it applies a slot.
-  const openArchive = (): Archive => {
-    const [{ cluster }, generation] = [source.snapshots.about, readGeneration(source.data)?.generation];
-    return new Archive(target, generation ? `${cluster}.${generation}` : cluster, keys);
-  };
-  const writer = new BackupWriter(openArchive, config, source);
-  const running = writer.run(stop.signal);
-  yield* Effect.addFinalizer(() =>
-    Effect.promise(async () => {
-      stop.abort();
-      await Promise.race([running, setTimeout(stopMs, undefined, { ref: false })]);
-      giveUp.abort();
-    }),
-  );
-  return writer;
-});
+/** Ends early when the signal aborts. */
+function pause(ms: number, signal: AbortSignal): Promise<unknown> {
+  return setTimeout(ms, undefined, { signal }).catch(() => signal.reason);
+}
+
+async function aborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await once(signal, "abort");
+}

@@ -17,7 +17,7 @@ export const backupMetrics: readonly Metric[] = [
   {
     name: "synod_backup_failing",
     type: "gauge",
-    help: "1 if the node's last attempt to write the backup has failed; only with a backup.",
-    read: ({ backup }) => only(backup && Number(backup.isWriting && backup.failure !== undefined)),
+    help: "1 if the node cannot write the backup, or could not as the leader; only with a backup.",
+    read: ({ backup }) => only(backup && Number(backup.failure !== undefined)),
   },
 ];

@@ -1,0 +1,155 @@
+/** Appends to the log of the backup, while one node writes it. Other nodes may do so at the same time, and so may a copy of the cluster. */
+import type { TailReport } from "@synod/actors";
+import { headersOf, recordsOf, type BackupPlace, type BackupRecord, type LogRecords } from "@synod/machines/internal";
+import { randomBytes } from "node:crypto";
+import { posix } from "node:path";
+import type { Archive } from "./archive.ts";
+import { BackupError } from "./backup-error.ts";
+import { readHead, writeHead, type Head } from "./head.ts";
+import { linkAfter, logFolder, logName, type LogEntry } from "./names.ts";
+import { anotherTarget, type OwnBackup } from "./own-backup.ts";
+import { epochAt, readEnd, type Standing } from "./standing.ts";
+
+/** An S3 server lists this many files in one answer. */
+const filesPerFolder = 1000;
+/** A leader that has not reached the end of the backup after this time never will. */
+const catchingUpMs = 5000;
+/** The head is recorded this often while clients write, and read again this often while they do not. */
+export const headMs = 10_000;
+
+export class LogWriter {
+  readonly archive: Archive;
+  readonly #backup: OwnBackup;
+  readonly #epoch: string;
+  readonly #warn: (what: string) => void;
+  /** What the cluster should record. */
+  place: BackupPlace | undefined;
+  /** What the last look at the end of the backup has shown; undefined if it has failed. */
+  standing: Standing | undefined;
+  /** The last head that is known to belong to the log of this node. */
+  #head: Head | undefined;
+  /** When the target last had that head; undefined if it must be read again. */
+  #seenAtMs: number | undefined;
+  #aheadSinceMs: number | undefined;
+  #recordedAtMs = 0;
+  /** A record is itself a write, so an idle cluster would make one after the other. */
+  #hasUnrecordedRequest = false;
+
+  constructor(backup: OwnBackup, archive: Archive, epoch: string, warn: (what: string) => void) {
+    this.#backup = backup;
+    this.archive = archive;
+    this.#epoch = epoch;
+    this.#warn = warn;
+  }
+
+  static newEpoch(): string {
+    return randomBytes(8).toString("hex");
+  }
+
+  get newest(): LogEntry | undefined {
+    return this.#head?.newest;
+  }
+
+  /** Whether `newest` is the end of the backup, so that `append` may follow. */
+  get isCurrent(): boolean {
+    return this.#seenAtMs !== undefined && Math.abs(Date.now() - this.#seenAtMs) < headMs;
+  }
+
+  /** Finds the end of the backup, and whether the node can continue there. */
+  async findEnd(record: BackupRecord | undefined, leads: boolean): Promise<void> {
+    const { archive } = this;
+    [this.standing, this.#seenAtMs] = [undefined, undefined];
+    const end = await readEnd(archive);
+    if (end === undefined) this.place ??= this.#backup.placeOf(archive, 0);
+    // The cluster may not have recorded this writer's first file yet.
+    this.#backup.requireUsable(archive, end?.head, this.#head === undefined ? record?.place : this.place);
+    const isKnown = end === undefined || end.head.newest.name === this.newest?.name;
+    const standing = isKnown ? "own" : await this.#backup.standingOf(end);
+    this.#aheadSinceMs = standing === "ahead" ? (this.#aheadSinceMs ?? Date.now()) : undefined;
+    // A replica that has applied the epoch of its leader has all that earlier leaders can have written.
+    const hasCaughtUp = leads && (record === undefined || record.epochs.at(-1)?.id === this.#epoch);
+    const isOvertaken = hasCaughtUp && Date.now() >= (this.#aheadSinceMs ?? Infinity) + catchingUpMs;
+    if (standing === "own") await this.#continueAt(end?.head, record);
+    else if (standing === "foreign" || isOvertaken) this.#branch(leads && record !== undefined);
+    this.standing = isOvertaken ? "foreign" : standing;
+  }
+
+  /** Resolves with false if the head has changed meanwhile. Then `findEnd` must follow. */
+  async append({ first, last, bytes }: LogRecords, { record }: TailReport): Promise<boolean> {
+    const [archive, head] = [this.archive, this.#head];
+    const previous = head?.newest.last.slot === first - 1 ? head.newest : undefined;
+    const count =
+      previous !== undefined && head !== undefined && head.filesInFolder < filesPerFolder ? head.filesInFolder : 0;
+    const folder = count > 0 ? posix.dirname(previous?.name ?? "") : logFolder(first);
+    const entry = { first, last, since: previous?.since ?? first, link: linkAfter(head?.newest) };
+    const newest = { ...entry, name: logName(folder, entry) };
+    this.#seenAtMs = undefined;
+    await archive.write(newest.name, bytes, previous?.name);
+    // Another writer may have been faster, or the folder may have been unmounted.
+    const [found] = await Promise.allSettled([readHead(archive)]);
+    if (found.status === "rejected" || nameIn(found.value) !== head?.newest.name) {
+      // A file that stays lies beside the chain, and does no harm.
+      await Promise.allSettled([archive.remove(newest.name)]);
+      if (found.status === "rejected") throw found.reason;
+      return false;
+    }
+    const plainThrough = archive.encrypts ? (head?.plainThrough ?? 0) : undefined;
+    const next = { newest, filesInFolder: count + 1, epoch: epochAt(record, last.slot), plainThrough };
+    await writeHead(archive, next);
+    [this.#head, this.#seenAtMs] = [next, Date.now()];
+    this.#hasUnrecordedRequest ||= hasRequest(first, bytes);
+    this.#recordWhenDue();
+    return true;
+  }
+
+  /** Rejects unless the backup still is that of this node's log. */
+  async requireOwn(): Promise<void> {
+    const end = await readEnd(this.archive);
+    if (end === undefined ? this.#head !== undefined : (await this.#backup.standingOf(end)) !== "own")
+      throw new BackupError(`the log in ${this.archive.show()} is no longer that of this node`);
+  }
+
+  /** Nobody can tell which of the two is the original, so both need a backup. */
+  #branch(canRecord: boolean): void {
+    const what = `another cluster with the same name, such as a clone of a server, has written to ${this.archive.show()}`;
+    if (!canRecord) throw new BackupError(`${what}; stop it, and ${anotherTarget}`);
+    const branch = this.#backup.branchOf(this.archive, this.#epoch);
+    if (this.place?.archive !== branch.archive)
+      this.#warn(`continues its backup in ${branch.archive}, because ${what}`);
+    this.place = branch;
+  }
+
+  async #continueAt(head: Head | undefined, record: BackupRecord | undefined): Promise<void> {
+    const { archive } = this;
+    const [slot, recorded] = [head?.newest.last.slot ?? 0, this.#backup.ownOf(record?.place)?.head ?? 0];
+    if (slot < recorded)
+      this.#warn(
+        `finds that ${archive.show()} has gone back from slot ${recorded} to ${slot}, and writes the rest again`,
+      );
+    // From now on, a restore believes no later file that is not encrypted.
+    const mustEncrypt = head !== undefined && archive.encrypts && head.plainThrough === undefined;
+    const plainThrough = mustEncrypt ? Math.max(slot, (await archive.newestSnapshot())?.slot ?? 0) : head?.plainThrough;
+    const repaired = head && { ...head, plainThrough, filesInFolder: Math.min(head.filesInFolder, filesPerFolder) };
+    if (repaired !== undefined && (mustEncrypt || head?.filesInFolder === Infinity)) await writeHead(archive, repaired);
+    [this.#head, this.#seenAtMs] = [repaired, Date.now()];
+    if (slot < recorded) this.place = undefined;
+    this.#recordWhenDue();
+  }
+
+  #recordWhenDue(): void {
+    const isDue = this.#hasUnrecordedRequest && Math.abs(Date.now() - this.#recordedAtMs) >= headMs;
+    if (!isDue && this.place?.archive === this.archive.name && this.place.head > 0) return;
+    this.place = this.#backup.placeOf(this.archive, this.newest?.last.slot ?? 0);
+    [this.#recordedAtMs, this.#hasUnrecordedRequest] = [Date.now(), false];
+  }
+}
+
+function nameIn(head: Head | Error): string | undefined {
+  return head instanceof Error ? undefined : head.newest.name;
+}
+
+function hasRequest(first: number, bytes: Uint8Array): boolean {
+  for (const { value } of recordsOf(first, bytes))
+    for (const { kind } of headersOf(value)) if (kind === "request") return true;
+  return false;
+}

@@ -1,0 +1,72 @@
+/** Connects the writer of the continuous backup with a node's target and thread. */
+import { readGeneration, type NodeNetwork } from "@synod/actors";
+import { ConfigurationError } from "@synod/cluster";
+import { errorMessage } from "@synod/storage";
+import * as Effect from "effect/Effect";
+import type * as Scope from "effect/Scope";
+import type { BackupConfig } from "../../config/node-config.ts";
+import { Archive } from "./archive.ts";
+import { keysOf, openTarget } from "./open.ts";
+import { BackupWriter, defaultBufferBytes, type BackupSource } from "./writer.ts";
+
+export class NodeBackup {
+  readonly ofThread: NonNullable<NodeNetwork["backup"]>;
+  readonly #config: BackupConfig;
+  readonly #agreement = Promise.withResolvers<void>();
+
+  constructor(config: BackupConfig) {
+    const { target, endpoint, bufferBytes = defaultBufferBytes } = config;
+    this.#config = config;
+    this.ofThread = {
+      target: endpoint === undefined ? target : `${target} at ${endpoint}`,
+      tailBytes: bufferBytes,
+      holdsClients: new Int32Array(new SharedArrayBuffer(4)).fill(1),
+    };
+  }
+
+  /** Resolves when the node begins to serve. */
+  get agreed(): Promise<void> {
+    return this.#agreement.promise;
+  }
+
+  /** Writes the backup until the scope closes. */
+  readonly run = Effect.fnUntraced(
+    { self: this },
+    function* (
+      this: NodeBackup,
+      data: string,
+      source: Pick<BackupSource, "node" | "isWitness" | "snapshots" | "tail" | "onNotice">,
+    ): Effect.fn.Return<BackupWriter, ConfigurationError, Scope.Scope> {
+      const [stop, giveUp] = [new AbortController(), new AbortController()];
+      const [target, keys] = yield* Effect.tryPromise({
+        try: async () => [await openTarget(this.#config, giveUp.signal), keysOf(this.#config)] as const,
+        catch: (cause) => new ConfigurationError({ message: `backup: ${errorMessage(cause)}`, cause }),
+      });
+      const { cluster } = source.snapshots.about;
+      let generation = 0;
+      const name = (): string => {
+        generation ||= Number(readGeneration(data)?.generation);
+        return generation > 0 ? `${cluster}.${generation}` : cluster;
+      };
+      const writer = new BackupWriter(this.#config, {
+        ...source,
+        target: this.ofThread.target,
+        name,
+        open: (folder) => new Archive(target, folder, keys),
+        holdClients: (holds) => {
+          Atomics.store(this.ofThread.holdsClients, 0, Number(holds));
+          if (!holds) this.#agreement.resolve();
+        },
+      });
+      const running = writer.run(stop.signal);
+      yield* Effect.addFinalizer(() =>
+        Effect.promise(async () => {
+          stop.abort();
+          await running;
+          giveUp.abort();
+        }),
+      );
+      return writer;
+    },
+  );
+}
