@@ -1,6 +1,6 @@
 import { freePorts } from "@synod/transports/network";
 import type { KeyValueClient } from "@synod/client";
-import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { patiently, Peers } from "./peers.ts";
@@ -119,9 +119,34 @@ test("a copy from the time of a single member does not run beside the cluster th
   await cluster.replace(1, 0);
   cpSync(copy, peers.dataOf(0), { recursive: true });
   peers.logs[0] = "";
+  for (const peer of [1, 2]) await peers.stop(peer);
   peers.start(0);
+  await vi.waitFor(async () => expect(await peers.readiness(0)).toContain("may be an old copy"), patiently);
+  for (const peer of [1, 2]) peers.start(peer);
   await peers.settled();
   expect(peers.logs[0]).not.toContain("runs node 1 ");
+});
+
+test("what starts at the address of a dead peer serves nobody, and leaves the working cluster alone", async () => {
+  const peers = await formed();
+  await using cluster = await peers.connect();
+  await cluster.client().put("orders", "1", { deadlineMs });
+  await peers.stop(2);
+  const trial = join(peers.folder, "trial");
+  expect(await runHere(["recover", "--data", trial, "--from", peers.dataOf(2)])).toMatchObject({ code: 0 });
+  await cluster.client().put("orders", "2", { deadlineMs });
+  const waitsWith = async (flags: readonly string[], reason: string): Promise<void> => {
+    peers.start(2, [2], flags);
+    await vi.waitFor(async () => expect(await peers.readiness(2)).toContain(reason), patiently);
+    await peers.stop(2);
+  };
+  await waitsWith(["--data", join(peers.folder, "empty"), "--size", "1"], "its folder is empty, but the cluster at");
+  // Like a restore, it knows no former addresses.
+  const path = join(trial, "node-1", "generation.json");
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), former: [] }));
+  await waitsWith(["--data", trial], "so this peer does not serve");
+  await cluster.client().append("orders", "3", { deadlineMs });
+  expect(await cluster.client().get("orders", { deadlineMs })).toBe("23");
 });
 
 test("a recovered peer does not begin while a listed peer has another secret", async () => {

@@ -108,16 +108,28 @@ test("a client calls the address of a node that has left once a minute, while it
   await expect.poll(pauses).toEqual([undefined, undefined, undefined]);
 });
 
-test("a user's client changes to the recovered cluster, and that of a peer stays with its own", async () => {
+test("a user's client changes to a recovered cluster only without its own majority, and that of a peer never", async () => {
   const recovered = await newNode("multi", { generation: 306 }, 2);
-  const { endpoints } = await newNode("multi", { nodes: { 2: recovered.endpoints[0] } });
+  const { node, endpoints } = await newNode("multi", {
+    nodes: { 2: recovered.endpoints[0] },
+    members: [1],
+    highest: 1,
+  });
   const settings = { endpoints, tls: undefined, token: undefined, deadlineMs: 5000 };
   const [ofUser, ofPeer] = [
     await ClientNetwork.open(settings),
     await ClientNetwork.open({ ...settings, generation: 0 }),
   ];
   onTestFinished(() => [ofUser, ofPeer].forEach((network) => network.close()));
-  await expect.poll(() => [...ofUser.endpoints]).toEqual([endpointOfNode(2)]);
+  const now = performance.now.bind(performance);
+  const later = vi.spyOn(performance, "now").mockImplementation(() => now() + 60_000);
+  onTestFinished(() => later.mockRestore());
+  await expect(ofUser.ask(2, "status")).rejects.toThrow("the earlier one still answers");
+  expect(ofUser.nodes.mayWork).toBe(true);
+
+  for (const client of node.connected.keys())
+    node.say(client, JSON.stringify({ nodes: {}, members: [1, 2, 3], highest: 3 }));
+  await expect.poll(() => [...ofUser.endpoints], { timeout: 10_000 }).toEqual([endpointOfNode(2)]);
   expect([...ofPeer.endpoints]).toEqual([endpointOfNode(1)]);
   const direct = { ...settings, endpoints: recovered.endpoints, generation: 0, deadlineMs: 1000 };
   await expect(ClientNetwork.open(direct)).rejects.toBeInstanceOf(Unreachable);

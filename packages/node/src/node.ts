@@ -41,7 +41,7 @@ import { observe } from "./observe/observe.ts";
 import { Observer, type Observation } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
 import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
-import { stopFormerNode } from "./recovery/former-nodes.ts";
+import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -192,6 +192,9 @@ export class Node implements AsyncDisposable {
     if (config.machine !== undefined) yield* requireVersion(data, version);
     let keys = yield* readKeys(config);
     const backup = config.backup && new NodeBackup(config.backup);
+    const caller = () => ({ cluster, tls: keys, generation: Number(generation) });
+    const recovered = { data, node, caller, addresses: former.filter((each) => each !== showPlace(config.advertise)) };
+    if (!config.isPeer) yield* requireNoOldMajority(recovered);
     const network: NodeNetwork = {
       cluster,
       machine: behaviour,
@@ -255,9 +258,10 @@ export class Node implements AsyncDisposable {
     if (config.machine !== undefined) yield* recordVersion(data, version);
     yield* Deferred.succeed(running, supervisor);
     observer.watch(supervisor);
-    const caller = () => ({ cluster, tls: keys, generation: Number(generation) });
-    for (const address of former.filter((each) => each !== network.advertise))
-      yield* Effect.forkScoped(stopFormerNode(address, caller, (notice) => onNotice(notice, "different")));
+    yield* stopFormerNodes(recovered, supervisor, (notice) => onNotice(notice, "different")).pipe(
+      Effect.map((why) => why !== undefined && !config.isPeer && onGivenUp?.(why)),
+      Effect.forkScoped,
+    );
     const snapshots = {
       about: { cluster, machine: machineName, ...(version === undefined ? {} : { version }) },
       folder: join(roleFolder(kept.folder, node, "learner").folder, "snapshots"),

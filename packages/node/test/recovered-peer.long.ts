@@ -1,6 +1,7 @@
 /** The first start of a recovered peer, beside another peer that only answers its questions. */
 import { keyValueModule } from "@synod/actors";
 import { Replica } from "@synod/machines";
+import type { Majority } from "@synod/protocol/internal";
 import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -26,11 +27,12 @@ interface Situation {
   readonly commands?: readonly NewClusterOptions[];
   readonly generation: number;
   readonly lacksLeader?: boolean;
+  readonly majority?: Majority;
   readonly isListed?: boolean;
 }
 
 /** Returns what the peer has logged when it has decided, and the names with which it has answered before. */
-async function start({ commands = [{}], generation, lacksLeader = false, isListed = true }: Situation) {
+async function start({ commands = [{}], generation, lacksLeader = false, majority, isListed = true }: Situation) {
   const [own = anyPort, other = anyPort] = (await freePorts(2)).map((port) => ({ ...anyPort, port }));
   const data = newFolder();
   for (const command of commands) {
@@ -44,7 +46,7 @@ async function start({ commands = [{}], generation, lacksLeader = false, isListe
     return {
       ...{ token: "t", name: "b", instance: "1", address: showPlace(other), listed: [], node: 1 },
       founders: [{ name: "b", token: "t", recovered: { cluster, generation } }],
-      view: { membership: 0, members: [1], highest: 1, met: [], lacksLeader },
+      view: { membership: 0, members: [1], highest: 1, met: [], lacksLeader, majority },
     };
   });
   onTestFinished(() => listener.close());
@@ -55,14 +57,14 @@ async function start({ commands = [{}], generation, lacksLeader = false, isListe
   return { decision, firstName: heard[0] };
 }
 
-const restore = { isRollback: true };
-
 test.each<[string, Situation]>([
   ["its own cluster, which works again", { generation: 7 }],
   ["a working cluster that its list lacks", { generation: 7, isListed: false }],
   ["another recovery, even without a leader", { generation: 8, lacksLeader: true }],
-  ["another restore", { commands: [restore], generation: 8 }],
-  ["another restore, after its own was repeated", { commands: [restore, restore], generation: 8 }],
+  ["another recovery, after its own was repeated", { commands: [{}, {}], generation: 8, lacksLeader: true }],
+  ["a majority that is between two leaders", { generation: 7, lacksLeader: true, majority: "working" }],
+  ["a majority that has just started", { generation: 7, lacksLeader: true, majority: "new" }],
+  ["a working cluster, although it is forced", { commands: [{ mayReplaceRunning: true }], generation: 7 }],
 ])("a recovered peer gives way to %s", async (_, situation) => {
   const { decision, firstName } = await start(situation);
   expect(decision).toMatch(/so this peer joins it; the recovered data stays in .*before-recovery-\d/);
@@ -71,13 +73,11 @@ test.each<[string, Situation]>([
 });
 
 test.each<[string, Situation]>([
-  ["a cluster without a leader", { generation: 7, lacksLeader: true }],
+  ["a cluster without a majority", { generation: 7, lacksLeader: true }],
   [
     "a later one that only its repeated recovery knew",
     { commands: [{}, { latestGeneration: 2000 }], generation: 2000, lacksLeader: true },
   ],
-  ["a working cluster after a restore", { commands: [restore], generation: 7 }],
-  ["a working cluster if it is forced", { commands: [{ mayReplaceRunning: true }], generation: 7 }],
 ])("a recovered peer replaces %s", async (_, situation) => {
   expect((await start(situation)).decision).toContain("a runs node 1");
 });

@@ -4,6 +4,8 @@ import { freePorts, showPlace } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import fs, { cpSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
+import { createConnection, createServer } from "node:net";
+import { pipeline } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, Node, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
@@ -68,18 +70,59 @@ test("a single survivor serves at once and grows, and a node that joined later c
   expect(await cluster.client().get("order", patient)).toBe("123");
   expect((await cluster.client().get("large", patient)) === largest).toBe(true);
 
-  // The old node reappears at an address that no new node calls. A client that reaches both uses the new one.
-  await cluster.client().append("order", "4", patient);
   const elsewhere = { host: "127.0.0.1", port: (await freePorts(1))[0] ?? 0 };
   const copy = { ...fourth, data: `${fourth.data}-copy`, listen: elsewhere, advertise: elsewhere };
   const forced = recover({ nodes: [{ ...copy, joined: { 4: place } }] }, [], true);
   await expect(forced).rejects.toThrow("already recovered without this folder, and runs node 4");
-  await using _old = await Node.start(copy, quiet);
-  await using both = await world.connect([showPlace(elsewhere), showPlace(place)]);
-  const client = both.client();
-  await vi.waitFor(async () => expect(await client.get("order", patient)).toBe("1234"), soon);
-  await client.append("order", "5", patient);
-  expect(await cluster.client().get("order", patient)).toBe("12345");
+});
+
+test("a rehearsal at the address of a dead node gives way to the working cluster, whenever they meet", async () => {
+  await using world = await newThreeNodes();
+  const nodes = await startAll(world);
+  await using cluster = await world.connect();
+  await cluster.client().put("orders", "1", patient);
+  await expect.poll(async () => (await readinessOf(nodes[2] as Node)).status, soon).toBe(200);
+  await nodes[2]?.close();
+  const third = world.configs[2] as NodeConfig;
+  const { backup } = await Effect.runPromise(planRecovery({ nodes: [third] }));
+  await cluster.client().put("orders", "2", patient);
+  const caller = { cluster: third.cluster, tls: undefined };
+  await expect.poll(() => nodeAt(world.endpoints[0] ?? "", caller), soon).toMatchObject({ majority: "working" });
+
+  // The rehearsal reaches the other nodes only through these gates.
+  const gates = (await freePorts(2)).map((port) => ({ host: "127.0.0.1", port }));
+  const rehearsalIn = async (data: string): Promise<NodeConfig> => {
+    const config = {
+      ...third,
+      data,
+      nodes: { ...third.nodes, ...Object.fromEntries(gates.map((gate, index) => [index + 1, gate])) },
+    };
+    await Effect.runPromise(writeNewCluster(backup, { nodes: [config] }));
+    return config;
+  };
+  const [early, late] = [await rehearsalIn(newFolder()), await rehearsalIn(newFolder())];
+  const givenUp = Promise.withResolvers<string>();
+  const rehearsal = await Node.start(early, { ...quiet, onGivenUp: givenUp.resolve });
+  onTestFinished(() => rehearsal.close());
+  await expect.poll(async () => (await readinessOf(rehearsal)).status, soon).toBe(200);
+  expect(await cluster.client().get("orders", patient)).toBe("2");
+
+  for (const [index, { port }] of gates.entries()) {
+    const gate = createServer((socket) => {
+      pipeline(socket, createConnection(world.configs[index]?.listen ?? third.listen), socket, () => undefined);
+    }).listen(port, "127.0.0.1");
+    onTestFinished(() => void gate.close());
+  }
+  expect(await givenUp.promise).toContain("was found with a majority");
+  await rehearsal.close();
+  await expect(Node.start(late, quiet)).rejects.toThrow("was found with a majority");
+  await cluster.client().append("orders", "3", patient);
+  expect(await cluster.client().get("orders", patient)).toBe("23");
+
+  await expect(recover({ nodes: [third] }, [], true)).rejects.toThrow("the old cluster still runs node");
+
+  await nodes[1]?.close();
+  for (const config of [early, late]) await expect(Node.start(config, quiet)).rejects.toThrow("found with a majority");
 });
 
 test("the joining node of a peer has the generation of its cluster before it meets any node", async () => {
@@ -97,7 +140,7 @@ test("the joining node of a peer has the generation of its cluster before it mee
   const recovered = { cluster: "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11", generation: 306 };
   await host.create({ name: "b", address }, [{ name: "a", token: "t", recovered }], 2);
   const found = () => nodeAt(showPlace(address), { cluster: recovered.cluster, tls: undefined });
-  await expect.poll(found).toEqual({ node: 2, generation: 306 });
+  await expect.poll(found).toMatchObject({ node: 2, generation: 306 });
 });
 
 test("a cluster with a witness and a state machine of its own is recovered from one of its two machines", async () => {

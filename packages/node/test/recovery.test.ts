@@ -14,9 +14,10 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
 import { planRecovery, writeNewCluster } from "../src/internal.ts";
+import { isLater } from "../src/peers/generations.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { withCluster } from "../src/peers/peer-node.ts";
-import { lineageOf, replaces } from "../src/peers/peer-state.ts";
+import { lineageOf } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
 import { loadMachine } from "../src/recovery/replay.ts";
@@ -270,13 +271,10 @@ test("a survivor without the beginning of the state is refused", async () => {
 
 test("of two peers that begin with copies of one recovered folder, exactly one gives way", () => {
   const founder = (name: string, generation: number) => [{ name, token: "t", recovered: { cluster, generation } }];
-  expect(replaces(founder("a", 7), founder("b", 7))).not.toBe(replaces(founder("b", 7), founder("a", 7)));
-  expect(replaces(founder("a", 7), founder("a", 7))).toBe(false);
-  expect([replaces(founder("a", 8), founder("b", 7)), replaces(founder("b", 7), founder("a", 8))]).toEqual([
-    true,
-    false,
-  ]);
-  expect(replaces(founder("a", 8), [{ name: "a", token: "of another cluster" }])).toBe(false);
+  expect(isLater(founder("a", 7), founder("b", 7))).not.toBe(isLater(founder("b", 7), founder("a", 7)));
+  expect(isLater(founder("a", 7), founder("a", 7))).toBe(false);
+  expect([isLater(founder("a", 8), founder("b", 7)), isLater(founder("b", 7), founder("a", 8))]).toEqual([true, false]);
+  expect(isLater(founder("a", 8), [{ name: "a", token: "of another cluster" }])).toBe(false);
 });
 
 test("copies of a recovered folder begin different generations, and each replaces a copy that has not begun", async () => {
@@ -289,7 +287,7 @@ test("copies of a recovered folder begin different generations, and each replace
     cpSync(data, copy, { recursive: true });
     new PeerFolder(copy).beginRecovered(founder, name, []);
     const { founders = [] } = new PeerFolder(copy).record;
-    expect([replaces(founders, [founder]), replaces([founder], founders)]).toEqual([true, false]);
+    expect([isLater(founders, [founder]), isLater([founder], founders)]).toEqual([true, false]);
     expect(readGeneration(join(copy, "node-1"))?.generation).toBe(lineageOf(founders).generation);
     return lineageOf(founders).generation;
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { PeerRole, worksWithout, type NodeView, type PeerState, type PeerStep, type Round } from "../src/internal.ts";
+import { PeerRole, startOf, type NodeView, type PeerState, type PeerStep, type Round } from "../src/internal.ts";
 
 /** `a0` is the peer a with its first folder, and `a1` is a after a wipe. */
 const identity = (token: string) => ({ name: token.slice(0, 1), token });
@@ -146,6 +146,12 @@ describe("a peer without a node beside a cluster", () => {
       roundOf(fresh("c1"), [member("a0", 1), fresh("b1", { hasOldData: true, isSetAside: true })]),
       waits("of which a has data"),
     ],
+    "advises to stop every survivor before a recovery, and to use all their folders": [
+      roundOf(fresh("c1"), both({ view: { ...view, members: [1, 2, 3, 4, 5] } })),
+      waits(
+        "stop a and b, and run `synod recover --data FOLDER --from FOLDER --from COPY` on a, with a copy of the folder of b",
+      ),
+    ],
     "counts two copies of a folder as one member": [
       roundOf(fresh("c1"), [member("a0", 1), member("b0", 1)]),
       waits("only 1 of its 3"),
@@ -244,8 +250,41 @@ describe("after a restart of all nodes, whose views begin with the founders", ()
 test("a node may start unless its own cluster has removed it, and has a leader", () => {
   const later = { membership: 1, members: [2, 3, 4], highest: 4, met: [], lacksLeader: false };
   const mayStart = (node: number, more: Partial<PeerState> = {}) =>
-    !worksWithout(node, founders, [member("b0", 2, { view: later, ...more })]);
+    startOf({ founders, node, met: [], isAlone: false }, [member("b0", 2, { view: later, ...more })], 3).kind ===
+    "start";
   expect([1, 3, 5].map((node) => mayStart(node))).toEqual([false, true, true]);
   expect(mayStart(1, { view: { ...later, lacksLeader: true } })).toBe(true);
   expect(mayStart(1, { founders: list("x0") })).toBe(true);
+});
+
+describe("a node that is the only member by its folder, and lists three peers", () => {
+  const kept = { founders: list("a0"), node: 1, met: [], isAlone: true };
+  const grown = (token: string, node: number, met: number[]) =>
+    member(token, node, { founders: kept.founders, view: { ...view, members: [1], met, lacksLeader: true } });
+  const [start, mayBeOld] = [{ kind: "start" }, waits("may be an old copy")];
+
+  test.each<[string, readonly PeerState[], object]>([
+    ["waits while no other peer answers", [], mayBeOld],
+    ["starts beside an empty peer, so that the cluster can grow", [fresh("b0")], start],
+    ["starts beside peers that have just begun to join", [grown("b0", 2, [3]), grown("c0", 3, [2])], start],
+    [
+      "is lost if a node has met it that it does not know",
+      [grown("b0", 2, [1, 3])],
+      expect.objectContaining({ kind: "lose" }),
+    ],
+    ["waits beside a node that knows later members", [grown("b0", 5, [4, 6])], mayBeOld],
+    ["does not take a wiped peer's word against that node's", [grown("b0", 5, [4, 6]), fresh("c1")], mayBeOld],
+    [
+      "waits for a peer whose node is still starting",
+      [{ ...grown("b0", 2, []), view: undefined }, fresh("c1")],
+      mayBeOld,
+    ],
+    ["waits beside data without a record", [fresh("b1", { hasOldData: true })], mayBeOld],
+    ["waits beside another cluster", [member("b0", 2), fresh("c1")], waits("another cluster has its data on b")],
+  ])("%s", (_, others, expected) => expect(startOf(kept, others, 3)).toEqual(expected));
+
+  test("starts at once if it lists only itself, or beside a node that it knows", () => {
+    expect(startOf(kept, [], 1)).toEqual(start);
+    expect(startOf({ ...kept, met: [2] }, [grown("b0", 2, [1])], 3)).toEqual(start);
+  });
 });

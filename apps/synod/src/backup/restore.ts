@@ -192,7 +192,7 @@ function doubtsAbout(
 function writeFolders(file: string, target: Target, used: NewClusterOptions) {
   return showing((onProgress) =>
     readBackup(file).pipe(
-      Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRollback: true, onProgress })),
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, onProgress })),
       Effect.scoped,
     ),
   );

@@ -60,7 +60,7 @@ test("peers join one survivor again, also one that returns with its old data", {
   const before = await numbersOf(drill);
   await loseTwo(drill, load);
   drill.start(0);
-  await drill.logged(0, "run `synod recover`");
+  await drill.logged(0, "run `synod recover --data FOLDER`");
   await drill.stop([2]);
   renameSync(drill.path("lost-1"), drill.dataOf(1));
 

@@ -3,6 +3,7 @@
  * its permissions. The greeting of the other end must agree with them.
  */
 import { limits, nodeOf, roleOf } from "@synod/protocol";
+import type { Majority } from "@synod/protocol/internal";
 import type { Endpoint } from "@synod/transports";
 import {
   EndpointTaken,
@@ -39,6 +40,7 @@ export interface NodeGateOptions extends NodeNetwork {
   readonly outdated: (failure: StorageError) => void;
   /** Called when the cluster was recovered without this node. All roles must stop. */
   readonly replaced?: (failure: StorageError) => void;
+  readonly majority?: () => Majority;
 }
 
 /** A connected client. */
@@ -95,7 +97,8 @@ export class NodeGate implements Gate {
       this.#generation.hear(client.may === "administer" ? about["generation"] : undefined);
       this.#clients.set(endpoint, client);
       const { access, isPeer, book } = this.#options;
-      return { about: { ...this.#about, ...book.report, access, isPeer, may: client.may }, ...clientBounds };
+      const majority = this.#options.majority?.();
+      return { about: { ...this.#about, ...book.report, access, isPeer, majority, may: client.may }, ...clientBounds };
     }
     this.#checkNode(endpoint, about, peer);
     checkDirection(nodeOf(endpoint), this.#options.node);

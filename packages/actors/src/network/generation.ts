@@ -1,7 +1,7 @@
 /**
  * A recovered cluster keeps its name, because the certificates contain it. Its generation tells it from the cluster before:
- * about the slot at which it began, or 0 if it was never recovered. Nodes of different generations refuse each other, and the
- * one of the earlier generation stops for good.
+ * about the slot at which it began, or 0 if it was never recovered. Nodes of different generations refuse each other. An old
+ * node stops for good only when the new cluster calls it for that, after it has found no working majority of old nodes.
  */
 import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";
 import { Refused } from "@synod/transports/network";
@@ -12,7 +12,9 @@ export interface GenerationRecord {
   readonly generation: number | "open";
   /** The addresses of the nodes of earlier generations. */
   readonly former?: readonly string[];
-  /** Whether the node has heard of a later generation. */
+  /** The address at which an earlier generation was found with a majority. This node has given way to it, and must not run. */
+  readonly workedAt?: string | undefined;
+  /** Whether a later generation has stopped the node. */
   readonly isReplaced?: boolean;
 }
 
@@ -27,9 +29,9 @@ export function readGeneration(folder: string): GenerationRecord | undefined {
   const text = readIfThere(path);
   if (text === undefined) return undefined;
   try {
-    const { generation, former = [], isReplaced } = JSON.parse(text);
+    const { generation, former = [], workedAt, isReplaced } = JSON.parse(text);
     if (generation !== "open" && !Number.isSafeInteger(generation)) throw new TypeError("it has no generation");
-    return { generation, former: former.map(String), isReplaced: isReplaced === true };
+    return { generation, former: former.map(String), workedAt: workedAt?.toString(), isReplaced: isReplaced === true };
   } catch (cause) {
     throw new StorageError("corrupt", path, "expected the generation of the cluster, as JSON", { cause });
   }
@@ -63,9 +65,13 @@ export class Generation {
   meet(node: number, said: unknown = 0): void {
     if (said !== "open" && !Number.isSafeInteger(said)) throw new Refused(`node ${node} names no valid generation`);
     if (this.own === "open") return this.#keep({ generation: said === "open" ? said : Number(said) });
-    this.hear(said);
-    if (said !== "open" && said !== this.own)
-      throw new Refused(`node ${node} belongs to the cluster as it was before its recovery, and must not run again`);
+    this.hear(undefined);
+    if (said === "open" || said === this.own) return;
+    throw new Refused(
+      Number(said) < this.own
+        ? `node ${node} belongs to the cluster as it was before its recovery`
+        : `node ${node} belongs to a recovered or restored cluster, which has not replaced this one`,
+    );
   }
 
   /** Stops this node if the generation is a later one. @throws Refused if this node is replaced, now or earlier */

@@ -28,6 +28,7 @@ import { KnownPlaces } from "./known-places.ts";
 import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { SlowConnections, type RoleHost } from "./slow/slow-connections.ts";
+import { MajorityWatch } from "./majority.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
 import { WaitingQuestions } from "./waiting-questions.ts";
 
@@ -79,6 +80,7 @@ export class NodeLink {
   readonly #revocations: Revocations;
   readonly #questions = new WaitingQuestions();
   readonly #haltedLeader = new HaltedLeader();
+  readonly #watch = new MajorityWatch(() => this.#hasMajority());
   #timer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
   #rounds = 0;
@@ -99,7 +101,13 @@ export class NodeLink {
       this.#reachAll();
     });
     this.starts = new NodeStarts(options.folder, options.node);
-    this.#gate = new NodeGate({ ...options, book: this.#book, starts: this.starts, replaced: options.differs });
+    this.#gate = new NodeGate({
+      ...options,
+      book: this.#book,
+      starts: this.starts,
+      replaced: (failure) => this.#replace(failure),
+      majority: () => this.#watch.majority,
+    });
     if (options.host !== undefined && ["multi", "cheap"].includes(options.protocol))
       this.slow = new SlowConnections(options.node, options.host, (endpoint) => this.transport.progressOf(endpoint));
     this.transport = new NetworkTransport({
@@ -166,6 +174,7 @@ export class NodeLink {
     const { node, notify } = this.#options;
     const progress = new Progress(node, (message, event) => notify({ kind: "network", event, message }));
     this.#progressTimer = setInterval(() => {
+      this.#watch.tick();
       this.#lookAtRoles(progress);
       this.#revocations.reconcile(this.#options.facts?.store);
     }, 1000).unref();
@@ -243,6 +252,7 @@ export class NodeLink {
     const nodes = [...connected.keys()].filter((endpoint) => roleOf(endpoint) !== "client");
     return {
       connectedNodes: nodes.map(nodeOf),
+      majority: this.#watch.majority,
       byNode: Object.fromEntries(nodes.map((endpoint) => [nodeOf(endpoint), this.transport.trafficWith(endpoint)])),
       differentNodes: this.#agreement?.different.filter((node) => this.#members?.includes(node) !== false) ?? [],
       clients: this.#gate.clientCount,
@@ -274,6 +284,20 @@ export class NodeLink {
 
   renew(tls: TlsKeys): void {
     this.transport.renew(tls);
+  }
+
+  /** With the setting `quorums`, a leader may need fewer nodes than a majority. */
+  #hasMajority(): boolean {
+    const { node: own, access, statusOf } = this.#options;
+    const members = this.#members ?? access.nodes;
+    const reached = members.filter((node) => node === own || this.transport.isConnected(endpointOfNode(node)));
+    return 2 * reached.length > members.length || Number(statusOf?.("proposer")["leader"]) > 0;
+  }
+
+  /** A client changes to the recovered cluster only when it has lost the old nodes. */
+  #replace(failure: StorageError): void {
+    this.#options.differs(failure);
+    for (const endpoint of Array.from(this.#gate.clients)) this.transport.disconnect(endpoint, failure.message);
   }
 
   /** A start that is refused must not count: many of them would hide that the folder is an old copy. */

@@ -1,4 +1,5 @@
 /** Counts the traffic between a node and the network since its thread began. */
+import type { Majority } from "@synod/protocol/internal";
 import type { RefusalReason } from "@synod/transports/network";
 
 /** The reason why a connection failed: either end refused it, or there was an error of the socket or of TLS. */
@@ -13,6 +14,7 @@ export type Ask = "Request" | "Read" | "StaleRead" | "Publish" | "Follow" | "Rec
 export interface NetworkReport {
   /** The numbers of the connected nodes. */
   readonly connectedNodes: readonly number[];
+  readonly majority?: Majority;
   /** Other nodes that have applied different commands. */
   readonly differentNodes: readonly number[];
   readonly clients: number;

@@ -9,10 +9,12 @@ export interface ClientGateOptions {
   readonly cluster?: string | undefined;
   readonly generation: number | undefined;
   /**
-   * Nodes that were lost before a recovery may reappear. A user's client changes to the latest generation. The client of
+   * Nodes that were lost before a recovery may reappear. A user's client changes to a later generation. The client of
    * an old node or peer must not, because it would change the members of the new cluster according to those of the old one.
    */
   readonly keepsGeneration: boolean;
+  /** Whether the cluster that is used may still work. A later generation may then be a rehearsal of a restore, with old data. */
+  readonly mayWork: () => boolean;
   /** Called when the connected nodes turn out to be of an earlier generation. */
   readonly disconnectAll: (why: string) => void;
   readonly recognised: (welcome: Welcome) => void;
@@ -63,6 +65,8 @@ export class ClientGate implements Gate {
     const why = "it belongs to the cluster as it was before its recovery";
     if (generation < this.#generation) throw new Refused(why);
     if (this.#options.keepsGeneration) throw new Refused("the cluster was recovered without this node");
+    if (this.#options.mayWork())
+      throw new Refused("it belongs to a recovered or restored cluster, and the earlier one still answers");
     this.#generation = generation;
     this.#options.disconnectAll(why);
   }

@@ -1,5 +1,6 @@
 /** The nodes of which a client knows: where they are, in which order to ask them, and when to call them again. */
 import { endpointOfNode, parsePlace, readPlace, showPlace, type NetworkTransport } from "@synod/transports/network";
+import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
 
 type Order = Pick<KnownNodes, "all" | "replicas" | "reachable">;
@@ -11,6 +12,8 @@ type Order = Pick<KnownNodes, "all" | "replicas" | "reachable">;
 const elsewhereMs = 1000;
 /** The pause between attempts to call a node that has left, in milliseconds. */
 const leftPauseMs = 60_000;
+/** A client that connects, or whose nodes restart, reaches the others within this many milliseconds. */
+const reconnectMs = 2000;
 /** More than the number of nodes at any time, including those that have left. */
 const manyNodes = 1024;
 
@@ -23,6 +26,8 @@ export class KnownNodes {
   #highest = 0;
   /** Each read needs it, so it is kept until a node or a connection comes or goes. */
   #order: Order | undefined;
+  /** When a connection last came or went. */
+  #changedMs = performance.now();
 
   constructor(transport: NetworkTransport, isWitness: (node: number) => boolean) {
     this.#transport = transport;
@@ -55,6 +60,13 @@ export class KnownNodes {
     return this.#transport.isConnected(endpointOfNode(node));
   }
 
+  /** Whether most members are connected, or may be so in a moment. */
+  get mayWork(): boolean {
+    const members = this.#members.length > 0 ? this.#members : this.all;
+    const connected = members.filter((node) => this.isConnected(Number(node)));
+    return 2 * connected.length > members.length || performance.now() < this.#changedMs + reconnectMs;
+  }
+
   /** Nodes of earlier releases do not report this. */
   hasLeft(node: number): boolean {
     return node <= this.#highest && !this.#members.includes(node);
@@ -81,6 +93,7 @@ export class KnownNodes {
 
   /** The transport gives up the earlier address of a node that has moved. Another node may be there now. */
   connected(): void {
+    this.#changedMs = performance.now();
     this.#order = undefined;
     const taken = new Set([...this.#addresses].filter(([node]) => this.isConnected(node)).map(([, place]) => place));
     for (const [node, place] of this.#addresses) if (!taken.has(place)) this.#dial(node);
@@ -88,6 +101,7 @@ export class KnownNodes {
 
   /** Tries the known address again after a while, because the last used address may be outdated. */
   disconnected(node: number): void {
+    this.#changedMs = performance.now();
     this.#order = undefined;
     setTimeout(() => this.#dial(node), elsewhereMs).unref();
     if (this.#transport.connected.size > 0) return;

@@ -96,6 +96,7 @@ export class ClientNetwork {
       cluster: settings.cluster,
       generation: settings.generation,
       keepsGeneration: !this.#isOfUser,
+      mayWork: () => this.nodes.mayWork,
       disconnectAll: (why) => {
         for (const endpoint of this.endpoints) this.#transport.disconnect(endpoint, why);
       },

@@ -1,5 +1,6 @@
 /**
- * A wiped member that lists only itself forms a new cluster unless an old member calls it in time. A round of a peer is too slow for
+ * A wiped member that lists only itself forms a new cluster, and a restored one serves, unless an old member calls it in time.
+ * A round of a peer is too slow for
  * that, because it waits for silent members and for a majority. So these calls run beside the rounds.
  */
 import { showPlace, type Place } from "@synod/transports/network";

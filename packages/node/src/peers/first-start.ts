@@ -2,8 +2,9 @@
 import type { Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/network";
 import { hasOtherAuthority } from "@synod/transports/network/internal";
+import { givesWay } from "./generations.ts";
 import type { PeerFolder } from "./peer-folder.ts";
-import { givesWay, type PeerAnswer } from "./peer-state.ts";
+import type { PeerAnswer } from "./peer-state.ts";
 import { showAsked, type Asked } from "./questions.ts";
 
 export interface FirstStart {
@@ -13,6 +14,8 @@ export interface FirstStart {
   /** The result of asking the listed addresses, and the answers of those peers that have found themselves. */
   readonly listed: readonly Asked[];
   readonly answers: readonly PeerAnswer[];
+  /** Whether a cluster that has its address in its list may not have called yet. */
+  readonly mayBeCalled: boolean;
   readonly ask: (places: readonly Place[]) => Promise<readonly Asked[]>;
   readonly tell: (notice: string) => void;
 }
@@ -25,7 +28,7 @@ export async function beginOrGiveWay(start: FirstStart): Promise<string | undefi
   const unlisted = folder.formerAddresses.filter((each) => !addresses.includes(each));
   const asked = await ask(unlisted.flatMap((each) => readPlace(each) ?? []));
   const all = [...answers, ...asked.flatMap(({ answer }) => (typeof answer === "string" ? [] : [answer]))];
-  const other = all.find((each) => givesWay(founder, folder.record.replaceable, each));
+  const other = all.find((each) => givesWay(founder, folder.record.replaceable?.generation, each));
   if (other !== undefined) {
     tell(
       `the cluster runs at ${other.address}, and may have writes that this recovered folder lacks, so this peer joins it; the recovered data stays in ${folder.setAside()}; ` +
@@ -36,6 +39,7 @@ export async function beginOrGiveWay(start: FirstStart): Promise<string | undefi
   const hidden = [...listed, ...asked].find(({ answer }) => typeof answer === "string" && hasOtherAuthority(answer));
   if (hidden !== undefined)
     return `the old cluster may still run at ${showAsked(hidden)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
+  if (start.mayBeCalled) return "it waits for calls of an earlier cluster";
   folder.beginRecovered(founder, name, addresses);
   return undefined;
 }

@@ -94,6 +94,11 @@ function nameOf({ entry, place }: Omit<Asked, "answer">, isShared: boolean, conf
   return (entry.port === defaultPort ? host : showPlace({ host, port: entry.port })).toLowerCase();
 }
 
+/** The address at which a peer reaches itself without the network. */
+export function localPlaceOf({ listen: { host, port } }: PeerConfig): Place {
+  return { host: host === "::" || host === "0.0.0.0" ? "127.0.0.1" : host, port };
+}
+
 function isLoopback({ host }: Place): boolean {
   return /^(localhost$|127\.|::1$)/.test(host);
 }

@@ -9,16 +9,17 @@
 import { readGeneration, writeGeneration } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { unfinishedRecovery } from "@synod/cluster/internal";
-import type { Founder, PeerRecord } from "@synod/protocol/internal";
+import type { Founder, KeptNode, PeerRecord } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
 import { randomInt, randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
-import { isListOf, isText, lineageOf, readJson, recordOf, replaceableOf, type Replaceable } from "./peer-state.ts";
+import { hasStarted } from "../recovery/node-folders.ts";
+import { isCount, isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
 
-/** Generations are microseconds, so these are all below that of the next recovery. */
+/** These are all below the generation of the next recovery, which grows with the time. */
 const generationsOfCopies = 100_000;
 
 /** The peer's name and address at its last start, for a start at which it does not find itself. */
@@ -29,8 +30,10 @@ export interface KeptRecord extends PeerRecord {
   readonly member?: number | undefined;
   /** The addresses of the announced members, when it last read them from the log. */
   readonly memberAddresses?: readonly string[] | undefined;
-  /** Set from a recovery until the first start. */
-  readonly replaceable?: Replaceable | undefined;
+  /** Whether its node was the only member when it last knew a leader. */
+  readonly isAlone?: boolean | undefined;
+  /** The latest generation that the command of a recovery knew. Set until the first start. */
+  readonly replaceable?: { readonly generation: number } | undefined;
 }
 
 export class PeerFolder {
@@ -51,9 +54,18 @@ export class PeerFolder {
     const record = recordOf(found);
     const member = Number.isSafeInteger(found.member) ? Number(found.member) : undefined;
     const memberAddresses = isListOf(found.memberAddresses, isText) ? found.memberAddresses : undefined;
-    const replaceable = replaceableOf(found.replaceable);
+    const replaceable = isCount(found.replaceable?.generation) ? found.replaceable : undefined;
+    const isAlone = typeof found.isAlone === "boolean" ? found.isAlone : undefined;
     this.record = record
-      ? { ...record, name: text(found.name), address: text(found.address), member, memberAddresses, replaceable }
+      ? {
+          ...record,
+          name: text(found.name),
+          address: text(found.address),
+          member,
+          memberAddresses,
+          isAlone,
+          replaceable,
+        }
       : { token: randomUUID() };
     const old = [...this.#nodeFolders, "former"].map((name) => join(path, name)).filter((each) => isThere(each));
     // Only a peer that has never belonged to a cluster forms one.
@@ -73,15 +85,29 @@ export class PeerFolder {
     this.record = record;
   }
 
-  /** Whether its node has heard that the cluster was recovered without it. */
-  get isReplaced(): boolean {
+  /** What its node has found out about other generations. */
+  get generation(): ReturnType<typeof readGeneration> {
     try {
-      return readGeneration(this.folderOf(this.record.node ?? 0))?.isReplaced === true;
+      return readGeneration(this.folderOf(this.record.node ?? 0));
     } catch (failure) {
       // The start of the node finds the same damage, and reports it.
-      if (isDamage(failure)) return false;
+      if (isDamage(failure)) return undefined;
       throw failure;
     }
+  }
+
+  /** Whether its node is the only member, as far as the folder knows. */
+  get isAlone(): boolean {
+    const { founders, node, isAlone } = this.record;
+    return isAlone ?? (founders?.length === 1 && node === 1 && this.metBy(node).length === 0);
+  }
+
+  /** Undefined while it has no node. */
+  get keptNode(): KeptNode | undefined {
+    const { founders, node } = this.record;
+    if (founders === undefined || node === undefined) return undefined;
+    // The first start after a recovery cannot be that of an old copy.
+    return { founders, node, met: this.metBy(node), isAlone: this.isAlone && hasStarted(this.folderOf(node), node) };
   }
 
   /** The founder, if the folder was recovered and has not begun its cluster. */
@@ -173,20 +199,12 @@ function requireOfNode(folder: string): void {
  * Writes the record of a peer that is the only founder of a recovered cluster. The founder gets its name at the first start,
  * because the peer may have to find itself in its list first.
  */
-export function writeRecoveredPeer(
-  data: string,
-  into: string,
-  recovered: Founder["recovered"],
-  known: Replaceable,
-): void {
+export function writeRecoveredPeer(data: string, into: string, recovered: Founder["recovered"], known: number): void {
   const { name, address, founders, replaceable: earlier } = Object(readJson(readIfThere(join(data, "peer.json"))));
   const token = randomUUID();
   // A repeated command also knows the generation that the first one wrote. That has never run, so it does not count.
-  const isOwn = known.generation === founders?.[0]?.recovered?.generation;
-  const replaceable = {
-    ...known,
-    generation: (isOwn ? replaceableOf(earlier)?.generation : undefined) ?? known.generation,
-  };
+  const isOwn = known === founders?.[0]?.recovered?.generation;
+  const replaceable = { generation: isOwn && isCount(earlier?.generation) ? earlier.generation : known };
   writeRecord(into, { token, founders: [{ name: "", token, recovered }], node: 1, name, address, replaceable });
 }
 

@@ -69,7 +69,15 @@ export class PeerHost {
     // Otherwise a joining node would take the generation of the first node that it meets, which may be of another one.
     writeGeneration(folder.folderOf(node), { generation: lineageOf(founders).generation });
     // From here on, a missing folder is a lost one.
-    folder.keep({ founders, node, member, name: own.name, hasOldData: undefined, isSetAside: undefined });
+    folder.keep({
+      founders,
+      node,
+      member,
+      name: own.name,
+      hasOldData: undefined,
+      isSetAside: undefined,
+      isAlone: undefined,
+    });
     this.#isLost = false;
     await this.start(own, founders, node);
   }

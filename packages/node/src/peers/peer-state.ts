@@ -1,5 +1,5 @@
 /** Reads the state of a peer from a file or from the network, where it may be anything. */
-import type { Founder, NodeView, PeerRecord, PeerState } from "@synod/protocol/internal";
+import type { Founder, Majority, NodeView, PeerRecord, PeerState } from "@synod/protocol/internal";
 import { createHash } from "node:crypto";
 
 /** What a peer answers. */
@@ -9,6 +9,9 @@ export interface PeerAnswer extends PeerState {
   /** The address at which others reach it. */
   readonly address: string;
 }
+
+/** What a peer with a node tells about itself when it asks. */
+export type Caller = Pick<PeerAnswer, "address" | "founders" | "view">;
 
 /** Undefined for text that is no JSON. */
 export function readJson(text: string | undefined): unknown {
@@ -21,7 +24,7 @@ export function readJson(text: string | undefined): unknown {
 }
 
 export const isText = (value: unknown): value is string => typeof value === "string";
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 export const isListOf = <Item>(value: unknown, is: (item: unknown) => item is Item): value is Item[] =>
   Array.isArray(value) && value.every(is);
 function isFounder(value: unknown): value is Founder {
@@ -39,10 +42,20 @@ export function recordOf(said: unknown): PeerRecord | undefined {
   return isListOf(founders, isFounder) && isCount(node) ? { token, founders, node } : undefined;
 }
 
+export function majorityOf(said: unknown): Majority | undefined {
+  return said === "none" || said === "new" || said === "working" ? said : undefined;
+}
+
 function viewOf(said: unknown): NodeView | undefined {
-  const { membership, members, highest, met, lacksLeader } = Object(said);
+  const { membership, members, highest, met, lacksLeader, majority: told } = Object(said);
   const isValid = isCount(membership) && isCount(highest) && isListOf(members, isCount) && isListOf(met, isCount);
-  return isValid ? { membership, members, highest, met, lacksLeader: lacksLeader === true } : undefined;
+  const majority = majorityOf(told) ?? (lacksLeader === true ? "none" : "working");
+  return isValid ? { membership, members, highest, met, lacksLeader: lacksLeader === true, majority } : undefined;
+}
+
+export function callerOf(said: unknown): Caller | undefined {
+  const { address, founders, view } = Object(said);
+  return isText(address) && isListOf(founders, isFounder) ? { address, founders, view: viewOf(view) } : undefined;
 }
 
 export function answerOf(said: unknown): PeerAnswer | undefined {
@@ -60,42 +73,6 @@ export function answerOf(said: unknown): PeerAnswer | undefined {
 /** The name under which nodes and clients know the cluster, and its generation. A recovery keeps the name. */
 export function lineageOf(founders: readonly Founder[]): NonNullable<Founder["recovered"]> {
   return founders[0]?.recovered ?? { cluster: clusterOf(founders), generation: 0 };
-}
-
-/** Whether the cluster with these founders has taken the place of another one, by a recovery. */
-export function replaces(founders: readonly Founder[], others: readonly Founder[]): boolean {
-  const [own, other] = [lineageOf(founders), lineageOf(others)];
-  if (own.cluster !== other.cluster) return false;
-  if (own.generation !== other.generation) return own.generation > other.generation;
-  // Copies of a recovered folder may get the same generation. Only one may stay, and one that has not begun has no name.
-  return (founders[0]?.name ?? "") > (others[0]?.name ?? "");
-}
-
-/** What a recovered folder may replace at its first start. The command that wrote it could not see what happens until then. */
-export interface Replaceable {
-  /** The latest generation that the command knew. */
-  readonly generation: number;
-  /** Whether the operator gives up the writes of a cluster that works, as with a restore. */
-  readonly evenIfWorking: boolean;
-}
-
-export function replaceableOf(said: unknown): Replaceable | undefined {
-  const { generation, evenIfWorking } = Object(said);
-  return isCount(generation) ? { generation, evenIfWorking: evenIfWorking === true } : undefined;
-}
-
-/**
- * Whether a recovered folder that has not begun must give way to the cluster of another peer. Its generation is only the time of the
- * command, so it may be later than that of a cluster with newer writes.
- *
- * @param replaceable undefined if an earlier release wrote the folder
- */
-export function givesWay(founder: Founder, replaceable: Replaceable | undefined, other: PeerState): boolean {
-  const { founders = [], view } = other;
-  const { cluster, generation } = lineageOf(founders);
-  if (cluster !== lineageOf([founder]).cluster || founders[0]?.name === "") return false;
-  const isWorking = view !== undefined && view.lacksLeader !== true;
-  return generation > (replaceable?.generation ?? Infinity) || (isWorking && replaceable?.evenIfWorking !== true);
 }
 
 /** Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster. */

@@ -2,7 +2,7 @@
 import type { NoticeEvent } from "@synod/actors";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
-import { PeerRole, worksWithout, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
+import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, StorageError } from "@synod/storage";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
@@ -15,17 +15,19 @@ import type { PeerConfig } from "../config/node-config.ts";
 import { KeysError } from "../keys.ts";
 import { locate, observationOf, revokedOf, type Node, type NodeOptions } from "../node.ts";
 import { hasJoined } from "../observe/readiness.ts";
+import { endCalls } from "../recovery/former-nodes.ts";
 import { Announcements, type AnnouncedSettings } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
 import { whyNotToForm } from "./earlier-backup.ts";
 import { beginOrGiveWay } from "./first-start.ts";
-import { needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
+import { isReplaced, runningLater, workingEarlier } from "./generations.ts";
+import { localPlaceOf, needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
 import { PeerHost } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { PeerLock } from "./peer-lock.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { clusterOf, replaces, type PeerAnswer } from "./peer-state.ts";
+import { callerOf, clusterOf, type PeerAnswer } from "./peer-state.ts";
 import { askAll, showAsked, type Asked } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
@@ -57,8 +59,8 @@ interface Claimed {
 const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
 /** A reason to wait is logged when it has lasted this long, and then again and again. */
 const [tellAfterMs, tellAgainMs] = [2000, 60_000];
-/** How long a peer that lists only itself waits before it forms a cluster. If it was wiped, the members call it sooner. */
-const aloneMs = 3500;
+/** How long a peer waits after its start for the calls of a cluster that lists it. These come sooner. */
+const callsMs = 3500;
 
 export class Peer implements AsyncDisposable {
   readonly #config: PeerConfig;
@@ -73,6 +75,10 @@ export class Peer implements AsyncDisposable {
   #missesMember = false;
   /** The addresses to call between the rounds: all, if no peer of the cluster answered at one of them in the last round. */
   #toCall: readonly Place[] = [];
+  /** The address of a member that has called this peer while its folder was empty. */
+  #calledFrom: string | undefined;
+  /** The address of a peer that has called since the last round, and belongs to an earlier generation that works. */
+  #workingCallerAt: string | undefined;
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
   /** Aborts with the reason when the peer ends. */
@@ -153,12 +159,10 @@ export class Peer implements AsyncDisposable {
   async #run(lock: PeerLock): Promise<void> {
     const { signal } = this.#stopping;
     const stopWatching = this.#keys.watch(() => this.#woken.abort());
-    const stopCalling =
-      this.#announcements &&
-      keepCalling(
-        () => this.#toCall,
-        (place) => this.#ask([place]),
-      );
+    const stopCalling = keepCalling(
+      () => this.#toCall,
+      (place) => this.#ask([place]),
+    );
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
@@ -176,7 +180,7 @@ export class Peer implements AsyncDisposable {
       else this.#tell(`${why}; this peer has stopped: restart the process`, "threadEnded");
     } finally {
       stopWatching();
-      stopCalling?.();
+      stopCalling();
       await this.#host.releasePort();
     }
   }
@@ -201,27 +205,26 @@ export class Peer implements AsyncDisposable {
       typeof answer === "string" || answer.name === "" ? [] : [{ ...answer, place }],
     );
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
-    const obstacle = await this.#followRecovery(asked, answers, this.#own.name);
+    const others = answers.filter((each) => each.instance !== this.#instance);
+    const obstacle =
+      (await this.#followRecovery(asked, others, this.#own.name)) ?? (await this.#startNode(this.#own, others));
     if (obstacle !== undefined) return obstacle;
-    const { founders, node } = this.#folder.record;
-    if (founders !== undefined && node !== undefined && this.#host.node === undefined && !this.#host.isLost) {
-      if (worksWithout(node, founders, answers)) this.#host.lose("it is not a member any more");
-      else await this.#host.start(this.#own, founders, node);
-    }
-    const running = answers.filter((each) => each.view !== undefined && each.instance !== this.#instance);
+    const { founders } = this.#folder.record;
+    const running = others.filter((each) => each.view !== undefined);
     const own = await this.#state();
+    const isAlone = own.view?.lacksLeader === false ? own.view.members.length === 1 : this.#folder.record.isAlone;
+    if (isAlone !== this.#folder.record.isAlone) this.#folder.keep({ isAlone });
     const ofCluster = (cluster: readonly Founder[] = []) =>
       running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
     if (this.#host.node !== undefined)
       await locate(this.#host.node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
-    if (own.founders === undefined && needsSize(this.#config))
-      return "its one name may not lead to all peers; set size to the number of peers";
-    if (own.founders === undefined && this.#mayBeCalled(listed)) return "it waits for calls of an earlier cluster";
+    const doubt = own.founders === undefined ? this.#doubtAboutList(others) : undefined;
+    if (doubt !== undefined) return doubt;
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(showAsked);
     const placesOf = (cluster?: readonly Founder[]): readonly Place[] => ofCluster(cluster).map(({ place }) => place);
     const round: Round = { own, answers, silent, isLost: this.#host.isLost, nowMs: performance.now() };
     const isJoining = own.view?.members.includes(own.node ?? 0) === false;
-    const places = [this.#own.address, ...placesOf(founders)];
+    const places = [this.#routeTo(this.#own.address), ...placesOf(founders)];
     const names = isJoining && !this.#announcements ? await this.#names(placesOf(founders), founders ?? []) : undefined;
     const announced = own.view && (await this.#announced(places));
     if (announced instanceof StorageError) return `it cannot store the addresses of the members: ${announced.message}`;
@@ -239,32 +242,57 @@ export class Peer implements AsyncDisposable {
     return [...(this.#own ? [this.#own.address] : []), ...this.#listed];
   }
 
-  /** @param wakes whether the asked peers should begin a round, even if this one is settled */
-  #ask(places: readonly Place[], wakes = false): Promise<readonly Asked[]> {
-    const [{ node }, announcements] = [this.#host, this.#announcements];
-    const isSettled = !wakes && node !== undefined && (this.#waiting === undefined || announcements !== undefined);
-    const questionFor = (place: Place) => ({ isSettled, ...(node && announcements?.toTell(place, this.#known)) });
-    return askAll(places, this.#keys.keys, questionFor, node && revokedOf(node).keys);
+  /** The only member needs nobody to reach it. Its advertised address may be the published port of a container, which does not lead back. */
+  #routeTo(place: Place): Place {
+    const { advertise } = this.#config;
+    const isOnly = this.#announcements !== undefined && this.#listed.length === 1;
+    return isOnly && advertise && showPlace(advertise).toLowerCase() === showPlace(place).toLowerCase() ? localPlaceOf(this.#config) : place;
   }
 
-  /**
-   * The founder of a recovered cluster begins it, unless it finds a cluster that may have newer writes. Any other peer leaves the old
-   * cluster, and then joins the new one. Returns why the founder must wait, if it must.
-   */
+  /** @param wakes whether the asked peers should begin a round, even if this one is settled */
+  async #ask(places: readonly Place[], wakes = false): Promise<readonly Asked[]> {
+    const [{ node }, announcements] = [this.#host, this.#announcements];
+    const isSettled = !wakes && node !== undefined && (this.#waiting === undefined || announcements !== undefined);
+    const caller = node && callerOf(await this.#state());
+    const questionFor = (place: Place) => ({
+      isSettled,
+      caller,
+      ...(node && announcements?.toTell(place, this.#known)),
+    });
+    return askAll(places, this.#keys.keys, questionFor, node && revokedOf(node).keys, (place) => this.#routeTo(place));
+  }
+
+  /** Follows the rule of `generations.ts`. Returns why the peer must wait, if it must. */
   async #followRecovery(
     asked: readonly Asked[],
-    answers: readonly PeerAnswer[],
+    others: readonly PeerAnswer[],
     name: string,
   ): Promise<string | undefined> {
-    const [{ founders }, { pendingFounder }] = [this.#folder.record, this.#folder];
+    const [{ founders, node = 0 }, { pendingFounder, generation }] = [this.#folder.record, this.#folder];
+    const callerAt = this.#workingCallerAt;
+    this.#workingCallerAt = undefined;
     if (founders === undefined) return undefined;
-    if (!answers.some((each) => replaces(each.founders ?? [], founders)) && !this.#folder.isReplaced) {
-      if (pendingFounder === undefined) return undefined;
+    const listedAt = workingEarlier(founders, others)?.address;
+    // A folder that has not begun has no writes of its own, so its peer can join a cluster that it lists.
+    const mustStop = pendingFounder === undefined ? this.#folder.isAlone : listedAt === undefined;
+    const workedAt = generation?.workedAt ?? (mustStop ? (listedAt ?? callerAt) : undefined);
+    if (workedAt !== undefined) {
+      if (this.#host.node !== undefined) await this.#host.listen();
+      if (generation?.workedAt === undefined) endCalls(this.#folder.folderOf(node), workedAt);
+      return `the cluster from before the recovery or restore works at ${workedAt}, so this peer does not serve; to join that cluster, empty this peer's folder; to replace it, stop all its peers, and recover or restore again`;
+    }
+    if (pendingFounder !== undefined) {
       return beginOrGiveWay({
-        ...{ folder: this.#folder, founder: pendingFounder, name, listed: asked, answers },
+        ...{ folder: this.#folder, founder: pendingFounder, name, listed: asked, answers: others },
+        mayBeCalled: this.#mayBeCalled,
         ask: (places) => this.#ask(places),
         tell: (notice) => this.#tell(notice, "members"),
       });
+    }
+    if (generation?.isReplaced !== true && !isReplaced(await this.#state(), others)) {
+      const mayBeListed =
+        this.#host.node === undefined && this.#mayBeCalled && runningLater(founders, others).length > 0;
+      return mayBeListed ? "it waits for calls of a recovered cluster" : undefined;
     }
     await this.#host.listen();
     this.#announcements?.lose();
@@ -275,9 +303,30 @@ export class Peer implements AsyncDisposable {
     return undefined;
   }
 
-  /** A cluster of announced members may have grown from one member, whose list still names only itself. */
-  #mayBeCalled(listed: readonly Place[]): boolean {
-    return this.#announcements !== undefined && listed.length === 1 && performance.now() < this.#startMs + aloneMs;
+  /** Starts the node in the folder, unless it runs or is lost. Returns why the peer must wait, if it must. */
+  async #startNode(own: OwnPlace, others: readonly PeerAnswer[]): Promise<string | undefined> {
+    const kept = this.#host.node === undefined && !this.#host.isLost ? this.#folder.keptNode : undefined;
+    if (kept === undefined) return undefined;
+    // If members are announced, the list says nothing about their number.
+    const start = startOf(kept, others, this.#announcements ? 1 : (sizeOf(this.#config) ?? 1));
+    if (start.kind === "start") await this.#host.start(own, kept.founders, kept.node);
+    if (start.kind === "lose") this.#host.lose(start.reason);
+    return start.kind === "wait" ? start.reason : undefined;
+  }
+
+  /** Why the list of a peer without a cluster may lack the members of one; undefined if it cannot. */
+  #doubtAboutList(others: readonly PeerAnswer[]): string | undefined {
+    if (needsSize(this.#config)) return "its one name may not lead to all peers; set size to the number of peers";
+    // The first of the announced members still lists only itself, and the size 1 is for the one peer that stays.
+    const mayBeWiped = this.#announcements ? this.#listed.length === 1 : this.#config.size === 1 && others.length === 0;
+    if (!mayBeWiped) return undefined;
+    if (this.#announcements === undefined && this.#calledFrom !== undefined)
+      return `its folder is empty, but the cluster at ${this.#calledFrom} lists it; start it with that cluster's --peers and --size; to begin anew, stop those peers, and restart this one`;
+    return this.#mayBeCalled ? "it waits for calls of an earlier cluster" : undefined;
+  }
+
+  get #mayBeCalled(): boolean {
+    return performance.now() < this.#startMs + callsMs;
   }
 
   async #carryOut(step: PeerStep, own: OwnPlace, places: readonly Place[]): Promise<string | undefined> {
@@ -373,7 +422,7 @@ export class Peer implements AsyncDisposable {
   readonly #storeAddresses = async (): Promise<void> => {
     // The members still run at the addresses from before the change.
     const places = this.#known;
-    await this.#announced(places);
+    await this.#announced(places.map((place) => this.#routeTo(place)));
     // A member that does not answer must not delay the caller.
     this.#ask(places, true).catch(() => this.#woken.abort());
   };
@@ -387,9 +436,9 @@ export class Peer implements AsyncDisposable {
 
   #hear(notice: string, event: NoticeEvent): void {
     // The member may return with an empty folder, and then needs a call at once.
-    if (event === "disconnected" && this.#announcements !== undefined) this.#woken.abort();
-    // A recovery may have replaced the node.
-    if (event === "storageFailed") this.#woken.abort();
+    if (event === "disconnected") this.#woken.abort();
+    // A recovery may have replaced the node, or the node has given way to the old cluster.
+    if (event === "storageFailed" || event === "different") this.#woken.abort();
     this.#tell(notice, event);
   }
 
@@ -408,6 +457,12 @@ export class Peer implements AsyncDisposable {
 
   readonly #answer = (question: unknown): Promise<PeerAnswer> => {
     this.#announcements?.hear(question);
+    const [caller, { founders }] = [callerOf(Object(question).caller), this.#folder.record];
+    if (founders === undefined) this.#calledFrom ??= caller?.address;
+    else if (caller !== undefined && workingEarlier(founders, [caller])) {
+      this.#workingCallerAt = caller.address;
+      this.#woken.abort();
+    }
     if (Object(question).isSettled !== true && this.#waiting === undefined) this.#woken.abort();
     return this.#state();
   };

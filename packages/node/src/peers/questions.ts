@@ -17,7 +17,7 @@ import type { Peer, Place, TlsKeys } from "@synod/transports/network";
 import { lookups } from "@synod/transports/network/internal";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
-import { answerOf, readJson, type PeerAnswer } from "./peer-state.ts";
+import { answerOf, readJson, type Caller, type PeerAnswer } from "./peer-state.ts";
 
 /** How long each step may take, in milliseconds: the DNS, the three round trips that open a connection, and the answer. */
 const answerMs = 2500;
@@ -37,6 +37,8 @@ export function showAsked({ place, answer }: Asked): string {
 export interface Question {
   /** False asks the other peer for a round of its own, because this one needs to be in its list. */
   readonly isSettled: boolean;
+  /** Set if the asking peer runs a node. The asked one may not list it, and would not know that its address is a member's. */
+  readonly caller?: Caller | undefined;
   /** The addresses of the members, if they are announced and the asking peer runs a node. */
   readonly announced?: readonly string[] | undefined;
   /** Whether the asked address is not among those that the asking peer last read from the log. */
@@ -45,14 +47,20 @@ export interface Question {
   readonly clusterToken?: string | undefined;
 }
 
-/** @param revoked keys whose holders are not asked, because their answers decide who is a member */
+/**
+ * @param revoked keys whose holders are not asked, because their answers decide who is a member
+ * @param routeTo the address to call for an entry
+ */
 export async function askAll(
   peers: readonly Place[],
   tls: TlsKeys | undefined,
   questionFor: (entry: Place) => Question,
   revoked: readonly string[] = [],
+  routeTo = (entry: Place): Place => entry,
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
+    const route = routeTo(entry);
+    if (route !== entry) return [{ entry, place: entry, answer: await ask(route, tls, questionFor(entry), revoked) }];
     const hosts = await hostsOf(entry.host);
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));

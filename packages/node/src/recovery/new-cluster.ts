@@ -32,10 +32,8 @@ export interface NewClusterOptions {
   readonly latestGeneration?: number;
   /** The highest revision of the old cluster, if that is later than the backup. An import may have taken it past the clock. */
   readonly highestRevision?: number;
-  /** By default, nothing is written while a node of the old cluster runs. Nodes of a later recovery must always be stopped. */
+  /** By default, nothing is written while a node of the old cluster runs. A majority, and nodes of a later recovery, must always be stopped. */
   readonly mayReplaceRunning?: boolean | undefined;
-  /** Whether the operator wants an earlier state. A peer then also replaces a cluster that works at its first start. */
-  readonly isRollback?: boolean;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
@@ -55,7 +53,6 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     latestGeneration = 0,
     highestRevision = 0,
     mayReplaceRunning = false,
-    isRollback = false,
     onProgress,
   }: NewClusterOptions = {},
 ) {
@@ -79,7 +76,6 @@ export const writeNewCluster = Effect.fnUntraced(function* (
   // The slot comes from the clock, which may be behind that of an earlier recovery.
   const used = Math.max(latest, highestRevision);
   const generation = backup.restoredSlot > used ? backup.restoredSlot : restoredSlotOf(used, Date.now());
-  const replaceable = { generation: latest, evenIfWorking: mayReplaceRunning || isRollback };
   const revoked = new Map([target, ...old].flatMap((each) => each.revoked ?? []).map((each) => [each.key, each]));
 
   let snapshots: string | undefined;
@@ -98,7 +94,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     yield* attempt(data, () => {
       writeGeneration(path, { generation, former });
       if (revoked.size > 0) writeRevokedFile(path, [...revoked.values()]);
-      if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation }, replaceable);
+      if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation }, latest);
       else writePlaces(path, target.nodes);
     });
     // An interruption is noticed here.
@@ -157,11 +153,11 @@ const requireStopped = Effect.fnUntraced(function* (
   const mayRun = (generation: unknown): boolean =>
     replaceable !== undefined && (generation === "open" || Number(generation) <= replaceable);
   const running = found.flatMap((each, index) =>
-    each && !mayRun(each.generation) ? [`node ${each.node} at ${addresses[index]}`] : [],
+    each && !(each.majority === "none" && mayRun(each.generation)) ? [`node ${each.node} at ${addresses[index]}`] : [],
   );
   if (running.length === 0) return;
   const message =
-    replaceable === undefined
+    replaceable === undefined || found.every((each) => each === undefined || mayRun(each.generation))
       ? `the old cluster still runs ${running.join(" and ")}; stop all its nodes first, because they may have newer writes`
       : `the cluster was already recovered without this folder, and runs ${running.join(" and ")}; join it, or stop it first if its writes may be lost`;
   return yield* new ConfigurationError({ message });

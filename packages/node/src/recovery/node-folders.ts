@@ -30,6 +30,11 @@ export function nodeFoldersIn(data: string): readonly string[] {
   return inner.map((name) => join(data, name)).filter((path) => isThere(join(path, "cluster.json")));
 }
 
+/** False for a folder as `synod init` or a recovery wrote it. */
+export function hasStarted(folder: string, node: number): boolean {
+  return isThere(join(folder, `node-${node}`, "starts.json"));
+}
+
 /** Undefined unless it is the complete folder of a single node. */
 export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
   const marker = yield* readMarker(path);

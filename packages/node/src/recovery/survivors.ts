@@ -5,12 +5,12 @@ import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";
-import { isThere, lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { lockFolder, salvageLog, StorageError } from "@synod/storage";
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { finishInterruptedSwap } from "./folder-swap.ts";
-import { nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
+import { hasStarted, nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
 
 export interface Survivor extends NodeFolder {
   readonly log: SurvivingLog;
@@ -82,7 +82,7 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
   const log = new SurvivingLog();
   let isDamaged = false;
   // Earlier releases record no starts.
-  let hasRun = isThere(join(folder.path, `node-${folder.node}`, "starts.json"));
+  let hasRun = hasStarted(folder.path, folder.node);
   salvageLog(
     join(acceptor.folder, "log"),
     acceptor.owner,

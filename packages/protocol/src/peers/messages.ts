@@ -39,6 +39,12 @@ export interface PeerRecord {
   readonly isSetAside?: boolean | undefined;
 }
 
+/**
+ * Whether a node reaches a majority of the members, with or without a leader. It is "new" in the first seconds after the node's start, in
+ * which a recovered cluster may still stop it.
+ */
+export type Majority = "none" | "new" | "working";
+
 /** What a running node knows about its cluster. */
 export interface NodeView {
   /** The number of changes of members so far, the members after them, and the highest number that a member has had. */
@@ -49,6 +55,7 @@ export interface NodeView {
   readonly met: readonly number[];
   /** Whether it knows no leader. After a restart, it shows the first members until it hears of later ones. */
   readonly lacksLeader?: boolean;
+  readonly majority?: Majority;
 }
 
 export interface PeerState extends PeerRecord {

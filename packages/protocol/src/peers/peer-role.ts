@@ -119,16 +119,6 @@ export class PeerRole {
   }
 }
 
-/**
- * Whether the cluster has removed a node, and has a leader without it. Such a node must not start. Its folder may be an old copy
- * from a time when it was the only member, and it would then serve as a second cluster.
- */
-export function worksWithout(node: number, founders: readonly Founder[], answers: readonly PeerState[]): boolean {
-  return answers.some(
-    (each) => isSameCluster(each.founders, founders) && each.view?.lacksLeader === false && isFormer(each.view, node),
-  );
-}
-
 /** Why the answers are not those of all listed peers; undefined if they are. */
 function lackOf({ own: { size }, answers, silent }: Round): string | undefined {
   if (silent.length > 0) return `there is no answer from ${silent.join("; ")}`;
@@ -147,11 +137,11 @@ function identitiesOf(answers: readonly PeerState[]): readonly PeerIdentity[] {
   return answers.map(({ name, token }) => ({ name, token })).toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-function namesOf(peers: readonly PeerIdentity[]): string {
+export function namesOf(peers: readonly PeerIdentity[]): string {
   return peers.map(({ name }) => name).join(", ");
 }
 
-function isSameCluster(one: readonly Founder[] | undefined, other: readonly Founder[]): boolean {
+export function isSameCluster(one: readonly Founder[] | undefined, other: readonly Founder[]): boolean {
   return (
     one?.length === other.length &&
     one.every(({ name, token }, at) => name === other[at]?.name && token === other[at].token)
@@ -207,8 +197,16 @@ function noMajority({ answers }: Round, cluster: Seen | undefined): string {
       : `only ${cluster.members.length} of its ${cluster.view.members.length} members run`;
   return (
     `a cluster exists, of which ${survivors.join(" and ") || "this peer"} has data, but ${running}, so it cannot accept this peer; ` +
-    "start the other members with their data folders, or correct the list of peers; if most of these are lost for good, stop a peer that has data, and run `synod recover` there"
+    `start the other members with their data folders, or correct the list of peers; if most of these are lost for good, ${howToRecover(survivors)}`
   );
+}
+
+/** The command refuses while any old node runs, and each survivor may have writes that the others lack. */
+function howToRecover([first = "this peer", ...others]: readonly string[]): string {
+  const stop = `stop ${[first, ...others].join(" and ")}, and run \`synod recover --data FOLDER`;
+  return others.length === 0
+    ? `${stop}\` there`
+    : `${stop} --from FOLDER${" --from COPY".repeat(others.length)}\` on ${first}, with a copy of the folder of ${others.join(" and of ")}`;
 }
 
 /** The change that makes the node a member: in place of its former self, of a member that is not listed, or in addition. */
