@@ -246,7 +246,9 @@ export class Peer implements AsyncDisposable {
   #routeTo(place: Place): Place {
     const { advertise } = this.#config;
     const isOnly = this.#announcements !== undefined && this.#listed.length === 1;
-    return isOnly && advertise && showPlace(advertise).toLowerCase() === showPlace(place).toLowerCase() ? localPlaceOf(this.#config) : place;
+    return isOnly && advertise && showPlace(advertise).toLowerCase() === showPlace(place).toLowerCase()
+      ? localPlaceOf(this.#config)
+      : place;
   }
 
   /** @param wakes whether the asked peers should begin a round, even if this one is settled */
