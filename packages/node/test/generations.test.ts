@@ -22,6 +22,7 @@ test.each<[string, PeerState, readonly PeerState[], boolean]>([
   ["leaves before its node starts", peer("a", 1), [later], true],
   ["leaves a majority that has only just reappeared", peer("a", 1, "new"), [peer("b", 1, "new"), later], true],
   ["stays in a working majority, also without a leader", peer("a", 1, "working"), [later], false],
+  ["stays while its majority may return", peer("a", 1, "interrupted"), [later], false],
   ["stays while it restarts beside a working majority", peer("a", 1), [peer("b", 1, "working"), later], false],
   ["stays if the later cluster does not list it", peer("a", 1, "none"), [peer("c", 9, "working", "c")], false],
   ["stays if the later cluster does not run", peer("a", 1, "none"), [peer("c", 9, undefined, "abc")], false],

@@ -2,7 +2,7 @@
 import type { Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/network";
 import { hasOtherAuthority } from "@synod/transports/network/internal";
-import { givesWay } from "./generations.ts";
+import { givesWay, mayReturn } from "./generations.ts";
 import type { PeerFolder } from "./peer-folder.ts";
 import type { PeerAnswer } from "./peer-state.ts";
 import { showAsked, type Asked } from "./questions.ts";
@@ -39,6 +39,7 @@ export async function beginOrGiveWay(start: FirstStart): Promise<string | undefi
   const hidden = [...listed, ...asked].find(({ answer }) => typeof answer === "string" && hasOtherAuthority(answer));
   if (hidden !== undefined)
     return `the old cluster may still run at ${showAsked(hidden)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
+  if (all.some(mayReturn)) return "the old cluster has only just lost its majority, which may return";
   if (start.mayBeCalled) return "it waits for calls of an earlier cluster";
   folder.beginRecovered(founder, name, addresses);
   return undefined;

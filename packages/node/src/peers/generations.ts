@@ -17,7 +17,8 @@ export function isLater(founders: readonly Founder[] = [], others: readonly Foun
 /** Whether a peer must set its data aside. A later cluster that does not list it has not taken the place of its own. */
 export function isReplaced(own: PeerState, answers: readonly PeerState[]): boolean {
   const cluster = clusterOf(own.founders ?? []);
-  if ([own, ...answers].some((each) => clusterOf(each.founders ?? []) === cluster && works(each))) return false;
+  const ofCluster = [own, ...answers].filter((each) => clusterOf(each.founders ?? []) === cluster);
+  if (ofCluster.some((each) => works(each) || mayReturn(each))) return false;
   return runningLater(own.founders, answers).some(({ listed }) =>
     listed.some(({ name, token }) => name === own.name && token === own.token),
   );
@@ -41,7 +42,11 @@ export function workingEarlier(founders: readonly Founder[], peers: readonly Cal
 export function givesWay(founder: Founder, known: number | undefined, { founders = [], view }: PeerState): boolean {
   const { cluster, generation } = lineageOf(founders);
   if (cluster !== lineageOf([founder]).cluster || founders[0]?.name === "") return false;
-  return generation > (known ?? Infinity) || (view?.majority ?? "none") !== "none";
+  return generation > (known ?? Infinity) || view?.majority === "new" || view?.majority === "working";
+}
+
+export function mayReturn({ view }: PeerState): boolean {
+  return view?.majority === "interrupted";
 }
 
 function works({ view }: Pick<PeerState, "view">): boolean {

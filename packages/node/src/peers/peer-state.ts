@@ -43,7 +43,7 @@ export function recordOf(said: unknown): PeerRecord | undefined {
 }
 
 export function majorityOf(said: unknown): Majority | undefined {
-  return said === "none" || said === "new" || said === "working" ? said : undefined;
+  return (["none", "new", "working", "interrupted"] as const).find((each) => each === said);
 }
 
 function viewOf(said: unknown): NodeView | undefined {

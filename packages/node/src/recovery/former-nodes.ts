@@ -73,6 +73,10 @@ export async function nodeAt(address: string, { cluster, tls, generation }: Call
   }
 }
 
+export function lacksMajority({ majority }: Found): boolean {
+  return majority === "none" || majority === "interrupted";
+}
+
 /** Whether a call has found a node of a generation before that of the caller. */
 function isOld(found: Found | undefined, { generation }: Required<Caller>): found is Found {
   return typeof found?.generation === "number" && found.generation < generation;
@@ -106,7 +110,7 @@ function gaveWay(address: string): string {
 export const requireNoOldMajority = Effect.fnUntraced(function* ({ data, node, addresses, caller }: RecoveredNode) {
   const isFirst = !(yield* attempt(data, () => hasStarted(data, node)));
   const old = isFirst ? yield* Effect.promise(() => oldNodesAt(addresses, caller())) : [];
-  const running = old.find(({ majority }) => majority !== "none");
+  const running = old.find((each) => !lacksMajority(each));
   if (running !== undefined) yield* attempt(data, () => endCalls(data, running.address));
   const { workedAt } = (yield* attempt(data, () => readGeneration(data))) ?? {};
   if (workedAt !== undefined) return yield* new ConfigurationError({ message: `${data}: ${gaveWay(workedAt)}` });
@@ -142,7 +146,8 @@ const stopFormerNode = Effect.fnUntraced(function* (address: string, { addresses
     const old = found === undefined ? [] : [found, ...(yield* Effect.promise(() => oldNodesAt(addresses, caller())))];
     const working = old.find(({ majority = "working" }) => majority === "working");
     if (working !== undefined) return working;
-    if (found !== undefined) yield* Effect.promise(() => nodeAt(address, caller()));
+    const mayReturn = old.some(({ majority }) => majority === "interrupted");
+    if (found !== undefined && !mayReturn) yield* Effect.promise(() => nodeAt(address, caller()));
     yield* Effect.sleep(pause);
   }
 });

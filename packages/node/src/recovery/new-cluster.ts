@@ -21,7 +21,7 @@ import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { lineageOf } from "../peers/peer-state.ts";
 import { askAll } from "../peers/questions.ts";
 import { abandonSwap, beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
-import { formerAddresses, nodeAt } from "./former-nodes.ts";
+import { formerAddresses, lacksMajority, nodeAt } from "./former-nodes.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
 import { foldersOf, keysOf, settingsOf, type PeerTarget, type Target } from "./target.ts";
 
@@ -153,7 +153,7 @@ const requireStopped = Effect.fnUntraced(function* (
   const mayRun = (generation: unknown): boolean =>
     replaceable !== undefined && (generation === "open" || Number(generation) <= replaceable);
   const running = found.flatMap((each, index) =>
-    each && !(each.majority === "none" && mayRun(each.generation)) ? [`node ${each.node} at ${addresses[index]}`] : [],
+    each && !(lacksMajority(each) && mayRun(each.generation)) ? [`node ${each.node} at ${addresses[index]}`] : [],
   );
   if (running.length === 0) return;
   const message =

@@ -41,9 +41,9 @@ export interface PeerRecord {
 
 /**
  * Whether a node reaches a majority of the members, with or without a leader. It is "new" in the first seconds after the node's start, in
- * which a recovered cluster may still stop it.
+ * which a recovered cluster may still stop it. It is "interrupted" in the first seconds after a working one was lost, in which it may return.
  */
-export type Majority = "none" | "new" | "working";
+export type Majority = "none" | "new" | "working" | "interrupted";
 
 /** What a running node knows about its cluster. */
 export interface NodeView {
