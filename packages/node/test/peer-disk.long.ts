@@ -2,7 +2,7 @@
 import { connect } from "@synod/client";
 import { freePorts, NetworkTransport } from "@synod/transports/network";
 import { lockFolder } from "@synod/storage";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keysFromSecret } from "../src/certificates/secret.ts";
@@ -89,4 +89,24 @@ test("a peer whose folder is emptied while it runs locks it again, and replaces 
   await expect.poll(async () => (await client.put("key", "value"), peers[2]?.node), { timeout: 60_000 }).toBe(4);
   await peers[2]?.connection();
   expect(() => lockFolder(data)).toThrow("in use");
+});
+
+test("a peer waits while its folder is gone, and does not start from a copy that arrives meanwhile", async () => {
+  const { start, notices } = await peersOf(1);
+  const above = newFolder();
+  const [data, copy] = [join(above, "data"), join(above, "copy")];
+  const peer = await start(0, { data });
+  const logged = (text: string) => expect.poll(() => notices.join("\n")).toContain(text);
+  {
+    await using cluster = await connect(await peer.connection());
+    cpSync(data, copy, { recursive: true });
+    await cluster.client().put("order", "paid");
+    rmSync(data, { recursive: true, maxRetries: 5 });
+    await expect(cluster.client().put("order", "shipped", { deadlineMs: 1000 })).rejects.toThrow();
+  }
+  await logged(`its data folder ${data} is gone`);
+  renameSync(copy, data);
+  await peer.close();
+  await start(0, { data });
+  await logged("this is an old copy of the folder");
 });

@@ -11,7 +11,7 @@ import { recordHeaderBytes, segmentNumber } from "./segment.ts";
 export class DisplacedLog extends StorageError {
   constructor(path: string) {
     const detail = "this file was deleted, moved or replaced while it was in use, so no more writes are accepted";
-    super("corrupt", path, `${detail}; stop the process, and put the original folder back if you have it`);
+    super("corrupt", path, `${detail}; it can be opened again when the original is back`);
   }
 }
 

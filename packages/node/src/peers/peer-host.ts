@@ -13,6 +13,7 @@ import { serve } from "../observe/http.ts";
 import { waitingPages } from "../observe/observe.ts";
 import { attachMeter } from "../observe/open-telemetry.ts";
 import type { AnnouncedSettings } from "./announcements.ts";
+import { OriginalFolder } from "./original-folder.ts";
 import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
@@ -38,6 +39,7 @@ export class PeerHost {
   readonly #parts: HostParts;
   #scope: Scope.Closeable | undefined;
   #node: Node | undefined;
+  #original: OriginalFolder | undefined;
   #isLost = false;
   #isListening = false;
 
@@ -99,6 +101,7 @@ export class PeerHost {
     };
     try {
       this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
+      this.#original = new OriginalFolder(config.data, number);
     } catch (failure) {
       if (!isDamage(failure)) throw failure;
       lose(errorMessage(failure));
@@ -114,6 +117,12 @@ export class PeerHost {
     if (!this.#isLost) onNotice(`node ${folder.record.node} cannot continue: ${why}`, "members");
     this.#isLost = true;
     onLost();
+  }
+
+  /** Keeps a copy from starting that has taken the place of the folder of a lost node. */
+  markCopy(): void {
+    const notice = this.#isLost ? this.#original?.markCopy() : undefined;
+    if (notice !== undefined) this.#parts.onNotice(notice, "storageFailed");
   }
 
   /** Stops the node, and answers other peers and health checks in its place. */

@@ -4,7 +4,7 @@ import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
-import { errorMessage, StorageError } from "@synod/storage";
+import { errorMessage, isThere, StorageError } from "@synod/storage";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -182,6 +182,7 @@ export class Peer implements AsyncDisposable {
       stopWatching();
       stopCalling();
       await this.#host.releasePort();
+      this.#host.markCopy();
     }
   }
 
@@ -190,6 +191,9 @@ export class Peer implements AsyncDisposable {
     lock.renew();
     this.#refreshKeys();
     if (this.#host.mustListen) await this.#host.listen();
+    this.#host.markCopy();
+    if (this.#host.isLost && !isThere(this.#config.data))
+      return `its data folder ${this.#config.data} is gone; put it back, or restart the peer to begin with an empty one`;
     this.#folder.finishSetAside();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, this.#instance);
     const listed = this.#listed;
