@@ -131,6 +131,13 @@ test("a damaged log does not count for a quorum, because its lost vote may have 
   expect(findings).toMatchObject({ isComplete: false, gaps: [] });
 });
 
+test("an old copy does not count for a quorum", async () => {
+  const copy = await nodeWith(1, [accept(1, 1, "a")]);
+  writeFileSync(join(copy.data, "node-1.start"), "1.0123456789abcdef.1\n");
+  const { findings } = await plan(copy, await nodeWith(2, [accept(1, 1, "a")]));
+  expect(findings).toMatchObject({ isComplete: false, warnings: [expect.stringContaining("an old copy")] });
+});
+
 test("the folder of a node that runs is not read as a survivor", async () => {
   const node = await nodeWith(1, [accept(1, 1, "a")]);
   const lock = lockFolder(node.data);

@@ -70,6 +70,8 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
  */
 const slow = { ms: 2, syncs: 3 };
 const stalled = { ms: 10, syncs: 50 };
+/** A later change of a folder shows in its times, even if the file system counts only whole seconds. */
+const settledMs = 2000;
 
 class NodeFile implements OpenFile {
   readonly path: string;
@@ -82,11 +84,14 @@ class NodeFile implements OpenFile {
   #closing = false;
   /** The program may change its working directory. */
   readonly #absolutePath: string;
-  #own: fs.Stats | undefined;
+  readonly #folder: string;
+  /** Its folder, when that last had this file. */
+  #seenFolder: fs.Stats | undefined;
 
   constructor(path: string, descriptor: number, options: Required<NodeFilesOptions>) {
     this.path = path;
     this.#absolutePath = resolve(path);
+    this.#folder = dirname(this.#absolutePath);
     this.#descriptor = descriptor;
     this.#options = options;
   }
@@ -150,12 +155,14 @@ class NodeFile implements OpenFile {
     });
   }
 
+  /** Looks at the file only if its folder has changed. After a look at its times, Linux updates them at the next write, which is slow. */
   isAtPath(): boolean {
     try {
-      const { dev, ino } = fs.statSync(this.#absolutePath);
-      // Some network file systems give an open file new numbers.
-      if (this.#own?.ino !== ino || this.#own.dev !== dev) this.#own = fs.fstatSync(this.#descriptor);
-      return this.#own.ino === ino && this.#own.dev === dev;
+      const [folder, seen] = [fs.statSync(this.#folder), this.#seenFolder];
+      if (seen !== undefined && isSame(folder, seen) && folder.ctimeMs === seen.ctimeMs) return true;
+      if (!isSame(fs.statSync(this.#absolutePath), fs.fstatSync(this.#descriptor))) return false;
+      this.#seenFolder = Date.now() - folder.ctimeMs > settledMs ? folder : undefined;
+      return true;
     } catch (cause) {
       if (errorCode(cause) === "ENOENT" || errorCode(cause) === "ENOTDIR") return false;
       throw failed(this.path, "look at", cause);
@@ -175,6 +182,10 @@ class NodeFile implements OpenFile {
     this.#closing = true;
     if (this.#syncs === 0) closeFile(this.#descriptor);
   }
+}
+
+function isSame(one: fs.Stats, other: fs.Stats): boolean {
+  return one.ino === other.ino && one.dev === other.dev;
 }
 
 /** Closing a file may fail without consequences: synced data is durable, and nothing was promised about other data. */

@@ -1,8 +1,8 @@
 /** A sync succeeds for a file that is no longer at its path, although the next start would not find what it has written. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { FileLog, nodeFiles } from "../src/index.ts";
 
 /** An open log with one record, and a copy of its folder. Records end in zeroes, like the room behind them. */
@@ -44,6 +44,19 @@ describe.each([
     expect(await world.write()).toMatchObject(displaced);
     world.log.close();
     expect(world.log.isReplacedByOldCopy()).toBe(isOldCopy);
+  });
+
+  test("long after its folder last changed confirms no further write", async () => {
+    const world = await logWithCopy();
+    using _clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
+    // The times of the folder must differ from those after the change.
+    const { ctimeMs } = statSync(world.folder);
+    await expect
+      .poll(() => (writeFileSync(`${world.copy}.tick`, ""), statSync(`${world.copy}.tick`).ctimeMs))
+      .toBeGreaterThan(ctimeMs);
+    expect(await world.write()).toBeUndefined();
+    change(world);
+    expect(await world.write()).toMatchObject(displaced);
   });
 
   test("during a sync does not confirm it", async () => {

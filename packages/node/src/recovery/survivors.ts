@@ -1,11 +1,11 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
-import { roleFolder, type AnyMessage, type Plan } from "@synod/actors";
+import { NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors";
 import { mayPass } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";
-import { lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { isDamage, lockFolder, salvageLog, StorageError } from "@synod/storage";
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
@@ -98,14 +98,26 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
       warn(`a part of a log is lost: ${failure.message}`);
     },
   );
+  const outdated = whyOutdated(folder);
+  if (outdated !== undefined) warn(outdated);
   if (!hasRun) warn(`no node has run in ${folder.path}; if node ${folder.node} ran on a copy, name that with --from`);
   return {
     ...folder,
     hasRun,
     log,
-    isDamaged,
+    isDamaged: isDamaged || outdated !== undefined,
     snapshots: join(roleFolder(cluster, folder.node, "learner").folder, "snapshots"),
   };
+}
+
+/** An old copy lacks votes, as a damaged log does. Without readable starts, a folder may be one. */
+function whyOutdated({ path, node }: NodeFolder): string | undefined {
+  try {
+    return new NodeStarts(path, node).failure?.message;
+  } catch (failure) {
+    if (!isDamage(failure)) throw failure;
+    return failure.message;
+  }
 }
 
 function refuse(message: string): ConfigurationError {
