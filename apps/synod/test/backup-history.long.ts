@@ -209,28 +209,32 @@ test("peers that have all lost their folders wait for a restore, twice", { timeo
 });
 
 /** A peer wrote a key and a job without a key for its backup, then two more keys with one, and was killed. */
-test("a backup without a head is restored whole, and its peer continues it", { timeout }, async () => {
-  const peers = await Peers.of(1);
-  cpSync(join(import.meta.dirname, "../../../packages/cluster/test/released/peer-with-backup"), peers.folder, {
-    recursive: true,
-  });
-  const words = ["--backup", join(peers.folder, "backup"), "--backup-key-file", join(peers.folder, "key")];
-  const expectWhole = async (next: string | undefined): Promise<void> => {
-    peers.start(0, [0], ["--size", "1", "--name", "a", ...(next === undefined ? words : [])]);
-    await using cluster = await peers.settled([0]).then(() => peers.connect([0]));
-    const values = await Promise.all(["plain", "encrypted", "last", "next"].map((key) => cluster.client().get(key)));
-    expect(values).toEqual(["Zürich", "1", "2", next]);
-    expect(await cluster.queue("mails").counts()).toMatchObject({ waiting: 1 });
-    await cluster.client().put("next", "3");
-    await peers.stop(0, "SIGTERM");
-  };
-  expect(await runHere(["backup", "verify", ...words])).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining("(revision 4)"),
-  });
-  renameSync(join(peers.folder, "data"), peers.dataOf(0));
-  await expectWhole(undefined);
-  await peers.wipe(0);
-  expect(await runHere(["backup", "restore", ...words, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
-  await expectWhole("3");
-});
+test.for(["peer-with-backup", "peer-with-head"])(
+  "the released %s opens whole, and continues its backup",
+  { timeout },
+  async (name) => {
+    const peers = await Peers.of(1);
+    cpSync(join(import.meta.dirname, "../../../packages/cluster/test/released", name), peers.folder, {
+      recursive: true,
+    });
+    const words = ["--backup", join(peers.folder, "backup"), "--backup-key-file", join(peers.folder, "key")];
+    const expectWhole = async (next: string | undefined): Promise<void> => {
+      peers.start(0, [0], ["--size", "1", "--name", "a", ...(next === undefined ? words : [])]);
+      await using cluster = await peers.settled([0]).then(() => peers.connect([0]));
+      const values = await Promise.all(["plain", "encrypted", "last", "next"].map((key) => cluster.client().get(key)));
+      expect(values).toEqual(["Zürich", "1", "2", next]);
+      expect(await cluster.queue("mails").counts()).toMatchObject({ waiting: 1 });
+      await cluster.client().put("next", "3");
+      await peers.stop(0, "SIGTERM");
+    };
+    expect(await runHere(["backup", "verify", ...words])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("(revision 4)"),
+    });
+    renameSync(join(peers.folder, "data"), peers.dataOf(0));
+    await expectWhole(undefined);
+    await peers.wipe(0);
+    expect(await runHere(["backup", "restore", ...words, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+    await expectWhole("3");
+  },
+);

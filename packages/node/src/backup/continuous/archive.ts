@@ -181,7 +181,9 @@ export class Archive {
     const key = this.#keys.find(({ id }) => id === encryption.key);
     if (key === undefined) {
       const remedy =
-        this.#keys.length === 0 ? "name its secret with --backup-key-file" : "the key file lacks its secret";
+        this.#keys.length === 0
+          ? "name its secret with --backup-key-file"
+          : "the key file lacks its secret; if that was a comment or a passphrase, write literal: before it";
       throw new BackupError(`${shown} is encrypted; ${remedy}`);
     }
     try {
