@@ -83,12 +83,11 @@ test("a clone that writes to the same target is never mixed with the original", 
   await world.node.close();
   const [data, address] = [join(newFolder(), "data"), `127.0.0.1:${(await freePorts(1))[0]}`];
   cpSync(world.node.config.data, data, { recursive: true });
-  // Neither can see the other's files before it serves.
-  renameSync(target, `${target}.away`);
   const nodes = await Promise.all([world.start(), world.start({ data, listen: address, advertise: address })]);
   await using clone = await world.reach([address]);
+  // Both serve, because no client of the other has written yet.
+  await Promise.all([world.client.get("common"), clone.client().get("common")]);
   await Promise.all([world.client.put("original", "1"), clone.client().put("clone", "1")]);
-  renameSync(`${target}.away`, target);
   await expect.poll(async () => (await openArchives(world.backup)).length, patiently).toBe(2);
   await Promise.all([world.client.put("original", "2"), clone.client().put("clone", "2")]);
   await Promise.all(nodes.map((node) => node.close()));
@@ -236,5 +235,46 @@ test.for(["peer-with-backup", "peer-with-head"])(
     await peers.wipe(0);
     expect(await runHere(["backup", "restore", ...words, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
     await expectWhole("3");
+  },
+);
+
+test("a rehearsal with the same target is not taken for the successor of an idle cluster", { timeout }, async () => {
+  const world = await begun(join(newFolder(), "backup"));
+  const peers = await Peers.of(1);
+  expect(await runHere(["backup", "restore", ...world.words, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+  peers.start(0, [0], ["--size", "1", ...world.words]);
+  await expect.poll(() => peers.logs[0], patiently).toContain("has backed up a snapshot");
+  await world.node.close();
+  await peers.stop(0, "SIGTERM");
+  await expect(world.restored({})).rejects.toThrow("choose one with --source");
+  await world.start();
+  expect(await world.client.get("begun")).toBe("3");
+});
+
+test(
+  "neither a survivor that is behind the backup nor a folder from before a restore serves",
+  { timeout },
+  async () => {
+    const world = await backedUpNode({ backup: join(newFolder(), "backup") });
+    const [old, last] = [join(newFolder(), "old"), join(newFolder(), "last")];
+    await world.client.put("state", "old");
+    await world.node.close();
+    cpSync(world.node.config.data, old, { recursive: true });
+    const again = await world.start();
+    await world.client.put("state", "new");
+    await again.close();
+    cpSync(world.node.config.data, last, { recursive: true });
+    const expectWaiting = async (flags = {}): Promise<void> => {
+      await using node = await world.start(flags);
+      await expect
+        .poll(async () => (await statusOf(node))?.waiting, patiently)
+        .toMatch(/of another generation.*synod backup restore/);
+    };
+    expect(await runHere(["recover", "--dir", world.dir, "--from", old])).toMatchObject({ code: 0 });
+    await expectWaiting();
+    expect(await runHere(["backup", "restore", "--dir", world.dir, ...world.words])).toMatchObject({ code: 0 });
+    await world.runOnce();
+    expect(await world.restored({}, "state")).toEqual(["new"]);
+    await expectWaiting({ data: last });
   },
 );

@@ -108,8 +108,6 @@ test(
       stderr: expect.stringContaining(`${irremovable} is no longer needed`),
     });
     expect(globSync("restored-state*", { cwd: peer }).toSorted()).toEqual([irremovable, "restored-state-of-a-user"]);
-    // A restore is meant to go back, so it also replaces old peers that still run.
-    expect(JSON.parse(readFileSync(join(peer, "peer.json"), "utf8")).replaceable.evenIfWorking).toBe(true);
 
     const unread = newFolder();
     const withoutReader = new Program("backup", "restore", "--data", unread, ...world.words);

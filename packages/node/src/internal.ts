@@ -6,7 +6,7 @@ export { followKeys } from "./keys.ts";
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { readEndpoints } from "./init/certificates.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";
-export { agreementOf, observationOf, revokedOf, serviceOf, setAwaitsEtcd } from "./node.ts";
+export { whenHolding, observationOf, revokedOf, serviceOf, setAwaitsEtcd } from "./node.ts";
 export { clusterOf } from "./peers/peer-state.ts";
 export { readBackup, type Backup } from "./backup/backup-file.ts";
 export { writeNewCluster, type NewClusterOptions, type NewGeneration } from "./recovery/new-cluster.ts";

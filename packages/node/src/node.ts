@@ -98,11 +98,13 @@ const abilities = [revisionsAbility, storeFormat];
 const supervisors = new WeakMap<Node, Supervisor>();
 const observers = new WeakMap<Node, Observer>();
 const revocations = new WeakMap<Node, RevokedOfNode>();
-const agreements = new WeakMap<Node, Promise<void>>();
+const continuousBackups = new WeakMap<Node, NodeBackup>();
 
-/** Resolves when the node may serve, because it has all writes of its backup. */
-export function agreementOf(node: Node): Promise<void> {
-  return agreements.get(node) ?? Promise.resolve();
+/** Completes when the node holds its clients, or when it does not. It holds them while its backup has writes that it lacks. */
+export function whenHolding(node: Node, holds: boolean): Effect.Effect<void> {
+  const backup = continuousBackups.get(node);
+  if (backup === undefined) return holds ? Effect.never : Effect.void;
+  return Effect.promise((signal) => backup.whenHolding(holds, signal));
 }
 
 export function revokedOf(node: Node): RevokedOfNode {
@@ -181,6 +183,7 @@ export class Node implements AsyncDisposable {
       generation,
       former = [],
       isReplaced,
+      recoveredThrough,
     } = (yield* attempt(data, () => (finishInterruptedSwap(data), readGeneration(data)))) ?? {};
     if (isReplaced === true) return yield* new ConfigurationError({ message: `${data}: ${replacedNotice}` });
     const kept = yield* openFolder(data, plan, machineName, {
@@ -275,7 +278,8 @@ export class Node implements AsyncDisposable {
     const tail: BackupSource["tail"] = (...asked) =>
       runPromise(Effect.orElseSucceed(supervisor.tail(...asked), () => undefined));
     const isWitness = observer.witnesses.includes(node);
-    observer.backup = backup && (yield* backup.run(data, { node, isWitness, snapshots, tail, onNotice }));
+    observer.backup =
+      backup && (yield* backup.run(data, { node, isWitness, recoveredThrough, snapshots, tail, onNotice }));
     const started = new Node(config, supervisor, backups, observedAt);
     started.#peer = options.peer;
     // The plan has only the first members, so it says nothing about the majority of members that change.
@@ -283,7 +287,7 @@ export class Node implements AsyncDisposable {
     supervisors.set(started, supervisor);
     observers.set(started, observer);
     revocations.set(started, revoked);
-    if (backup !== undefined) agreements.set(started, backup.agreed);
+    if (backup !== undefined) continuousBackups.set(started, backup);
     whenStarted.resolve(started);
     return started;
   });

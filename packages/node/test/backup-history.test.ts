@@ -3,7 +3,7 @@ import { LogTail, maxEpochs, recordsOf } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { restoredSlotOf } from "../src/backup/backup-file.ts";
 import { chainAmong, logFolder, logName, logsAmong } from "../src/backup/continuous/names.ts";
-import { standingOf } from "../src/backup/continuous/standing.ts";
+import { marksOf, standingOf } from "../src/backup/continuous/standing.ts";
 
 /** Each file is written as FIRST-LAST:PARENT>ID. */
 function chainOf(...files: readonly string[]): readonly (string | undefined)[] {
@@ -28,15 +28,14 @@ test("no other file takes the place of a missing one, and the files before it st
 function recordsWith(...values: readonly number[]) {
   const tail = new LogTail(2 ** 20);
   for (const [at, value] of values.entries()) tail.add(at + 1, Uint8Array.of(value), 1, 1);
-  return tail.read(0, 0);
+  return tail.read(2, 0);
 }
 
-const newest = { name: "", first: 1, last: { slot: 3, revision: 1, atMs: 1 }, since: 1 };
-const end = { head: { newest, filesInFolder: 1, epoch: "a" }, records: recordsWith(1, 2, 3) };
 const recordOf = (epochs: Record<string, number>) => ({
   place: undefined,
   epochs: Object.entries(epochs).map(([id, firstSlot]) => ({ id, firstSlot })),
 });
+const { last: mark = expect.unreachable() } = marksOf(recordsWith(1, 2, 3) ?? expect.unreachable(), recordOf({ a: 1 }));
 const manyLater = Object.fromEntries(Array.from({ length: maxEpochs }, (_, at) => [`later ${at}`, at + 4]));
 
 test.each([
@@ -44,11 +43,11 @@ test.each([
   ["has restarted from a snapshot", "own", 9, { a: 1, b: 4 }, []],
   ["has had too many leaders since to know", "own", 500, manyLater, []],
   ["is behind", "ahead", 2, { a: 1 }, [1, 2]],
-  ["is a copy with other values", "foreign", 2, { a: 1 }, [1, 7]],
+  ["is a copy with other values", "foreign", 3, { a: 1 }, [1, 2, 7]],
   ["is a copy that has begun an epoch", "foreign", 9, { a: 1, b: 3 }, []],
   ["has begun from empty folders", "foreign", 9, {}, []],
 ] as const)("for a node that %s, the backup is %s", (_, standing, slot, epochs, values) => {
-  expect(standingOf(end, { slot, record: recordOf(epochs), records: recordsWith(...values) })).toBe(standing);
+  expect(standingOf(mark, { slot, record: recordOf(epochs), records: recordsWith(...values) })).toBe(standing);
 });
 
 test("slots that are applied late get the next time in the log, and others keep their own", () => {

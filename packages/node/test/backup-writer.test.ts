@@ -18,7 +18,13 @@ function leaderOf(folder: string) {
   const archive = new Archive(target, "cluster", []);
   let slot = 0;
   const source = {
-    ...{ target: folder, name: () => "cluster", open: () => archive, holdClients: () => undefined },
+    ...{
+      target: folder,
+      name: () => "cluster",
+      open: () => archive,
+      list: async () => [],
+      holdClients: () => undefined,
+    },
     ...{ node: 1, onNotice: () => undefined, snapshots: { folder: newFolder(), makeSnapshot: async () => undefined } },
     tail: async (after: number) => ({
       leader: 1,
@@ -32,12 +38,19 @@ function leaderOf(folder: string) {
   const writer = new BackupWriter({ target: folder }, source);
   const running = writer.run(stop.signal);
   onTestFinished(() => {
-    // A leader would try to complete the backup.
-    Object.assign(source, { tail: async () => ({ leader: 2, slot }) });
+    // A node with slots would try to complete the backup.
+    Object.assign(source, { tail: async () => ({ leader: 2, slot: 0 }) });
     stop.abort();
     return running;
   });
-  return { target, archive, writer, source, apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()) };
+  return {
+    target,
+    archive,
+    writer,
+    source,
+    stop: () => (stop.abort(), running),
+    apply: () => log.add(++slot, Uint8Array.of(slot), slot, Date.now()),
+  };
 }
 
 test("a folder that is replaced by an earlier state just before a write gets the missing slots", async () => {
@@ -73,6 +86,28 @@ test("a node that is behind the end of its backup holds its clients until it has
   apply();
   await expect.poll(() => holding.mock.calls).toEqual([[false]]);
   expect(writer.status.waiting).toBeUndefined();
+});
+
+test("a node serves while its target fails, and no longer when it finds that it is behind", async () => {
+  const folder = newFolder();
+  const name = logName(logFolder(2), { first: 2, last: { slot: 2, revision: 2, atMs: 1 }, since: 1 });
+  await new Archive(new FolderTarget(folder), "cluster", []).write(name, Uint8Array.of());
+  const { target, source } = leaderOf(folder);
+  const holding = vi.spyOn(source, "holdClients");
+  vi.spyOn(target, "read").mockRejectedValueOnce(new BackupError("503"));
+  await expect.poll(() => holding.mock.calls).toEqual([[false], [true]]);
+});
+
+test("a follower that stops writes the slots that its leader has not", async () => {
+  const { archive, writer, source, stop } = await leaderWithFiles(undefined, [1, 1, 1]);
+  await expect.poll(() => writer.status.isWriting).toBe(true);
+  const record = new LogTail(2 ** 20);
+  record.add(2, Uint8Array.of(2), 2, Date.now());
+  const report = { leader: 2, slot: 2, revision: 2, snapshotSlot: 0, snapshotBytes: 0 };
+  vi.spyOn(source, "tail").mockImplementation(async (after) => ({ ...report, records: record.read(after, 0) }));
+  await expect.poll(() => writer.status.isWriting).toBe(false);
+  await stop();
+  expect((await findHead(archive))?.last.slot).toBe(2);
 });
 
 test("a new writer calls no backup current that it has not read or that has no snapshot, and reports it later", async () => {

@@ -238,6 +238,7 @@ test("the generation that has followed all others is restored, and of copies sid
   await addBackup(target, `${cluster}.17`, 30, 40);
   await addBackup(target, `${cluster}.100`, 50, 60);
   expect(await openArchive({ target })).toMatchObject({ name: `${cluster}.100`, cluster, generation: 100 });
+  expect(await openArchive({ target }, undefined, { atMs: 45 })).toMatchObject({ generation: 17 });
   // The last one was a rehearsal, during which production went on.
   await addBackup(target, `${cluster}.17`, 55);
   await expect(openArchive({ target })).rejects.toThrow("choose one with --source");

@@ -44,7 +44,10 @@ test.each([
 });
 
 test.each([
-  "Managed by Ansible",
+  "managed by ansible",
+  "prod-k8s-cluster-eu1",
+  "2027-01-08T17-00-00Z",
+  "0000000000000000",
   "ManagedByAnsible",
   "managed-by-ansible-2026",
   "DO_NOT_EDIT_THIS_FILE",
@@ -61,6 +64,11 @@ test.each([
   [`${secret} # since May`, "has a comment"],
   ["/* Managed by Ansible */", "has a comment"],
   [`SYNOD_SECRET=${secret}`, "has the form NAME=value"],
+  ["Managed by Ansible", "is a sentence"],
+  ["bash: openssl: command not found", "is a sentence"],
+  ["openssl rand -base64 32", "is a placeholder, a command"],
+  ["<your-secret-here>", "is a placeholder"],
+  ["/etc/synod/secret.txt", "is a placeholder, a command or the name of a file"],
   ["export SYNOD_SECRET=", "has the form NAME=value"],
   ["$(openssl rand -base64 32)", "is a variable that was not replaced"],
   ['"{{ synod_secret }}"', "is a variable that was not replaced"],

@@ -75,7 +75,7 @@ export const restoreCommand = Command.make(
 
     // The state goes through a file, so that its memory is free again when the data folders are written.
     const { used, target, file, unremoved, ...found } = yield* working(async (work) => {
-      const archive = await openArchive(backup, Option.getOrUndefined(given.source));
+      const archive = await openArchive(backup, Option.getOrUndefined(given.source), goal);
       const all = await openArchives(backup);
       const catalog = await archive.catalog();
       const isOwnFolder = Option.isSome(given.dir) && cluster === archive.cluster;
@@ -192,7 +192,7 @@ function doubtsAbout(
 function writeFolders(file: string, target: Target, used: NewClusterOptions) {
   return showing((onProgress) =>
     readBackup(file).pipe(
-      Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, onProgress })),
+      Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRestore: true, onProgress })),
       Effect.scoped,
     ),
   );

@@ -4,7 +4,7 @@ import { etcdUrlOf, type Node, type Notice } from "@synod/node";
 import {
   clusterOf,
   hasJoined,
-  agreementOf,
+  whenHolding,
   observationOf,
   prometheusText,
   revokedOf,
@@ -58,9 +58,10 @@ export const serveNode = Effect.fnUntraced(function* (
           followEtcdKeys(config.etcdTls, (fault) => tell(fault, "certificate")),
           tell,
         );
-  yield* Effect.promise(() => agreementOf(node));
   for (;;) {
-    yield* retried(serveInThread({ node, settings, keys: { own, shown }, peer, tell }), tell);
+    yield* whenHolding(node, false);
+    const serving = retried(serveInThread({ node, settings, keys: { own, shown }, peer, tell }), tell);
+    yield* Effect.raceFirst(serving, whenHolding(node, true));
     setAwaitsEtcd(node, true);
     yield* Effect.sleep(pause);
   }

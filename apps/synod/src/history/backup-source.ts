@@ -47,7 +47,7 @@ export const fromBackup = Effect.fnUntraced(function* (
   }
   const { backup, ...code } = yield* configOf({ ...settings, backup: from }, undefined);
   const { store, point, about, problems, warnings } = yield* working(async (work) => {
-    const archive = await openArchive(backup, Option.getOrUndefined(name));
+    const archive = await openArchive(backup, Option.getOrUndefined(name), goal);
     // The restore would delete all keys of the prefix that the other cluster lacks.
     if (!Option.getOrUndefined(name) && archive.cluster !== cluster) {
       throw new BackupError(

@@ -12,6 +12,8 @@ export interface GenerationRecord {
   readonly generation: number | "open";
   /** The addresses of the nodes of earlier generations. */
   readonly former?: readonly string[];
+  /** If the generation comes from survivors, and not from a backup: the last slot that they had. */
+  readonly recoveredThrough?: number | undefined;
   /** The address at which an earlier generation was found with a majority. This node has given way to it, and must not run. */
   readonly workedAt?: string | undefined;
   /** Whether a later generation has stopped the node. */
@@ -29,9 +31,15 @@ export function readGeneration(folder: string): GenerationRecord | undefined {
   const text = readIfThere(path);
   if (text === undefined) return undefined;
   try {
-    const { generation, former = [], workedAt, isReplaced } = JSON.parse(text);
+    const { generation, former = [], workedAt, isReplaced, recoveredThrough } = JSON.parse(text);
     if (generation !== "open" && !Number.isSafeInteger(generation)) throw new TypeError("it has no generation");
-    return { generation, former: former.map(String), workedAt: workedAt?.toString(), isReplaced: isReplaced === true };
+    return {
+      generation,
+      former: former.map(String),
+      workedAt: workedAt?.toString(),
+      isReplaced: isReplaced === true,
+      ...(Number.isSafeInteger(recoveredThrough) && { recoveredThrough }),
+    };
   } catch (cause) {
     throw new StorageError("corrupt", path, "expected the generation of the cluster, as JSON", { cause });
   }

@@ -22,6 +22,8 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
   [/^(\/\*|<!--)|\s(#|;|\/\/)/, "has a comment that is not a line of its own after #"],
   [/^(export )?([A-Z_]{3,}|[a-z_]{3,}) ?=/, "has the form NAME=value"],
   [/^["']?(\$\{.*\}|\$\(.*\)|\$[A-Z_]+|\{\{.*\}\})["']?$/, "is a variable that was not replaced"],
+  [/^<.*>$|^openssl\s|^[.~]?\/[\w./-]*\.[a-z]+$/, "is a placeholder, a command or the name of a file"],
+  [/^[A-Z][a-z]+ [a-z]+ |[,:] |\s.*[.!]$/, "is a sentence"],
 ];
 
 /**
@@ -102,8 +104,11 @@ function wrappedRest(first: string, following: readonly string[]): readonly stri
 
 /** Whether the line is what a generator of secrets prints, and not words such as Managed-by-Ansible or DO_NOT_EDIT. */
 function isRandom(line: string): boolean {
-  const isWords = line.split(/[-_+/]/).every((part) => /^([a-z]*([A-Z][a-z]+)*|[A-Z]+)\d*$/.test(part));
-  return line.length >= minLength && (isHex(line) || (/^[\w+/-]+={0,2}$/.test(line) && !isWords));
+  if (line.length < minLength || new Set(line).size < 6) return false;
+  const parts = line.split(/[-_+/]/);
+  const isName = parts.length > 2 && [line.toLowerCase(), line.toUpperCase()].includes(line);
+  const isWords = isName || parts.every((part) => /^([a-z]*([A-Z][a-z]+)*|[A-Z]+)\d*$/.test(part));
+  return isHex(line) || (/^[\w+/-]+={0,2}$/.test(line) && !isWords);
 }
 
 /** Also a UUID. */

@@ -32,6 +32,8 @@ export interface NewClusterOptions {
   readonly latestGeneration?: number;
   /** The highest revision of the old cluster, if that is later than the backup. An import may have taken it past the clock. */
   readonly highestRevision?: number;
+  /** Whether the operator has chosen this state of a backup. Otherwise the new cluster does not serve if its backup has later writes. */
+  readonly isRestore?: boolean;
   /** By default, nothing is written while a node of the old cluster runs. A majority, and nodes of a later recovery, must always be stopped. */
   readonly mayReplaceRunning?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -52,6 +54,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     former: told = [],
     latestGeneration = 0,
     highestRevision = 0,
+    isRestore = false,
     mayReplaceRunning = false,
     onProgress,
   }: NewClusterOptions = {},
@@ -92,7 +95,7 @@ export const writeNewCluster = Effect.fnUntraced(function* (
     });
     snapshots ??= written;
     yield* attempt(data, () => {
-      writeGeneration(path, { generation, former });
+      writeGeneration(path, { generation, former, recoveredThrough: isRestore ? undefined : backup.about.slot });
       if (revoked.size > 0) writeRevokedFile(path, [...revoked.values()]);
       if (isPeer) writeRecoveredPeer(data, unfinished, { cluster, generation }, latest);
       else writePlaces(path, target.nodes);

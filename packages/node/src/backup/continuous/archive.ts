@@ -6,7 +6,7 @@
 import { crc32c, setU32, u32 } from "@synod/wire";
 import * as Option from "effect/Option";
 import * as Schema from "effect/Schema";
-import { BackupError, BadFile } from "./backup-error.ts";
+import { BackupError, BadFile, MissingKey } from "./backup-error.ts";
 import { BackupKey } from "./encryption.ts";
 import {
   chainAmong,
@@ -184,7 +184,7 @@ export class Archive {
         this.#keys.length === 0
           ? "name its secret with --backup-key-file"
           : "the key file lacks its secret; if that was a comment or a passphrase, write literal: before it";
-      throw new BackupError(`${shown} is encrypted; ${remedy}`);
+      throw new MissingKey(`${shown} is encrypted; ${remedy}`);
     }
     try {
       return { body: key.decrypt(body, encryption.salt, line), previous, isEncrypted: true };

@@ -14,3 +14,6 @@ export class BackupError extends Error {
 
 /** One file is damaged or missing. Other files may have the same slots. */
 export class BadFile extends BackupError {}
+
+/** A file is encrypted with a secret that was not given. */
+export class MissingKey extends BackupError {}

@@ -5,29 +5,42 @@ import { posix } from "node:path";
 import type { Archive, Expected } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
 import { headName, lastSlotIn, logsAmong, manifestName, type LogEntry } from "./names.ts";
+import { marksOf, type Mark } from "./standing.ts";
 
 export interface Head {
   readonly newest: LogEntry;
   readonly filesInFolder: number;
-  /** The id of the epoch of its last slot, if the writer knew one. */
-  readonly epoch?: string | undefined;
+  /** The last slot, and the last one in which a client has written. Nodes fill the others by themselves, as in an election. */
+  readonly last: Mark;
+  readonly request: Mark;
+  /** When the head was written, which a leader also does while the cluster is idle. Undefined if the newest file stands in for it. */
+  readonly atMs?: number | undefined;
   /** Set if the backup is encrypted: the last slot from before that. */
   readonly plainThrough?: number | undefined;
 }
 
+const StoredMark = Schema.Struct({
+  slot: Schema.Int,
+  checksum: Schema.optional(Schema.Int),
+  epoch: Schema.optional(Schema.String),
+});
 const Stored = Schema.Struct({
   log: Schema.String,
   filesInFolder: Schema.Int,
-  epoch: Schema.optional(Schema.String),
+  last: StoredMark,
+  request: StoredMark,
+  atMs: Schema.Int,
   plainThrough: Schema.optional(Schema.Int),
 });
 const readStored = Schema.decodeUnknownOption(Schema.fromJsonString(Stored));
 
+/** An S3 server lists this many files in one answer. */
+export const filesPerFolder = 1000;
 /** Without an encrypted head, this many of the newest files of the log are searched for an encrypted one. */
 const searchedLogs = 1000;
 
 export function writeHead(archive: Archive, { newest, ...rest }: Head): Promise<void> {
-  return archive.write(headName, Buffer.from(JSON.stringify({ log: newest.name, ...rest })));
+  return archive.write(headName, Buffer.from(JSON.stringify({ log: newest.name, ...rest, atMs: Date.now() })));
 }
 
 /** Rejects if the target fails, or the node lacks the key. */
@@ -38,8 +51,8 @@ export async function readHead(archive: Archive): Promise<Head | BadFile> {
   const [newest] = stored === undefined ? [] : logsAmong(posix.dirname(stored.log), [posix.basename(stored.log)]);
   if (stored === undefined || newest === undefined)
     return new BadFile(`${archive.show(headName)} is damaged: it names no file of the log`);
-  const { filesInFolder, epoch, plainThrough } = stored;
-  return { newest, filesInFolder, epoch, plainThrough: file.isEncrypted ? plainThrough : undefined };
+  const { log: _, plainThrough, ...rest } = stored;
+  return { ...rest, newest, plainThrough: file.isEncrypted ? plainThrough : undefined };
 }
 
 /** For a writer, the newest file stands in for a head that is missing or damaged. Undefined if the backup has no log. */
@@ -47,7 +60,11 @@ export async function findHead(archive: Archive): Promise<Head | undefined> {
   const head = await readHead(archive);
   if (!(head instanceof BadFile)) return head;
   const newest = await archive.newestLog();
-  return newest && { newest, filesInFolder: Infinity };
+  if (newest === undefined) return undefined;
+  const file = await archive.readOrBad(newest.name);
+  const marks = file instanceof BadFile ? undefined : marksOf({ first: newest.first, bytes: file.body });
+  const last = marks?.last ?? { slot: newest.last.slot };
+  return { newest, filesInFolder: filesPerFolder, last, request: marks?.request ?? last };
 }
 
 /** Must be read before the files are listed, because a cluster may add some meanwhile. */

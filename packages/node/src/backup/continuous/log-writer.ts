@@ -1,21 +1,19 @@
 /** Appends to the log of the backup, while one node writes it. Other nodes may do so at the same time, and so may a copy of the cluster. */
 import type { TailReport } from "@synod/actors";
-import { headersOf, recordsOf, type BackupPlace, type BackupRecord, type LogRecords } from "@synod/machines/internal";
+import type { BackupPlace, BackupRecord, LogRecords } from "@synod/machines/internal";
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
-import { readHead, writeHead, type Head } from "./head.ts";
+import { filesPerFolder, findHead, readHead, writeHead, type Head } from "./head.ts";
 import { linkAfter, logFolder, logName, type LogEntry } from "./names.ts";
 import { anotherTarget, type OwnBackup } from "./own-backup.ts";
-import { epochAt, readEnd, type Standing } from "./standing.ts";
+import { marksOf, type Standing } from "./standing.ts";
 
-/** An S3 server lists this many files in one answer. */
-const filesPerFolder = 1000;
 /** A leader that has not reached the end of the backup after this time never will. */
 const catchingUpMs = 5000;
-/** The head is recorded this often while clients write, and read again this often while they do not. */
-export const headMs = 10_000;
+/** The head is recorded this often while clients write, and read and written again this often while they do not. */
+export const headMs = 5000;
 
 export class LogWriter {
   readonly archive: Archive;
@@ -32,8 +30,6 @@ export class LogWriter {
   #seenAtMs: number | undefined;
   #aheadSinceMs: number | undefined;
   #recordedAtMs = 0;
-  /** A record is itself a write, so an idle cluster would make one after the other. */
-  #hasUnrecordedRequest = false;
 
   constructor(backup: OwnBackup, archive: Archive, epoch: string, warn: (what: string) => void) {
     this.#backup = backup;
@@ -55,21 +51,26 @@ export class LogWriter {
     return this.#seenAtMs !== undefined && Math.abs(Date.now() - this.#seenAtMs) < headMs;
   }
 
+  /** Makes `findEnd` due. */
+  doubt(): void {
+    this.#seenAtMs = undefined;
+  }
+
   /** Finds the end of the backup, and whether the node can continue there. */
   async findEnd(record: BackupRecord | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
     [this.standing, this.#seenAtMs] = [undefined, undefined];
-    const end = await readEnd(archive);
-    if (end === undefined) this.place ??= this.#backup.placeOf(archive, 0);
+    const head = await findHead(archive);
+    if (head === undefined) this.place ??= this.#backup.placeOf(archive, 0);
     // The cluster may not have recorded this writer's first file yet.
-    this.#backup.requireUsable(archive, end?.head, this.#head === undefined ? record?.place : this.place);
-    const isKnown = end === undefined || end.head.newest.name === this.newest?.name;
-    const standing = isKnown ? "own" : await this.#backup.standingOf(end);
+    this.#backup.requireUsable(archive, head, this.#head === undefined ? record?.place : this.place);
+    const isKnown = head === undefined || head.newest.name === this.newest?.name;
+    const standing = isKnown ? "own" : await this.#standingOf(head);
     this.#aheadSinceMs = standing === "ahead" ? (this.#aheadSinceMs ?? Date.now()) : undefined;
     // A replica that has applied the epoch of its leader has all that earlier leaders can have written.
     const hasCaughtUp = leads && (record === undefined || record.epochs.at(-1)?.id === this.#epoch);
     const isOvertaken = hasCaughtUp && Date.now() >= (this.#aheadSinceMs ?? Infinity) + catchingUpMs;
-    if (standing === "own") await this.#continueAt(end?.head, record);
+    if (standing === "own") await this.#continueAt(head, record, leads);
     else if (standing === "foreign" || isOvertaken) this.#branch(leads && record !== undefined);
     this.standing = isOvertaken ? "foreign" : standing;
   }
@@ -94,19 +95,26 @@ export class LogWriter {
       return false;
     }
     const plainThrough = archive.encrypts ? (head?.plainThrough ?? 0) : undefined;
-    const next = { newest, filesInFolder: count + 1, epoch: epochAt(record, last.slot), plainThrough };
+    const { last: mark = { slot: last.slot }, request } = marksOf({ first, bytes }, record);
+    // Clients may have written in a gap.
+    const before = previous === undefined ? undefined : head?.request;
+    const next = { newest, filesInFolder: count + 1, last: mark, request: request ?? before ?? mark, plainThrough };
     await writeHead(archive, next);
     [this.#head, this.#seenAtMs] = [next, Date.now()];
-    this.#hasUnrecordedRequest ||= hasRequest(first, bytes);
     this.#recordWhenDue();
     return true;
   }
 
   /** Rejects unless the backup still is that of this node's log. */
   async requireOwn(): Promise<void> {
-    const end = await readEnd(this.archive);
-    if (end === undefined ? this.#head !== undefined : (await this.#backup.standingOf(end)) !== "own")
+    const head = await findHead(this.archive);
+    if (head === undefined ? this.#head !== undefined : (await this.#standingOf(head)) !== "own")
       throw new BackupError(`the log in ${this.archive.show()} is no longer that of this node`);
+  }
+
+  async #standingOf({ request, last }: Head): Promise<Standing> {
+    const standing = await this.#backup.standingOf(request);
+    return standing === "own" ? this.#backup.standingOf(last) : standing;
   }
 
   /** Nobody can tell which of the two is the original, so both need a backup. */
@@ -119,7 +127,7 @@ export class LogWriter {
     this.place = branch;
   }
 
-  async #continueAt(head: Head | undefined, record: BackupRecord | undefined): Promise<void> {
+  async #continueAt(head: Head | undefined, record: BackupRecord | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
     const [slot, recorded] = [head?.newest.last.slot ?? 0, this.#backup.ownOf(record?.place)?.head ?? 0];
     if (slot < recorded)
@@ -129,27 +137,24 @@ export class LogWriter {
     // From now on, a restore believes no later file that is not encrypted.
     const mustEncrypt = head !== undefined && archive.encrypts && head.plainThrough === undefined;
     const plainThrough = mustEncrypt ? Math.max(slot, (await archive.newestSnapshot())?.slot ?? 0) : head?.plainThrough;
-    const repaired = head && { ...head, plainThrough, filesInFolder: Math.min(head.filesInFolder, filesPerFolder) };
-    if (repaired !== undefined && (mustEncrypt || head?.filesInFolder === Infinity)) await writeHead(archive, repaired);
-    [this.#head, this.#seenAtMs] = [repaired, Date.now()];
+    const next = head && { ...head, plainThrough };
+    // By the time in the head, a restore tells a cluster that has ended from one that is idle beside a rehearsal.
+    if (next !== undefined && (leads || mustEncrypt)) await writeHead(archive, next);
+    [this.#head, this.#seenAtMs] = [next, Date.now()];
     if (slot < recorded) this.place = undefined;
     this.#recordWhenDue();
   }
 
+  /** A record fills a slot, so only requests of clients make the next one due. */
   #recordWhenDue(): void {
-    const isDue = this.#hasUnrecordedRequest && Math.abs(Date.now() - this.#recordedAtMs) >= headMs;
-    if (!isDue && this.place?.archive === this.archive.name && this.place.head > 0) return;
+    const recorded = this.place?.archive === this.archive.name ? this.place.head : 0;
+    const isDue = (this.#head?.request.slot ?? 0) > recorded && Math.abs(Date.now() - this.#recordedAtMs) >= headMs;
+    if (recorded > 0 && !isDue) return;
     this.place = this.#backup.placeOf(this.archive, this.newest?.last.slot ?? 0);
-    [this.#recordedAtMs, this.#hasUnrecordedRequest] = [Date.now(), false];
+    this.#recordedAtMs = Date.now();
   }
 }
 
 function nameIn(head: Head | Error): string | undefined {
   return head instanceof Error ? undefined : head.newest.name;
-}
-
-function hasRequest(first: number, bytes: Uint8Array): boolean {
-  for (const { value } of recordsOf(first, bytes))
-    for (const { kind } of headersOf(value)) if (kind === "request") return true;
-  return false;
 }

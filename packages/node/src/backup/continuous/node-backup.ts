@@ -4,15 +4,16 @@ import { ConfigurationError } from "@synod/cluster";
 import { errorMessage } from "@synod/storage";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import { EventEmitter, once } from "node:events";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { Archive } from "./archive.ts";
-import { keysOf, openTarget } from "./open.ts";
+import { archivesOf, keysOf, openTarget } from "./open.ts";
 import { BackupWriter, defaultBufferBytes, type BackupSource } from "./writer.ts";
 
 export class NodeBackup {
   readonly ofThread: NonNullable<NodeNetwork["backup"]>;
   readonly #config: BackupConfig;
-  readonly #agreement = Promise.withResolvers<void>();
+  readonly #changes = new EventEmitter();
 
   constructor(config: BackupConfig) {
     const { target, endpoint, bufferBytes = defaultBufferBytes } = config;
@@ -24,9 +25,9 @@ export class NodeBackup {
     };
   }
 
-  /** Resolves when the node begins to serve. */
-  get agreed(): Promise<void> {
-    return this.#agreement.promise;
+  /** Resolves when the node holds its clients, or when it does not. */
+  async whenHolding(holds: boolean, signal: AbortSignal): Promise<void> {
+    while (this.ofThread.holdsClients[0] !== Number(holds)) await once(this.#changes, "change", { signal });
   }
 
   /** Writes the backup until the scope closes. */
@@ -35,7 +36,7 @@ export class NodeBackup {
     function* (
       this: NodeBackup,
       data: string,
-      source: Pick<BackupSource, "node" | "isWitness" | "snapshots" | "tail" | "onNotice">,
+      source: Pick<BackupSource, "node" | "isWitness" | "recoveredThrough" | "snapshots" | "tail" | "onNotice">,
     ): Effect.fn.Return<BackupWriter, ConfigurationError, Scope.Scope> {
       const [stop, giveUp] = [new AbortController(), new AbortController()];
       const [target, keys] = yield* Effect.tryPromise({
@@ -53,9 +54,10 @@ export class NodeBackup {
         target: this.ofThread.target,
         name,
         open: (folder) => new Archive(target, folder, keys),
+        list: () => archivesOf(target, keys),
         holdClients: (holds) => {
           Atomics.store(this.ofThread.holdsClients, 0, Number(holds));
-          if (!holds) this.#agreement.resolve();
+          this.#changes.emit("change");
         },
       });
       const running = writer.run(stop.signal);

@@ -7,6 +7,8 @@ import { BackupError } from "./backup-error.ts";
 import { BackupKey } from "./encryption.ts";
 import { FolderTarget } from "./folder-target.ts";
 import { expectedOf } from "./head.ts";
+import { follows, periodOf, type Period } from "./periods.ts";
+import type { Goal } from "./replay.ts";
 import { bucketOf, openBucket } from "./s3-target.ts";
 import type { Target } from "./target.ts";
 
@@ -25,7 +27,10 @@ const archivePattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}(\.\d+)?(-[\da-f]
 
 /** All backups in a target. Rejects with a BackupError. */
 export async function archivesIn(config: BackupConfig): Promise<readonly Archive[]> {
-  const [target, keys] = [await openTarget(config), keysOf(config)];
+  return archivesOf(await openTarget(config), keysOf(config));
+}
+
+export async function archivesOf(target: Target, keys: readonly BackupKey[]): Promise<readonly Archive[]> {
   const names = (await target.list("")).filter((name) => archivePattern.test(name)).toSorted();
   return names.map((name) => new Archive(target, name, keys));
 }
@@ -50,37 +55,24 @@ export async function openArchives(config: BackupConfig, source = ""): Promise<r
   throw new BackupError(`${config.target} contains no continuous backup; ${hint}`);
 }
 
-/** The backup to restore or verify. Of a cluster that was restored or recovered, that is the generation that has followed all others. */
-export async function openArchive(config: BackupConfig, source?: string): Promise<Archive> {
+/** The backup to restore or verify. Of a cluster that was restored or recovered, that is the latest generation that begins before the goal. */
+export async function openArchive(config: BackupConfig, source?: string, goal: Goal = {}): Promise<Archive> {
   const archives = await openArchives(config, source);
-  const archive = archives.length === 1 ? archives[0] : successorOf(await Promise.all(archives.map(periodOf)), config);
+  const archive = archives.length === 1 ? archives[0] : choose(await Promise.all(archives.map(periodOf)), goal, config);
   return archive.expecting(await expectedOf(archive));
 }
 
-interface Period {
-  readonly archive: Archive;
-  /** Undefined if it has no complete snapshot. */
-  readonly fromMs: number | undefined;
-  /** 0 if it has no files. */
-  readonly toMs: number;
-}
-
-async function periodOf(archive: Archive): Promise<Period> {
-  const snapshots = (await archive.snapshots()).filter(({ isComplete }) => isComplete);
-  const toMs = Math.max(snapshots.at(-1)?.atMs ?? 0, (await archive.newestLog())?.last.atMs ?? 0);
-  return { archive, fromMs: snapshots[0]?.atMs, toMs };
-}
-
-/** Backups that were written at the same time, as by a rehearsal or a clone beside production, each have writes that the other lacks. */
-function successorOf(periods: readonly Period[], { target }: BackupConfig): Archive {
+function choose(periods: readonly Period[], goal: Goal, { target }: BackupConfig): Archive {
+  const { atMs = Infinity, revision = Infinity } = goal;
   const sorted = periods.toSorted((one, other) => other.toMs - one.toMs);
-  const [last, ...others] = sorted;
-  const precedes = ({ archive, toMs }: Period): boolean =>
-    toMs === 0 ||
-    (archive.cluster === last?.archive.cluster &&
-      archive.generation < last.archive.generation &&
-      toMs <= (last.fromMs ?? 0));
-  if (last?.fromMs !== undefined && others.every(precedes)) return last.archive;
+  const written = sorted.filter(({ toMs }) => toMs > 0);
+  const begun = written.findIndex(
+    ({ first }) => first === undefined || (first.atMs <= atMs && first.revision <= revision),
+  );
+  const [chosen, ...earlier] = written.slice(begun);
+  const isPlain = (one: Period): boolean =>
+    earlier.every((each) => follows(one, each)) && written.slice(0, begun).every((each) => follows(each, one));
+  if (chosen !== undefined && isPlain(chosen)) return chosen.archive;
   const shown = sorted.map(({ archive, toMs }) =>
     toMs === 0 ? `${archive.name} (empty)` : `${archive.name} (ends ${new Date(toMs).toISOString()})`,
   );

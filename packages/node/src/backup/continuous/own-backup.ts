@@ -1,11 +1,11 @@
 /** Finds the backup of a node's cluster in the node's target, and compares it with what the cluster has recorded. */
 import type { TailReport } from "@synod/actors";
 import type { BackupPlace, BackupRecord } from "@synod/machines/internal";
-import { setTimeout } from "node:timers/promises";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { findHead, type Head } from "./head.ts";
-import { readEnd, standingOf, type End, type Standing } from "./standing.ts";
+import { follows, periodOf } from "./periods.ts";
+import { standingOf, type Mark, type Standing } from "./standing.ts";
 
 export interface OwnBackupOptions {
   /** The node's setting, by which the cluster tells one target from another. */
@@ -13,13 +13,20 @@ export interface OwnBackupOptions {
   /** The name of the cluster, with its generation. A node that joins learns that from the members, before it applies a slot. */
   readonly name: () => string;
   readonly open: (name: string) => Archive;
+  /** All backups in the target. */
+  readonly list: () => Promise<readonly Archive[]>;
+  /** If the cluster was recovered from survivors: the last slot that they had. */
+  readonly recoveredThrough?: number | undefined;
   readonly tail: (after: number) => Promise<TailReport | undefined>;
 }
 
 export const anotherTarget = "give all nodes another target, such as a folder below this one";
 
-/** A node that starts waits this long for its target, which must never stop the cluster. */
-const startMs = 3000;
+export interface Disagreement {
+  readonly why: string;
+  /** Whether it ends when the node has got the rest of the log from the others. */
+  readonly isBehind: boolean;
+}
 
 export class OwnBackup {
   readonly #options: OwnBackupOptions;
@@ -47,9 +54,9 @@ export class OwnBackup {
     return { ...this.placeOf(archive, 0), archive: `${this.#options.name()}-${epoch.slice(0, 8)}` };
   }
 
-  async standingOf(end: End): Promise<Standing> {
-    const own = await this.#options.tail(end.head.newest.first - 1);
-    return own === undefined ? "ahead" : standingOf(end, own);
+  async standingOf(mark: Mark): Promise<Standing> {
+    const own = await this.#options.tail(mark.slot - 1);
+    return own === undefined ? "ahead" : standingOf(mark, own);
   }
 
   /** Throws a BackupError if the node must not write to the archive that has this head. */
@@ -58,11 +65,13 @@ export class OwnBackup {
       throw new BackupError("the backup of this cluster is encrypted; name its secret with --backup-key-file");
     const recorded = this.ownOf(place);
     if (head !== undefined || recorded === undefined || recorded.head === 0) return;
-    const remedy =
-      recorded.target === this.#options.target
-        ? `mount the same folder on all machines; if that backup is lost, ${anotherTarget}`
-        : `the cluster writes it to ${recorded.target} until all nodes name the same other target`;
-    throw new BackupError(`${archive.show()} lacks the backup of this cluster: ${remedy}`);
+    throw new BackupError(`${archive.show()} lacks the backup of this cluster: ${this.#remedyFor(recorded)}`);
+  }
+
+  #remedyFor({ target }: BackupPlace): string {
+    return target === this.#options.target
+      ? `mount the same folder on all machines; if that backup is lost, ${anotherTarget}`
+      : `the cluster writes it to ${target} until all nodes name the same other target`;
   }
 
   /** For a node that does not write. Rejects if it could not continue the backup as the leader. */
@@ -70,26 +79,51 @@ export class OwnBackup {
     const archive = this.archiveOf(record);
     const head = await findHead(archive);
     this.requireUsable(archive, head, record?.place);
-    const [slot, recorded] = [head?.newest.last.slot ?? 0, this.ownOf(record?.place)?.head ?? 0];
-    if (slot >= recorded) return;
-    throw new BackupError(
-      `${archive.show()} ends at slot ${slot}, but the leader has written ${recorded} slots: mount the same folder on all machines`,
-    );
+    const [slot, recorded] = [head?.last.slot ?? 0, this.ownOf(record?.place)];
+    if (recorded === undefined || slot >= recorded.head) return;
+    const what = `${archive.show()} ends at slot ${slot}, but the backup has reached ${recorded.head}`;
+    throw new BackupError(`${what}: ${this.#remedyFor(recorded)}`);
   }
 
-  /** Why a node that starts must not serve yet; undefined if it may. Rejects if the target does not answer. */
-  async disagreement(): Promise<string | undefined> {
+  /** Undefined if the target has no write that the node lacks. Rejects if the target fails. */
+  async disagreement(): Promise<Disagreement | undefined> {
     const archive = this.archiveOf((await this.#options.tail(Infinity))?.record);
-    const late = setTimeout(startMs, undefined, { ref: false }).then(() => {
-      throw new BackupError(`${archive.show()} does not answer`);
-    });
-    const end = await Promise.race([readEnd(archive), late]);
-    const standing = end && (await this.standingOf(end));
+    const [head, all] = await Promise.all([findHead(archive), this.#options.list()]);
+    const remedy = `stop all nodes and run \`synod backup restore\`, or to go on without these writes, ${anotherTarget}`;
+    const newer = await this.#newerGeneration(archive, head === undefined, all);
+    if (newer !== undefined) {
+      const why = `the backup ${newer.show()} of another generation has later writes than this node's folder`;
+      return { why: `${why}; start the nodes that have them, or ${remedy}`, isBehind: false };
+    }
+    const standing = head && (await this.standingOf(head.request));
     if (standing === undefined || standing === "own") return undefined;
     const what = `its backup ${archive.show()} has writes that this node lacks`;
-    const remedy = `stop all nodes and run \`synod backup restore\`, or to go on without these writes, ${anotherTarget}`;
     return standing === "ahead"
-      ? `${what}; it serves when it has got them from the other nodes. If no data folder has them, ${remedy}`
-      : `${what}, so the data folders were emptied or are copies; ${remedy}`;
+      ? {
+          why: `${what}; it serves when it has got them from the other nodes. If no data folder has them, ${remedy}`,
+          isBehind: true,
+        }
+      : {
+          why: `${what}, so the data folder was emptied or is a copy, or a clone has written there; ${remedy}`,
+          isBehind: false,
+        };
+  }
+
+  /** One that has followed this generation, or an earlier one that has more than the survivors from which this one is about to begin. */
+  async #newerGeneration(own: Archive, isNew: boolean, all: readonly Archive[]): Promise<Archive | undefined> {
+    const { recoveredThrough } = this.#options;
+    const checksEarlier = isNew && recoveredThrough !== undefined;
+    const others = all.filter(
+      ({ cluster, generation }) =>
+        cluster === own.cluster && (generation > own.generation || (checksEarlier && generation < own.generation)),
+    );
+    if (others.length === 0) return undefined;
+    const period = await periodOf(own);
+    const periods = await Promise.all(others.map(periodOf));
+    return periods.find((other) =>
+      other.archive.generation > own.generation
+        ? follows(other, period)
+        : other.first !== undefined && (other.head?.request.slot ?? 0) > (recoveredThrough ?? Infinity),
+    )?.archive;
   }
 }

@@ -1,56 +1,45 @@
 /**
- * How the backup in a node's target relates to the node's log. A cluster with the same name may have written it: a clone of the
- * server, or the cluster itself before its folders were emptied or replaced by old copies.
+ * How a backup relates to a node's log. A cluster with the same name may have written it: a clone of the server, or the cluster
+ * itself before its folders were emptied or replaced by old copies.
  */
 import type { TailReport } from "@synod/actors";
-import { mayPass } from "@synod/actors/internal";
-import { maxEpochs, recordsOf, type BackupRecord, type LogRecords } from "@synod/machines/internal";
-import { errorMessage } from "@synod/storage";
-import type { Archive } from "./archive.ts";
-import { BackupError, BadFile } from "./backup-error.ts";
-import { findHead, type Head } from "./head.ts";
+import { headersOf, maxEpochs, recordsOf, type BackupRecord, type LogRecords } from "@synod/machines/internal";
+import { crc32c } from "@synod/wire";
 
-type Records = Pick<LogRecords, "first" | "bytes">;
-
-/** The end of a backup. */
-export interface End {
-  readonly head: Head;
-  /** Those of its newest file, unless that is missing or damaged. */
-  readonly records: Records | undefined;
+/** Identifies the history up to a slot. Without a checksum or an epoch, any will do. */
+export interface Mark {
+  readonly slot: number;
+  /** Of the value in that slot. */
+  readonly checksum?: number | undefined;
+  readonly epoch?: string | undefined;
 }
 
-/** `ahead`: the node has not reached the end of the backup, so it cannot tell yet. */
+/** `ahead`: the node has not reached the mark, so it cannot tell yet. */
 export type Standing = "own" | "ahead" | "foreign";
 
-/** Undefined if the backup has no log. Rejects if the target fails, or the node lacks the key. */
-export async function readEnd(archive: Archive): Promise<End | undefined> {
-  const head = await findHead(archive);
-  if (head === undefined) return undefined;
-  const file = await archive.readOrBad(head.newest.name).catch((cause: unknown) => {
-    const why = errorMessage(cause);
-    throw mayPass(why) ? new BackupError(`${why}; if only this file stays unreadable, remove it`, { cause }) : cause;
-  });
-  return { head, records: file instanceof BadFile ? undefined : { first: head.newest.first, bytes: file.body } };
+/** The marks of the last slot, and of the last one with a request of a client. */
+export function marksOf(
+  { first, bytes }: Pick<LogRecords, "first" | "bytes">,
+  record?: BackupRecord,
+): { readonly last: Mark | undefined; readonly request: Mark | undefined } {
+  const slots = [...recordsOf(first, bytes)];
+  const request = slots.findLast(({ value }) => [...headersOf(value)].some(({ kind }) => kind === "request"));
+  const markOf = (each: typeof request): Mark | undefined =>
+    each && { slot: each.slot, checksum: crc32c(each.value), epoch: epochAt(record, each.slot) };
+  return { last: markOf(slots.at(-1)), request: markOf(request) };
 }
 
-/** @param own has the node's records from the first slot of the newest file on, as far as it still has them */
-export function standingOf({ head, records }: End, own: Pick<TailReport, "slot" | "record" | "records">): Standing {
+/** @param own has the node's records from the slot of the mark on, as far as it still has them */
+export function standingOf(mark: Mark, own: Pick<TailReport, "slot" | "record" | "records">): Standing {
+  if (own.slot < mark.slot) return "ahead";
   // A copy has the same epochs until it has begun one of its own. Until then, only the values differ.
-  if (records !== undefined && own.records !== undefined && differ(records, own.records)) return "foreign";
-  const { slot } = head.newest.last;
-  if (own.slot < slot) return "ahead";
-  const epochs = own.record?.epochs ?? [];
-  const isForgotten = epochs.length === maxEpochs && epochAt(own.record, slot) === undefined;
-  return head.epoch === undefined || isForgotten || head.epoch === epochAt(own.record, slot) ? "own" : "foreign";
+  const [found] = own.records?.first === mark.slot ? recordsOf(mark.slot, own.records.bytes) : [];
+  if (found !== undefined && mark.checksum !== undefined && crc32c(found.value) !== mark.checksum) return "foreign";
+  const epoch = epochAt(own.record, mark.slot);
+  const isForgotten = epoch === undefined && own.record?.epochs.length === maxEpochs;
+  return mark.epoch === undefined || isForgotten || mark.epoch === epoch ? "own" : "foreign";
 }
 
-export function epochAt(record: BackupRecord | undefined, slot: number): string | undefined {
+function epochAt(record: BackupRecord | undefined, slot: number): string | undefined {
   return record?.epochs.findLast(({ firstSlot }) => firstSlot <= slot)?.id;
-}
-
-function differ(one: Records, other: Records): boolean {
-  const values = new Map(Array.from(recordsOf(one.first, one.bytes), ({ slot, value }) => [slot, value]));
-  return [...recordsOf(other.first, other.bytes)].some(
-    ({ slot, value }) => Buffer.compare(values.get(slot) ?? value, value) !== 0,
-  );
 }

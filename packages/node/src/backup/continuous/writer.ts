@@ -15,7 +15,7 @@ import { CautiousClock } from "./cautious-clock.ts";
 import { headMs, LogWriter } from "./log-writer.ts";
 import { findMissing } from "./missing-files.ts";
 import { snapshotFolder, type SnapshotEntry } from "./names.ts";
-import { OwnBackup, type OwnBackupOptions } from "./own-backup.ts";
+import { OwnBackup, type Disagreement, type OwnBackupOptions } from "./own-backup.ts";
 import { removeOldFiles } from "./retention.ts";
 import { uploadSnapshot } from "./snapshots.ts";
 
@@ -61,6 +61,8 @@ const checkMs = 600_000;
 const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
 const retryFactor = 3;
+/** A node that starts waits this long for its target, which must not stop the cluster by failing. */
+const targetMs = 3000;
 /** A node that stops tries this long to complete the backup. It gives up earlier if the target fails, but not before the log has the time of its last write. */
 const [stopMs, failingMs] = [8000, 1500];
 /** Calls that a node has taken are usually applied within this time. */
@@ -96,12 +98,16 @@ export class BackupWriter {
   readonly #failures = new Map<Task, string>();
   readonly #clock = new CautiousClock();
   #waiting: string | undefined = "it compares its data with its backup";
+  /** Until the node agrees with its backup. With an epoch of its own, an old copy can never pass for the cluster that wrote it. */
+  #firstEpoch: string | undefined = LogWriter.newEpoch();
   #position: Position | undefined;
   /** Undefined while another node writes. */
   #writing: { readonly sinceMs: number; readonly epoch: string } | undefined;
   #sawLeaderAtMs = Date.now();
   #checked = { atMs: 0, archive: "" };
   #leads = false;
+  /** Whether the node has waited so long that an operator must act. */
+  #isRefusing = false;
   #snapshotBytes = 0;
   #settledSlot = 0;
   /** The earliest time for the next snapshot, on the clock of `performance`. */
@@ -123,7 +129,7 @@ export class BackupWriter {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
       behindSeconds: sinceMs === undefined || isStarting ? undefined : behindMs / 1000,
-      failure: this.#failures.get("back up its log") ?? failure,
+      failure: this.#isRefusing ? this.#waiting : (this.#failures.get("back up its log") ?? failure),
       waiting: this.#waiting,
     };
   }
@@ -131,7 +137,7 @@ export class BackupWriter {
   /** Writes until the signal aborts, and then completes the backup, or says that it could not. Never rejects. */
   async run(stop: AbortSignal): Promise<void> {
     await Promise.race([this.#awaitAgreement(stop), aborted(stop)]);
-    if (this.#waiting !== undefined) return;
+    if (this.#firstEpoch !== undefined) return this.#waiting === undefined ? this.#tellIncomplete() : undefined;
     const end = new AbortController();
     const writeSnapshots = async (): Promise<void> => {
       for (; !end.signal.aborted; await pause(pollMs, end.signal)) await this.#snapshotStep(end.signal);
@@ -139,32 +145,48 @@ export class BackupWriter {
     void writeSnapshots();
     const completing = this.#writeLogUntil(stop).then(() => this.#complete(end.signal));
     const late = aborted(stop).then(() => pause(stopMs, end.signal));
-    const isComplete = await Promise.race([completing, late.then(() => this.#writing === undefined)]);
+    const isComplete = await Promise.race([completing, late.then(() => false)]);
     end.abort();
-    if (isComplete) return;
-    const why = this.status.failure ?? "the target is too slow";
+    if (!isComplete) this.#tellIncomplete();
+  }
+
+  #tellIncomplete(): void {
+    const why = this.status.failure ?? "the target is too slow, or the leader writes no backup";
     this.#tell(`stops before the backup has all its writes, so keep its data folder: ${why}`, "backupFailed");
   }
 
   /** A node whose backup has writes that it lacks would serve old data, and give out revisions and lock tokens again. */
   async #awaitAgreement(stop: AbortSignal): Promise<void> {
-    let why: string | undefined;
-    for (const since = performance.now(); !stop.aborted && this.#source.isWitness !== true;) {
-      // A target that fails must not stop the cluster. The steps that follow report it.
-      why = await this.#backup.disagreement().catch(() => why);
-      if (why === undefined) break;
+    let found: Disagreement | undefined;
+    let told: string | undefined;
+    const serveUnlessKnown = (): void => (found === undefined && !stop.aborted ? this.#wait(undefined) : undefined);
+    void pause(targetMs, stop).then(serveUnlessKnown);
+    for (const since = performance.now(); this.#source.isWitness !== true;) {
+      const looked = await this.#attempt("back up its log", async () => [await this.#backup.disagreement()]);
+      if (stop.aborted) return;
+      if (looked === undefined) serveUnlessKnown();
+      else if ((found = looked[0]) === undefined) break;
       const waitedMs = performance.now() - since;
-      this.#waiting = why;
-      if (waitedMs >= startingMs && this.#failures.get("back up its log") !== why) {
-        this.#failures.set("back up its log", why);
-        this.#tell(`waits: ${why}`, "waiting");
+      if (found !== undefined) this.#wait(found.why);
+      // A follower that is behind is no reason for an alarm.
+      const isLasting = waitedMs >= startingMs && (found?.isBehind === false || (await this.#leadsNow()));
+      if (found !== undefined && isLasting) {
+        if (told !== found.why) this.#tell(`waits: ${(told = found.why)}`, "waiting");
+        this.#isRefusing = true;
       }
-      await pause(Math.min(fileMs, 20 + waitedMs / 10), stop);
+      await pause(looked === undefined ? fileMs : Math.min(fileMs, 20 + waitedMs / 10), stop);
     }
-    if (stop.aborted) return;
-    this.#failures.clear();
-    this.#waiting = undefined;
-    this.#source.holdClients(false);
+    [this.#firstEpoch, this.#isRefusing] = [undefined, false];
+    this.#wait(undefined);
+  }
+
+  #wait(why: string | undefined): void {
+    if ((why === undefined) !== (this.#waiting === undefined)) this.#source.holdClients(why !== undefined);
+    this.#waiting = why;
+  }
+
+  async #leadsNow(): Promise<boolean> {
+    return (await this.#tail(Infinity))?.leader === this.#source.node;
   }
 
   async #writeLogUntil(stop: AbortSignal): Promise<void> {
@@ -174,8 +196,9 @@ export class BackupWriter {
     }
   }
 
-  /** Resolves with true when all that the node has applied can be restored, or another node writes. */
+  /** Resolves with true when all that the node has applied can be restored. A follower writes too, because the leader may be gone. */
   async #complete(end: AbortSignal): Promise<boolean> {
+    this.#position?.log.doubt();
     for (
       let [holds, workedAt] = [false, performance.now()];
       !end.aborted && performance.now() < workedAt + failingMs;
@@ -192,13 +215,16 @@ export class BackupWriter {
       // Clients wait only for the last file, and not for a target that fails.
       holds = hasMore !== undefined && isComplete;
       this.#source.holdClients(holds);
+      // Only the leader writes snapshots, so any other node must look again.
+      if (hasMore === false && !isComplete && !this.#leads) this.#position = undefined;
       if (hasMore !== true && this.#writing !== undefined) await pause(isDone ? lastCallsMs : pollMs, end);
     }
     return false;
   }
 
   #tail(after: number, minBytes = 0): Promise<TailReport | undefined> {
-    const report = this.#writing && { epoch: this.#writing.epoch, place: this.#position?.log.place };
+    const epoch = this.#firstEpoch ?? this.#writing?.epoch;
+    const report = epoch === undefined ? undefined : { epoch, place: this.#position?.log.place };
     return this.#source.tail(after, minBytes, report);
   }
 
@@ -228,7 +254,7 @@ export class BackupWriter {
     const { records, record } = report;
     const epoch = this.#epochIfWriting(report, nowMs, isLast);
     if (epoch === undefined) {
-      if (!isLast && report.slot > 0) await this.#checkWhenDue(record);
+      if (report.slot > 0) await this.#checkWhenDue(record);
       return false;
     }
     const archive = this.#backup.archiveOf(record);
@@ -260,8 +286,8 @@ export class BackupWriter {
     if (leader !== 0) this.#sawLeaderAtMs = nowMs;
     this.#leads = leader === this.#source.node;
     const wrote = this.#writing !== undefined;
-    const writes =
-      slot > 0 && (this.#leads || (leader === 0 && (wrote || isLast || nowMs - this.#sawLeaderAtMs >= leaderlessMs)));
+    const isLeaderless = leader === 0 && (wrote || nowMs - this.#sawLeaderAtMs >= leaderlessMs);
+    const writes = slot > 0 && (this.#leads || isLast || isLeaderless);
     if (writes === wrote) return this.#writing?.epoch;
     this.#writing = writes ? { sinceMs: nowMs, epoch: LogWriter.newEpoch() } : undefined;
     this.#position = undefined;
