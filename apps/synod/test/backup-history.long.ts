@@ -43,7 +43,7 @@ test(
     await failureOf(node).toContain("lacks the backup of this cluster");
     expect(logsIn(target)).toEqual([]);
     await node.close();
-    expect(world.notices.at(-1)).toContain("stops before the backup has all its writes");
+    expect(world.notices.at(-1)).toContain("stops, and the backup may lack its last writes");
     const other = join(target, "new");
     await world.runOnce({ backup: other });
     expect(await world.restoredFrom(other, "state")).toEqual(["unmounted while it runs"]);
@@ -272,6 +272,11 @@ test(
     };
     expect(await runHere(["recover", "--dir", world.dir, "--from", old])).toMatchObject({ code: 0 });
     await expectWaiting();
+    const peers = await Peers.of(1);
+    expect(await runHere(["recover", "--data", peers.dataOf(0), "--from", old])).toMatchObject({ code: 0 });
+    peers.start(0, [0], ["--size", "1", ...world.words]);
+    await expect.poll(() => peers.readiness(0), patiently).toContain("of another generation");
+    await peers.stop(0);
     expect(await runHere(["backup", "restore", "--dir", world.dir, ...world.words])).toMatchObject({ code: 0 });
     await world.runOnce();
     expect(await world.restored({}, "state")).toEqual(["new"]);

@@ -127,6 +127,8 @@ export interface TailReport {
   /** The last applied slot, and the revision after it. */
   readonly slot: number;
   readonly revision: number;
+  /** The highest slot that the node has voted for. It may be acknowledged although the node has not applied it. */
+  readonly votedSlot?: number;
   /** The slot and the size of the node's newest snapshot. */
   readonly snapshotSlot: number;
   readonly snapshotBytes: number;

@@ -181,6 +181,7 @@ const control: WorkerControl = {
     const status = {
       leader: Number(statusOf("proposer")["leader"] ?? 0),
       slot: Number(delivered),
+      votedSlot: Number(statusOf("acceptor")["highestSlot"] ?? 0),
       snapshotSlot: Number(snapshotSlot),
       snapshotBytes: Number(snapshotBytes),
       settledSlot: Number(settledSlot),

@@ -98,15 +98,17 @@ test("a node serves while its target fails, and no longer when it finds that it 
   await expect.poll(() => holding.mock.calls).toEqual([[false], [true]]);
 });
 
-test("a follower that stops writes the slots that its leader has not", async () => {
+test("a follower that stops writes the slots that it has voted for, once they are chosen", async () => {
   const { archive, writer, source, stop } = await leaderWithFiles(undefined, [1, 1, 1]);
   await expect.poll(() => writer.status.isWriting).toBe(true);
   const record = new LogTail(2 ** 20);
-  record.add(2, Uint8Array.of(2), 2, Date.now());
-  const report = { leader: 2, slot: 2, revision: 2, snapshotSlot: 0, snapshotBytes: 0 };
+  const report = { leader: 2, slot: 1, votedSlot: 2, revision: 2, snapshotSlot: 0, snapshotBytes: 0 };
   vi.spyOn(source, "tail").mockImplementation(async (after) => ({ ...report, records: record.read(after, 0) }));
   await expect.poll(() => writer.status.isWriting).toBe(false);
-  await stop();
+  const stopped = stop();
+  await expect.poll(() => writer.status.isWriting).toBe(true);
+  record.add(++report.slot, Uint8Array.of(2), 2, Date.now());
+  await stopped;
   expect((await findHead(archive))?.last.slot).toBe(2);
 });
 

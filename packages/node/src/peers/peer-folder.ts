@@ -131,7 +131,7 @@ export class PeerFolder {
     const { cluster, generation: first } = lineageOf([founder]);
     const [folder, generation] = [this.folderOf(1), first + randomInt(generationsOfCopies)];
     const former = formerAddresses([...addresses, ...this.formerAddresses]);
-    if (isThere(folder)) writeGeneration(folder, { generation, former });
+    if (isThere(folder)) writeGeneration(folder, { ...readGeneration(folder), generation, former });
     this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }], replaceable: undefined });
   }
 

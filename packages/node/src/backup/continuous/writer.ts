@@ -151,8 +151,9 @@ export class BackupWriter {
   }
 
   #tellIncomplete(): void {
-    const why = this.status.failure ?? "the target is too slow, or the leader writes no backup";
-    this.#tell(`stops before the backup has all its writes, so keep its data folder: ${why}`, "backupFailed");
+    const why =
+      this.status.failure ?? "the target is too slow, or no leader with a backup has finished the last writes";
+    this.#tell(`stops, and the backup may lack its last writes, so keep its data folder: ${why}`, "backupFailed");
   }
 
   /** A node whose backup has writes that it lacks would serve old data, and give out revisions and lock tokens again. */
@@ -162,7 +163,7 @@ export class BackupWriter {
     const serveUnlessKnown = (): void => (found === undefined && !stop.aborted ? this.#wait(undefined) : undefined);
     void pause(targetMs, stop).then(serveUnlessKnown);
     for (const since = performance.now(); this.#source.isWitness !== true;) {
-      const looked = await this.#attempt("back up its log", async () => [await this.#backup.disagreement()]);
+      const looked = await this.#attempt("back up its log", async () => [await this.#backup.disagreement()], stop);
       if (stop.aborted) return;
       if (looked === undefined) serveUnlessKnown();
       else if ((found = looked[0]) === undefined) break;
@@ -199,6 +200,7 @@ export class BackupWriter {
   /** Resolves with true when all that the node has applied can be restored. A follower writes too, because the leader may be gone. */
   async #complete(end: AbortSignal): Promise<boolean> {
     this.#position?.log.doubt();
+    const { votedSlot = 0 } = (await this.#tail(Infinity)) ?? {};
     for (
       let [holds, workedAt] = [false, performance.now()];
       !end.aborted && performance.now() < workedAt + failingMs;
@@ -206,10 +208,7 @@ export class BackupWriter {
       const hasMore = await this.#attempt("back up its log", () => this.#logStep(true));
       if (hasMore !== undefined) workedAt = performance.now();
       const position = this.#position;
-      const isComplete =
-        position === undefined ||
-        position.log.standing === "ahead" ||
-        (position.log.isCurrent && isRestorable(position));
+      const isComplete = position === undefined || position.log.standing === "ahead" || reaches(position, votedSlot);
       const isDone = hasMore === false && isComplete;
       if (isDone && holds) return true;
       // Clients wait only for the last file, and not for a target that fails.
@@ -440,6 +439,11 @@ export class BackupWriter {
 function isRestorable({ snapshot, log, unloggedSlot, isIncomplete }: Position): boolean {
   const firstNeeded = Math.max(unloggedSlot, (log.newest?.since ?? 0) - 1);
   return snapshot !== undefined && !isIncomplete && snapshot.slot >= firstNeeded;
+}
+
+function reaches(position: Position, slot: number): boolean {
+  const end = Math.max(position.log.newest?.last.slot ?? 0, position.snapshot?.slot ?? 0);
+  return position.log.isCurrent && isRestorable(position) && end >= slot;
 }
 
 /** Ends early when the signal aborts. */
