@@ -3,7 +3,7 @@
  * index only when keys or accounts change, so even after a stop in good order, leases and failed comparisons may follow it.
  */
 import { nameOf } from "../copy/import-plan.ts";
-import { Compare, DeleteRangeRequest, PutRequest, TxnRequest, type RequestOp } from "../messages/kv.ts";
+import { DeleteRangeRequest, PutRequest, TxnRequest, type Compare, type RequestOp } from "../messages/kv.ts";
 import { LeaseGrantRequest, LeaseRevokeRequest } from "../messages/lease.ts";
 import { decode } from "../protobuf/decode.ts";
 import { message, nested, type Message } from "../protobuf/message.ts";

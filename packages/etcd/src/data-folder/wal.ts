@@ -5,7 +5,7 @@
  *     frame   length u56 | padding u8, in its lowest 3 bits | record | padding
  */
 import { crc32c } from "@synod/client/internal";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { decode, MalformedMessage } from "../protobuf/decode.ts";
 import { bytes, int64, message, uint32 } from "../protobuf/message.ts";
@@ -24,7 +24,7 @@ export interface WalFile {
 
 /** The files in their order; none if there is no such folder. */
 export function walFilesIn(folder: string): readonly WalFile[] {
-  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const names = statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(folder) : [];
   return names
     .filter((name) => /^[\da-f]{16}-[\da-f]{16}\.wal$/.test(name))
     .sort()
