@@ -6,7 +6,6 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, posix } from "node:path";
 import { entriesOf, folderOf, withPaths } from "./assembled.ts";
-import { plainMembers } from "./plain-members.ts";
 import { bundle } from "./bundle.ts";
 import { filesIn, readManifest, root, workspacePackages } from "./workspace.ts";
 
@@ -31,12 +30,9 @@ const starts = [
   ...["test-tools/dist/bench/counter.js", "test-tools/dist/bench/goals/measured-program.js"],
   ...filesIn("dist", "*/dist/**/{worker,*-worker,*-thread}.js"),
 ];
-const nodeThreads = ["actors/dist/worker.js", "command/dist/etcd/server-thread.js"];
 const made = new Set(filesIn(".", "dist/*/bin/*.js").map((path) => join(root, path)));
 const make = async (folder: string, files: readonly string[], others: readonly string[]): Promise<void> => {
-  const isOfNode = files.length === 1 && nodeThreads.includes(`${folder}/${files[0]}`);
-  const plugins = isOfNode ? [plainMembers(join(root, "dist"))] : [];
-  for (const file of await bundle(join(root, "dist", folder), files, others, plugins)) made.add(file);
+  for (const file of await bundle(join(root, "dist", folder), files, others)) made.add(file);
 };
 for (const start of starts) await make(dirname(start), [basename(start)], apart);
 

@@ -58,14 +58,13 @@ export async function bundle(
   folder: string,
   files: readonly string[],
   apart: readonly string[],
-  plugins: readonly Plugin[] = [],
 ): Promise<readonly string[]> {
   const graph = await rolldown({
     input: Object.fromEntries(files.map((file) => [file.replace(/\.js$/, ""), join(folder, file)])),
     external: (id) => apart.some((name) => id === name || id.startsWith(`${name}/`)),
     platform: "node",
     preserveEntrySignatures: "strict",
-    plugins: [staysAt(folder), ...plugins],
+    plugins: [staysAt(folder)],
   });
   const { output } = await graph.generate(outputOptions);
   await graph.close();

@@ -49,7 +49,7 @@ describe("paths work in every folder and on Windows:", () => {
   });
 
   test("the build finds files through filesIn, which gives no backslashes", () => {
-    expect(linesMatching(found("tools/{assemble,assembled,bundle,plain-members}.ts"), /\bglobSync\b/)).toEqual([]);
+    expect(linesMatching(found("tools/{assemble,assembled,bundle}.ts"), /\bglobSync\b/)).toEqual([]);
   });
 });
 
