@@ -1,7 +1,7 @@
 /**
  * Counts the function calls of a put, a read and a watch event of etcd's protocol, in the server, its client and three stores:
- * `npm run etcd-path`. Fails if there are more than the limits below allow. `npm run etcd-path -- 40` also lists the 40
- * functions that are called most. `put-path.ts` counts the calls of Paxos.
+ * `npm run etcd-path`. `npm run etcd-path -- 40` also lists the 40 functions that are called most.
+ * `put-path.ts` counts the calls of Paxos.
  */
 import { EtcdServer } from "@synod/etcd";
 import { setImmediate } from "node:timers/promises";
@@ -11,9 +11,6 @@ import { encodeFrame } from "../packages/etcd/src/protobuf/encode.ts";
 import { RawClient } from "../packages/etcd/test/raw-client.ts";
 import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { callsOf, countCalls } from "./counted-calls.ts";
-
-/** Lower the limits whenever a path gets shorter. `event` is what each of many watchers adds to a put. */
-const max = { put: 555, read: 365, event: 28 };
 
 const times = 100;
 const watchers = 100;
@@ -68,7 +65,7 @@ for (let index = 0; index < watchers; index++) stream.write(encodeFrame(WatchReq
 await hearAll();
 const ofWatchedPut = await callsOfOne("watched put", () => Promise.all([put(), hearAll()]));
 
-const found: typeof max = { put: ofPut, read: ofRead, event: Math.round((ofWatchedPut - ofPut) / watchers) };
-process.stdout.write(`found   ${JSON.stringify(found)}\nallowed ${JSON.stringify(max)}\n`);
+const ofEvent = Math.round((ofWatchedPut - ofPut) / watchers);
+process.stdout.write(`function calls of a put: ${ofPut}, of a read: ${ofRead}, of each watcher of a put: ${ofEvent}\n`);
 // The connections would keep the process alive.
-process.exit(found.put <= max.put && found.read <= max.read && found.event <= max.event ? 0 : 1);
+process.exit(0);

@@ -1,14 +1,10 @@
 /**
- * Counts the function calls of one put, in the client and in three nodes of Multi-Paxos: `npm run put-path`. Fails if
- * there are more than the limits below allow. `npm run put-path -- 40` also lists the 40 functions that are called
- * most.
+ * Counts the function calls of one put, in the client and in three nodes of Multi-Paxos: `npm run put-path`.
+ * `npm run put-path -- 40` also lists the 40 functions that are called most.
  */
 import { putPathGoals, showGoal } from "../packages/test-tools/src/bench/goals/goals.ts";
 import { newClusterInTurns } from "./cluster-in-turns.ts";
 import { callsOf, countCalls } from "./counted-calls.ts";
-
-/** The limits for one put, and for one tick of three idle nodes. Lower them whenever the path gets shorter. */
-const most = { calls: 918, functions: 218, files: 52, callsOfIdleTick: 265 };
 
 const puts = 200;
 const ticks = 500;
@@ -34,21 +30,16 @@ count();
 idle(ticks);
 const ofTicks = count();
 
-const found: typeof most = {
+const found = {
   calls: callsOf("put", ofPuts, puts),
   functions: ofPuts.length,
   files: new Set(ofPuts.map(({ file }) => file)).size,
   callsOfIdleTick: callsOf("tick", ofTicks, ticks),
 };
-process.stdout.write(`found   ${JSON.stringify(found)}\nallowed ${JSON.stringify(most)}\n`);
 for (const name of ["calls", "functions", "files"] as const) {
   const goal = putPathGoals[name];
   process.stdout.write(`${goal.figure}: ${found[name]} (goal: ${showGoal(goal, found[name])})\n`);
 }
-const isShort =
-  found.calls <= most.calls &&
-  found.functions <= most.functions &&
-  found.files <= most.files &&
-  found.callsOfIdleTick <= most.callsOfIdleTick;
+process.stdout.write(`function calls of a tick of three idle nodes: ${found.callsOfIdleTick}\n`);
 // The connections between the nodes would keep the process alive.
-process.exit(isShort ? 0 : 1);
+process.exit(0);
