@@ -3,7 +3,7 @@
  * their clients, so they take little memory, and small calls do not wait behind them.
  */
 import { clearInterval, setInterval } from "node:timers";
-import { Semaphore } from "./semaphore.ts";
+import { ByteQueue } from "./byte-queue.ts";
 
 /** A request of up to this size never waits. */
 export const smallRequestBytes = 32 * 1024;
@@ -14,7 +14,7 @@ const maxAnswerSeconds = 11;
 /** The share of one connection, so that another client does not wait for all of its requests. */
 const maxConnectionBytes = 16 * 1024 * 1024;
 
-const ofThread = new Semaphore(2 * maxConnectionBytes);
+const ofThread = new ByteQueue(2 * maxConnectionBytes);
 
 interface LargeRequest {
   readonly sizeBytes: number;
@@ -25,7 +25,7 @@ interface LargeRequest {
 
 /** The large requests of one connection. */
 export class LargeRequests {
-  readonly #ofConnection = new Semaphore(maxConnectionBytes);
+  readonly #ofConnection = new ByteQueue(maxConnectionBytes);
 
   /** Receives the request in its turn. Call the returned function when it was answered or cancelled, or waits for another client. */
   admit({ sizeBytes, receive, hasArrived }: LargeRequest): () => void {

@@ -1,3 +1,4 @@
+import { Semaphore } from "async-mutex";
 import { StoreError } from "@synod/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
@@ -7,7 +8,6 @@ import { StepQueue, steps } from "../src/step-queue.ts";
 import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
-import { Semaphore } from "../src/semaphore.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 import { countAlive } from "./garbage.ts";
 
@@ -553,7 +553,7 @@ test("a watch from a future revision keeps its start when the feed loses its pla
 
 test("a watch that has missed changes sends no later one and reports no progress before it has read them", async () => {
   const { feed, watcher, sent, tell } = await fastWatch(6);
-  vi.spyOn(feed.pastReads, "begin").mockReturnValue(new Promise(() => undefined));
+  vi.spyOn(feed.pastReads, "acquire").mockReturnValue(new Promise(() => undefined));
   watcher.missed(6);
   await tell(7, "a");
   expect([sent, watcher.isCurrent]).toEqual([[], false]);

@@ -1,3 +1,4 @@
+import { Semaphore } from "async-mutex";
 import { internalsOf } from "@synod/client/internal";
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
@@ -12,7 +13,6 @@ import { watchMethods } from "../src/services/watch.ts";
 import { steps } from "../src/step-queue.ts";
 import { Feed } from "../src/watch/feed.ts";
 import { pastChanges } from "../src/watch/past.ts";
-import { Semaphore } from "../src/semaphore.ts";
 import { Watcher } from "../src/watch/watcher.ts";
 import { parsing } from "./json-calls.ts";
 import { startBesideReplica } from "./beside-replica.ts";
@@ -113,7 +113,7 @@ test.for([
   const backing = { store, internals: internalsOf(store) } as unknown as Backing;
   const feed = new Feed(backing);
   await feed.reach(4);
-  if (situation === "another watch catches up") await feed.pastReads.begin();
+  if (situation === "another watch catches up") await feed.pastReads.acquire();
   const admits = vi.spyOn(steps, "admitsAtOnce").mockReturnValue(situation !== "the turn has taken too long");
   onTestFinished(() => (admits.mockRestore(), feed.close()));
   const ends = {

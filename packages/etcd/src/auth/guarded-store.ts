@@ -1,6 +1,6 @@
 /** The store with the permissions of one user: each call is checked before it is made. */
 import { StoreError } from "@synod/client";
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import type { CallOptions, EtcdStore, Operation, Transaction } from "../store.ts";
 import type { Caller } from "./caller.ts";
 
@@ -59,7 +59,7 @@ export class GuardedStore implements EtcdStore {
     this.#caller.requireUser();
     const leases = await this.#store.leases(options);
     if (this.#caller.isRoot) return leases;
-    await inGroups(leases, async (id) => {
+    await callEach(leases, async (id) => {
       for (const key of await this.#keysOf(id, options)) this.#caller.requireRead({ key });
     });
     return leases;

@@ -1,6 +1,7 @@
 /** Copies all keys and leases into a store. An interrupted copy can be repeated: existing data is not written again. */
+import pMap from "p-map";
 import type { KeyRecord } from "../store.ts";
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import type { Lease } from "../snapshot/read-store.ts";
 import { hexOf, type RenewedLeases } from "./renewed-leases.ts";
 
@@ -51,12 +52,12 @@ export async function copy(
       else leased.push(record);
     }
   }
-  await severalAtOnce(batchesOf(unleased()), put);
+  await pMap(batchesOf(unleased()), put, { concurrency: mostUnderWay });
 
   await target.leases.add(leases);
   const later = [...new Set(leased.map(({ lease }) => lease))].filter((id) => !target.leases.has(id));
-  await target.leases.add(await inGroups(later, leaseOf));
-  await severalAtOnce(batchesOf(leased.filter((record) => !isOfLock(record))), put);
+  await target.leases.add(await callEach(later, leaseOf));
+  await pMap(batchesOf(leased.filter((record) => !isOfLock(record))), put, { concurrency: mostUnderWay });
   // The key that was created first holds the lock. So these keys keep their order, and share no revision.
   const ofLocks = leased.filter(isOfLock).sort((one, other) => one.createRevision - other.createRevision);
   const lastKeys = new Map<string, Uint8Array>();
@@ -80,22 +81,6 @@ function lockOf({ key }: KeyRecord): string {
 function isOfLock({ key, lease }: KeyRecord): boolean {
   const end = Buffer.from(key.subarray(-24)).toString("latin1");
   return end.endsWith(`/${hexOf(lease)}`) || end.endsWith(`/${BigInt.asIntN(64, lease)}`);
-}
-
-async function severalAtOnce<Batch>(
-  batches: AsyncIterable<Batch>,
-  put: (batch: Batch) => Promise<void>,
-): Promise<void> {
-  let hasFailed = false;
-  const underWay = new Set<Promise<void>>();
-  for await (const batch of batches) {
-    // A batch that has failed stays in the set, so that its error is thrown below.
-    const one: Promise<void> = put(batch).then(() => void underWay.delete(one));
-    one.catch(() => (hasFailed = true));
-    underWay.add(one);
-    if (hasFailed || underWay.size >= mostUnderWay) await Promise.race(underWay);
-  }
-  await Promise.all(underWay);
 }
 
 async function* batchesOf(records: CopySource["records"]): AsyncGenerator<readonly KeyRecord[], void> {

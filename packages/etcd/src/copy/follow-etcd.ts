@@ -10,7 +10,7 @@ import { leaseIn } from "../remote/lease.ts";
 import { withMajorityFirst } from "../remote/majority-first.ts";
 import { presentHeader } from "../remote/present-header.ts";
 import { changeOf } from "../snapshot/read-snapshot.ts";
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import { endedLease } from "../snapshot/read-store.ts";
 import type { EtcdStore, KeyChange } from "../store.ts";
 import { temporarySnapshot } from "./import-from-etcd.ts";
@@ -225,7 +225,7 @@ class Follower {
   async #addLeases(etcd: EtcdConnection, ids: Iterable<bigint>): Promise<void> {
     const { leases } = this.#importer;
     const unknown = [...new Set(ids)].filter((id) => id !== 0n && !leases.has(id));
-    const added = await inGroups(unknown, async (id) => (await leaseIn(etcd, id, answerMs)) ?? endedLease(id));
+    const added = await callEach(unknown, async (id) => (await leaseIn(etcd, id, answerMs)) ?? endedLease(id));
     await leases.requireNoCollision(added, () => false);
     await leases.add(added);
   }

@@ -1,5 +1,5 @@
 /** The copies of etcd's leases in a store. None may expire, because that would take a revision that belongs to a change of etcd. */
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import { refusalOf, type Lease } from "../snapshot/read-store.ts";
 import type { CallOptions, EtcdStore } from "../store.ts";
 import { ImportRefused } from "./import-refused.ts";
@@ -29,7 +29,7 @@ export class ImportedLeases extends RenewedLeases {
     if (leases.length === 0) return;
     const taken = new Set(await this.#store.leases(this.#options));
     const suspects = leases.filter(({ id }) => taken.has(id) && !this.has(id));
-    await inGroups(suspects, async ({ id, ttlSeconds }) => {
+    await callEach(suspects, async ({ id, ttlSeconds }) => {
       const there = await unless("noLease", this.#store.lease(id, { ...this.#options, keys: true }));
       if (there === undefined || (there.ttlSeconds === ttlSeconds && there.keys.every((key) => isKeyOf(id, key))))
         return;
@@ -41,7 +41,7 @@ export class ImportedLeases extends RenewedLeases {
 
   /** Revokes leases that have ended in etcd. A lease stays until the deletions of its keys are copied. */
   async remove(ids: readonly bigint[]): Promise<void> {
-    await inGroups(ids, async (id) => {
+    await callEach(ids, async (id) => {
       const there = await unless("noLease", this.#store.lease(id, { ...this.#options, keys: true }));
       if (there !== undefined && there.keys.length > 0) return;
       this.forget(id);

@@ -1,7 +1,7 @@
 /** The copies of leases. They are renewed while a copy runs, because their owners still talk to the source. */
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import type { Lease } from "../snapshot/read-store.ts";
 
 /** The destination of the leases. */
@@ -47,7 +47,7 @@ export class RenewedLeases implements Disposable {
 
   /** Grants the leases that the target lacks, and keeps all of them alive from now on. */
   async add(leases: readonly Lease[]): Promise<void> {
-    await inGroups(leases, async (lease) => {
+    await callEach(leases, async (lease) => {
       if (this.has(lease.id)) return;
       const isNew = await this.#target.grant(lease);
       this.#schedule(lease);
@@ -58,7 +58,7 @@ export class RenewedLeases implements Disposable {
   /** Gives each lease its full time, in which its owner must switch over. */
   async renewAll(): Promise<void> {
     this.requireAlive();
-    await inGroups(this.ids, (id) => this.#renew(id));
+    await callEach(this.ids, (id) => this.#renew(id));
   }
 
   protected forget(id: bigint): void {
@@ -69,7 +69,7 @@ export class RenewedLeases implements Disposable {
     while (!this.#isClosed) {
       const now = performance.now();
       const due = this.ids.filter((id) => (this.#renewAt.get(id) ?? Infinity) <= now);
-      await inGroups(due, (id) => this.#renew(id));
+      await callEach(due, (id) => this.#renew(id));
       await setTimeout(checkMs, undefined, { ref: false });
     }
   }

@@ -1,6 +1,7 @@
 /**
  * etcd's Watch service: many watches in one stream.
  */
+import { Semaphore } from "async-mutex";
 import { clearInterval, setInterval } from "node:timers";
 import { whenAborted } from "../close-signal.ts";
 import { codes, etcdError, nameOfCode } from "../errors.ts";
@@ -13,7 +14,6 @@ import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import type { Feed } from "../watch/feed.ts";
-import { Semaphore } from "../semaphore.ts";
 import { StartRevisions } from "../watch/start-revisions.ts";
 import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
 import { grpcErrorOf } from "./asking.ts";

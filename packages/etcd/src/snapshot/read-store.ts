@@ -2,7 +2,7 @@
  * Reads a whole store, in parts.
  */
 import { internalsOf } from "@synod/client/internal";
-import { inGroups } from "../in-groups.ts";
+import { callEach } from "../call-each.ts";
 import { maxLeaseSeconds } from "../messages/lease.ts";
 import type { CallOptions, EtcdStore, KeyRecord, StoreInternals } from "../store.ts";
 
@@ -62,7 +62,7 @@ export async function leasesOf(
   ids: Iterable<bigint>,
   options?: CallOptions,
 ): Promise<readonly Lease[]> {
-  return inGroups([...ids], (id) => leaseOf(store, id, options));
+  return callEach([...ids], (id) => leaseOf(store, id, options));
 }
 
 export async function leaseOf(store: Pick<EtcdStore, "lease">, id: bigint, options?: CallOptions): Promise<Lease> {

@@ -4,6 +4,7 @@
  * other keys cost nothing. A watch that falls too far behind leaves, and later reads the missed changes from the
  * store.
  */
+import { Semaphore } from "async-mutex";
 import { continued, pushed } from "@synod/client/internal";
 import { setTimeout } from "node:timers/promises";
 import type { Backing } from "../services/backing.ts";
@@ -13,7 +14,6 @@ import { StepQueue } from "../step-queue.ts";
 import type { EtcdStore, RevisionChanges } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { Followers, type Follower } from "./followers.ts";
-import { Semaphore } from "../semaphore.ts";
 
 /** How long to wait after an error before the store is asked again, in milliseconds. */
 const retryMs = 200;
@@ -65,6 +65,10 @@ export class Feed {
   }
 
   /** The revision up to which every watch has received all changes. */
+  get isReadingPast(): boolean {
+    return this.pastReads.getValue() < maxPastReads;
+  }
+
   get position(): number {
     return this.#position;
   }

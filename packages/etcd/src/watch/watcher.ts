@@ -2,6 +2,7 @@
  * One watch of a stream. It receives new changes from the feed, and keeps a few of them while its client is busy. It reads earlier
  * changes, and those of a longer pause, from the store. So little must be stored for slow clients.
  */
+import type { Semaphore } from "async-mutex";
 import { etcdError } from "../errors.ts";
 import type { WatchCreateRequest } from "../messages/watch.ts";
 import type { Message } from "../protobuf/message.ts";
@@ -13,7 +14,6 @@ import type { Events } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
 import { pastAtOnce, pastChanges, type PastRequest } from "./past.ts";
-import type { Semaphore } from "../semaphore.ts";
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
@@ -133,7 +133,7 @@ export class Watcher implements Follower {
   /** The watches of a stream send in turns. Otherwise all would send as soon as there is room for one. */
   async #sendBacklog(backlog: Events[]): Promise<void> {
     while (backlog.length > 0) {
-      const endTurn = await this.#ends.backlogSends.begin();
+      const [, endTurn] = await this.#ends.backlogSends.acquire();
       try {
         // With a fast client there is room again at once, and no other work would run in between.
         if (!this.#ends.hasRoom()) await this.#ends.room().then(() => steps.wait());
@@ -162,7 +162,7 @@ export class Watcher implements Follower {
 
   /** Most watches that resume lack only a few changes. While others need longer, this one probably does, too. */
   #catchUpAtOnce(): void {
-    if (!this.#ends.hasRoom() || !this.#feed.pastReads.isIdle) return;
+    if (!this.#ends.hasRoom() || this.#feed.isReadingPast) return;
     for (const { bytes, through } of pastAtOnce(this.#backing, this.#missing(false), this.#feed.position) ?? []) {
       this.#next = through + 1;
       if (bytes.length > 0) void this.#sendPast([bytes]);
@@ -172,11 +172,11 @@ export class Watcher implements Follower {
   /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
   async #catchUp(hasFollowed: boolean): Promise<void> {
     const ending = (this.#catchingUp = new AbortController());
-    const endTurn = await this.#ends.pastReads.begin();
+    const [, endTurn] = await this.#ends.pastReads.acquire();
     let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
-      endRead = await this.#feed.pastReads.begin();
+      [, endRead] = await this.#feed.pastReads.acquire();
       if (this.#isClosed) return;
       const wanted = this.#missing(hasFollowed);
       // Like etcd, it sends earlier changes in as few answers as possible.

@@ -3,10 +3,13 @@ interface Turn {
   readonly start: () => void;
 }
 
-/** Limits how much work runs at a time. The rest waits in the order of its arrival. */
-export class Semaphore {
+/**
+ * Limits the bytes of the requests that run at a time. The rest waits in the order of its arrival. Unlike the semaphore of
+ * `async-mutex`, it forgets a waiter that gives up, so a client cannot fill it with cancelled requests.
+ */
+export class ByteQueue {
   readonly #max: number;
-  /** At most one for each watch or request. */
+  /** At most one for each open request. */
   readonly #waiting = new Set<Turn>();
   /** It is kept between turns, because a new iterator would first pass all deleted entries. */
   #oldest: Iterator<Turn, undefined> | undefined;
@@ -15,10 +18,6 @@ export class Semaphore {
   /** @param max turns start while the running ones weigh less than this */
   constructor(max: number) {
     this.#max = max;
-  }
-
-  get isIdle(): boolean {
-    return this.#runningWeight === 0;
   }
 
   /** Calls `start` when the turn begins, possibly at once. Returns the function that ends the turn or the wait. That may be called again. */
@@ -35,14 +34,6 @@ export class Semaphore {
       else this.#runningWeight -= weight;
       this.#admit();
     };
-  }
-
-  /** Resolves when a turn of weight 1 begins, with the function that ends it. */
-  async begin(): Promise<() => void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const end = this.acquire(1, resolve);
-    await promise;
-    return end;
   }
 
   #admit(): void {
