@@ -84,7 +84,7 @@ test("a file replaces flags and variables, however it was saved", () => {
     ...["listen-client-urls: https://127.0.0.1:2379", "client-transport-security:", ...withTls().section],
     ...["peer-transport-security:", "  cert-file:", "  auto-tls: false", "---", ""],
   ];
-  writeFileSync(file, lines.join("\r\n"), "utf16le");
+  writeFileSync(file, `\ufeff${lines.join("\r\n")}`, "utf16le");
   expect(configOf(`--config-file ${file} --name b`, { ETCD_QUOTA_BACKEND_BYTES: "2000000" })).toMatchObject({
     peer: { name: "a", quotaBytes: undefined, etcdHistorySeconds: 5400 },
     options: { mayFound: false },

@@ -41,12 +41,10 @@ test("a line that is not UTF-8 is refused, and the other lines are read", async 
   expect(await read(bytes)).toEqual(["é", "refused: line 2 is not UTF-8", "ü", "é"]);
 });
 
-/** UTF-16 as PowerShell and Notepad write it: in both byte orders, with and without a byte order mark. */
+/** UTF-16 as PowerShell and Notepad write it: in both byte orders. */
 const inUtf16: readonly [name: string, encode: (text: string) => Uint8Array][] = [
   ["little-endian", (text) => Buffer.from(`\ufeff${text}`, "utf16le")],
   ["big-endian", (text) => Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
-  ["little-endian without a mark", (text) => Buffer.from(text, "utf16le")],
-  ["big-endian without a mark", (text) => Buffer.from(text, "utf16le").swap16()],
 ];
 
 test.each(inUtf16)("UTF-16, %s, is read however the input is divided", async (_name, encode) => {
@@ -59,6 +57,11 @@ test.each(inUtf16)("UTF-16, %s, is read however the input is divided", async (_n
 test.each(inUtf16)("invalid UTF-16, %s, is refused with the number of its line", async (_name, encode) => {
   expect(await read(encode("a\nb\ud83d\nc"))).toEqual(["a", "refused: line 2 is not UTF-16", "c"]);
   expect(await read(encode("a\nbc").subarray(0, -1))).toEqual(["a", "refused: line 2 is not UTF-16"]);
+});
+
+test.each(inUtf16)("UTF-16, %s, is refused without its byte order mark", async (_name, encode) => {
+  const [first] = await read(encode("get a\n").subarray(2));
+  expect(first).toMatch(/^refused: line 1 .* UTF-16 without a byte order mark/);
 });
 
 test("carriage returns without newlines are refused, because the first value would include the following lines", async () => {

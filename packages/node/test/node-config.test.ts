@@ -122,7 +122,6 @@ describe("files are read as people save them", () => {
     ["with those of an old Macintosh", text.replaceAll("\n", "\r")],
     ["in UTF-16", utf16(`\ufeff${text}`)],
     ["in UTF-16 the other way round", utf16(`\ufeff${text}`).swap16()],
-    ["in UTF-16 without a mark", utf16(text)],
     ["with empty lines and comments", `\n# A node\n\n${text.replaceAll("\n", "  # so\n\n")}\n\n`],
     [
       "as JSON",
@@ -255,6 +254,7 @@ test.each([
     Buffer.from("node: 2\n# f\u00fcr\n", "latin1"),
     /cannot be read: line 2 is not in UTF-8 or UTF-16/,
   ],
+  ["UTF-16 without a mark", Buffer.from("node: 2\n", "utf16le"), /UTF-16 without a byte order mark/],
   ["aliases of aliases", bomb(), /Excessive alias count/],
 ])("a file that holds %s is refused", async (_name, content, fault) => {
   expect((await faultsOf(newFile("node.yaml", content)))[0]).toMatch(fault);

@@ -1,8 +1,5 @@
-/**
- * Recognizes the encoding of a file of commands: UTF-8, or the UTF-16 of PowerShell and Notepad. UTF-16 is recognized
- * by the byte order mark, or by a zero beside the first character, because commands begin with an ASCII letter.
- */
-import { StringDecoder } from "node:string_decoder";
+/** A file of commands is in UTF-8, unless it begins with the byte order mark of UTF-16, as PowerShell and Notepad write it. */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 
 export interface EncodedText {
   readonly encoding: "UTF-8" | "UTF-16";
@@ -20,12 +17,9 @@ export async function recognize(chunks: AsyncIterable<Uint8Array>): Promise<Enco
     start = start.length === 0 ? next.value : Buffer.concat([start, next.value]);
   }
   const rest = continued(start, source);
-  const [first, second] = start;
-  if (first === undefined || second === undefined) return { encoding: "UTF-8", chunks: rest };
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  if (!isLittle && !isBig) return { encoding: "UTF-8", chunks: rest };
-  return { encoding: "UTF-16", chunks: fromUtf16(rest, isBig) };
+  const encoding = getBOMEncoding(start) ?? "utf-8";
+  if (encoding === "utf-8") return { encoding: "UTF-8", chunks: rest };
+  return { encoding: "UTF-16", chunks: inUtf8(rest, encoding) };
 }
 
 async function* continued(start: Uint8Array, source: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
@@ -41,23 +35,14 @@ async function* continued(start: Uint8Array, source: AsyncIterator<Uint8Array>):
 /** This byte is invalid in UTF-8. */
 const noText = Buffer.of(0xff);
 
-async function* fromUtf16(chunks: AsyncIterable<Uint8Array>, isBig: boolean): AsyncGenerator<Uint8Array, undefined> {
-  // The decoder keeps half a surrogate pair until the other half arrives.
-  const decoder = new StringDecoder("utf16le");
-  let odd: Uint8Array = new Uint8Array(0);
-  for await (const chunk of chunks) {
-    const bytes = Buffer.concat([odd, chunk]);
-    const units = bytes.subarray(0, bytes.length - (bytes.length % 2));
-    odd = bytes.subarray(units.length);
-    yield toUtf8(decoder.write(isBig ? units.swap16() : units));
-  }
-  yield toUtf8(decoder.end());
-  if (odd.length > 0) yield noText;
+async function* inUtf8(chunks: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<Uint8Array, undefined> {
+  const decoder = new TextDecoder(encoding);
+  for await (const chunk of chunks) yield* bytesOf(decoder.decode(chunk, { stream: true }));
+  yield* bytesOf(decoder.decode());
   return undefined;
 }
 
-function toUtf8(text: string): Uint8Array {
-  if (text.isWellFormed()) return Buffer.from(text);
-  const pieces = text.split(/\p{Surrogate}/u).map((piece) => Buffer.from(piece));
-  return Buffer.concat(pieces.flatMap((piece, index) => (index === 0 ? [piece] : [noText, piece])));
+/** The decoder has replaced invalid bytes with U+FFFD. */
+function bytesOf(text: string): readonly Uint8Array[] {
+  return text.split("\ufffd").flatMap((piece, index) => [...(index === 0 ? [] : [noText]), Buffer.from(piece)]);
 }

@@ -64,6 +64,11 @@ class Line {
     }
     try {
       const text = new TextDecoder("utf-8", { fatal: true }).decode(Buffer.concat(pieces));
+      if (text.slice(0, 2).includes("\0")) {
+        return new LineError(
+          `line ${number} has zero bytes, as UTF-16 without a byte order mark has: convert it to UTF-8`,
+        );
+      }
       // This is several commands without newlines between them. The first one would take the others as part of its
       // value.
       if (/\r[^\r]/.test(text)) {

@@ -1,7 +1,7 @@
 /**
- * Reads text files as people save them: with or without a byte order mark, in UTF-8 or UTF-16, and with the line ends
- * of any system.
+ * Reads text files as people save them: in UTF-8, or in UTF-16 with a byte order mark, and with the line ends of any system.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 
@@ -26,17 +26,12 @@ export function readYaml(path: string): unknown {
 }
 
 export function decodeText(bytes: Uint8Array): string {
-  // The decoder removes a byte order mark, and replaces invalid bytes with this character.
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll(/\r\n?/g, "\n");
+  // The decoder follows a byte order mark and removes it. It replaces invalid bytes with U+FFFD.
+  const text = legacyHookDecode(bytes).replaceAll(/\r\n?/g, "\n");
+  if (text.includes("\0"))
+    throw new RangeError("it has zero bytes, as UTF-16 without a byte order mark has; save the file in UTF-8");
   const strange = text.indexOf("\ufffd");
   if (strange < 0) return text;
   const line = text.slice(0, strange).split("\n").length;
-  throw new RangeError(`line ${line} is not in UTF-8 or UTF-16; save the file in one of these`);
-}
-
-/** Recognizes the encoding by the byte order mark. Without one, every other byte of plain letters in UTF-16 is zero. */
-function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
+  throw new RangeError(`line ${line} is not in UTF-8 or UTF-16; save the file in UTF-8`);
 }
