@@ -30,10 +30,13 @@ export function nameOfCode(code: number): string {
 export class GrpcError extends Error {
   override readonly name = "GrpcError";
   readonly code: number;
+  /** Which of etcd's errors this is. Several share a code, and the protocol tells them apart only by their text. */
+  readonly reason: EtcdErrorName | undefined;
 
   constructor(code: number, message: string) {
     super(message);
     this.code = code;
+    this.reason = reasons.get(message);
   }
 }
 
@@ -95,6 +98,10 @@ const texts = {
 } as const satisfies Readonly<Record<string, readonly [keyof typeof codes, string]>>;
 
 export type EtcdErrorName = keyof typeof texts;
+
+const reasons = new Map<string, EtcdErrorName>(
+  Object.entries(texts).map(([name, [, text]]) => [text, name as EtcdErrorName]),
+);
 
 export function etcdError(name: EtcdErrorName): GrpcError {
   const [code, text] = texts[name];

@@ -108,7 +108,7 @@ export class KnownAccounts {
         else each.resolve();
       }
     } catch (failure) {
-      const isTooLarge = failure instanceof GrpcError && failure.message === etcdError("requestTooLarge").message;
+      const isTooLarge = failure instanceof GrpcError && failure.reason === "requestTooLarge";
       if (isTooLarge && group.length > 1) {
         await this.#settle(group.slice(0, group.length >> 1));
         await this.#settle(group.slice(group.length >> 1));

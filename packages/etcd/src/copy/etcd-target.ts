@@ -1,6 +1,6 @@
 /** Writes a copy to another etcd. */
 import type { Accounts } from "../auth/accounts.ts";
-import { etcdError, GrpcError, type EtcdErrorName } from "../errors.ts";
+import { GrpcError, type EtcdErrorName } from "../errors.ts";
 import {
   AuthRoleGetResponse,
   AuthRoleGrantPermissionRequest,
@@ -144,7 +144,7 @@ async function unless(refusal: EtcdErrorName, call: Promise<unknown>): Promise<b
     await call;
     return true;
   } catch (failure) {
-    const isExpected = failure instanceof GrpcError && failure.message === etcdError(refusal).message;
+    const isExpected = failure instanceof GrpcError && failure.reason === refusal;
     if (!isExpected) throw failure;
     return false;
   }

@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { connect, type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from "node:http2";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { SecureContextOptions } from "node:tls";
-import { codes, etcdError, GrpcError } from "../errors.ts";
+import { codes, GrpcError } from "../errors.ts";
 import { AuthenticateRequest, AuthenticateResponse } from "../messages/auth.ts";
 import { Nothing, StatusResponse } from "../messages/cluster.ts";
 import { decode } from "../protobuf/decode.ts";
@@ -203,5 +203,5 @@ export function isTemporary(failure: unknown): failure is Error {
     codes.failedPrecondition,
     codes.unimplemented,
   ];
-  return !final.includes(failure.code) || failure.message === etcdError("authOldRevision").message;
+  return !final.includes(failure.code) || failure.reason === "authOldRevision";
 }

@@ -1,6 +1,5 @@
 /** The data that all services use: the store with the permissions of each caller, and the state of the cluster. */
 import type { Access } from "../auth/access.ts";
-import { etcdError } from "../errors.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
 import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
@@ -160,8 +159,8 @@ export class Backing {
       return false;
     } catch (failure) {
       const error = grpcErrorOf(failure);
-      if (error.message === etcdError("futureRevision").message) return false;
-      if (error.message === etcdError("compacted").message) return true;
+      if (error.reason === "futureRevision") return false;
+      if (error.reason === "compacted") return true;
       throw error;
     }
   }

@@ -119,5 +119,5 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
 /** @throws GrpcError unless the failure says that the lease does not exist */
 function throwUnlessGone(failure: unknown): undefined {
   const error = grpcErrorOf(failure);
-  if (error.message !== etcdError("leaseNotFound").message) throw error;
+  if (error.reason !== "leaseNotFound") throw error;
 }

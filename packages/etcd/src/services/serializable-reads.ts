@@ -5,7 +5,7 @@
 import type { QueryOptions } from "@synod/client";
 import { forwarded } from "@synod/client/internal";
 import { setTimeout } from "node:timers/promises";
-import { codes, etcdError } from "../errors.ts";
+import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, RangeReply, StoreInternals } from "../store.ts";
 import { asked, forwardingOf, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
@@ -63,7 +63,7 @@ export class SerializableReads {
     try {
       reply = await ask(staleMs);
     } catch (failure) {
-      const isBehind = grpcErrorOf(failure).message === etcdError("futureRevision").message;
+      const isBehind = grpcErrorOf(failure).reason === "futureRevision";
       if (isBehind && (await this.#canGet(this.#answered()))) return ask();
       throw failure;
     }

@@ -309,7 +309,7 @@ class WatchStream {
 
 /** etcd never ends a stream of watches with this error. Go's client would give them all up, while it resumes them after a timeout. */
 function isOverload(failure: unknown): boolean {
-  return grpcErrorOf(failure).message === etcdError("tooManyRequests").message;
+  return grpcErrorOf(failure).reason === "tooManyRequests";
 }
 
 function sizeOf({ key, range_end: end }: Message<typeof WatchCreateRequest>): number {

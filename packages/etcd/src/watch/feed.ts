@@ -116,9 +116,9 @@ export class Feed {
           if (subscription.ending.signal.aborted) break;
           await this.#tellAndPace(changes);
         }
-        if (!subscription.ending.signal.aborted) await this.#recover("the client of the store was closed");
+        if (!subscription.ending.signal.aborted) await this.#recover({ isCompacted: false });
       } catch (failure) {
-        if (!signal.aborted) await this.#recover(grpcErrorOf(failure).message);
+        if (!signal.aborted) await this.#recover({ isCompacted: grpcErrorOf(failure).reason === "compacted" });
       }
     }
     this.#isRunning = false;
@@ -152,10 +152,10 @@ export class Feed {
   }
 
   /** Continues at its position, or now if the changes after its position were compacted. */
-  async #recover(why: string): Promise<void> {
+  async #recover({ isCompacted }: { readonly isCompacted: boolean }): Promise<void> {
     const { signal } = this.#closing;
     await setTimeout(retryMs, undefined, { signal, ref: false }).catch(() => undefined);
-    if (!why.includes("compacted")) return;
+    if (!isCompacted) return;
     const now = await this.#backing.store.range(revisionOnly).catch(() => undefined);
     if (now === undefined) return;
     const from = this.#position + 1;

@@ -238,6 +238,6 @@ function filterOf({ filters, prev_kv }: Message<typeof WatchCreateRequest>, prev
 /** The oldest revision that can still be watched; undefined when the watch failed for another reason. */
 export function compactedAt(failure: unknown): number | undefined {
   const { revision } = Object(failure) as { readonly revision?: unknown };
-  const isCompacted = grpcErrorOf(failure).message === etcdError("compacted").message;
+  const isCompacted = grpcErrorOf(failure).reason === "compacted";
   return isCompacted && typeof revision === "number" ? revision : undefined;
 }
