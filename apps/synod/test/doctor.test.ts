@@ -20,12 +20,12 @@ function up(node: number, { all, failed = {}, ...status }: Differences = {}): Se
     learner: { delivered: 5000, known: 5000, syncs: 0 },
   };
   const roles = (["proposer", "acceptor", "learner"] as const).map((role) => {
-    const fields = { ...own[role], connectedNodes: "1,2,3,4,5", meanSyncMs: 2, ...all };
+    const fields = { ...own[role], connectedNodes: "1,2,3,4,5", recentSyncMs: 2, ...all };
     const failure = failed[role];
     const report = failure === undefined ? { node, role, thread: 1, status: fields } : undefined;
     return { node, role, running: failure === undefined, failure, report };
   });
-  const usual = { cluster: "c", node, roles, abilities: ["a"], release: "1.0.0", certificateEndsMs: inDays(31) };
+  const usual = { cluster: "c", node, roles, release: "1.0.0", certificateEndsMs: inDays(31) };
   return {
     node,
     address: `host${node}:4400`,
@@ -119,11 +119,9 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ],
   ["a disk that has become slow", third({ all: { recentSyncMs: 80 } }), ["warning slow-disk 3"]],
   ["a disk that was slow", third({ all: { recentSyncMs: 3, meanSyncMs: 80 } }), []],
-  ["a slow disk of a release without recent times", third({ all: { meanSyncMs: 80 } }), ["warning slow-disk 3"]],
-  ["a slow first sync", third({ all: { syncs: 1, meanSyncMs: 80 } }), []],
+  ["a slow first sync", third({ all: { syncs: 1, recentSyncMs: 80 } }), []],
   ["a stalled disk", third({ all: { runningSyncMs: 6000 } }), ["critical slow-disk 3", "warning no-tolerance 3"]],
   ["a damaged disk", third({ all: { storageDamages: 1 } }), ["warning damaged 3"]],
-  ["a full disk", third({ all: { snapshotsWithoutRoom: 1 } }), ["critical full-disk 3"]],
   ["a disk that is still full", third({ all: { snapshotsWithoutRoom: 1, lacksRoom: true } }), ["critical full-disk 3"]],
   ["a disk that has room again", third({ all: { snapshotsWithoutRoom: 1, lacksRoom: false } }), []],
   ["a certificate near its end", third({ certificateEndsMs: inDays(29) }), ["warning certificate 3"]],
@@ -135,7 +133,6 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["a stale backup", third({ backup: { target: "/b", isWriting: true, behindSeconds: 6 } }), ["warning backup 3"]],
   ["a failing backup", third({ backup: { target: "/b", isWriting: true, failure: "full" } }), ["warning backup 3"]],
   ["another version", third({ release: "1.1.0" }), ["warning releases 1,2,3"]],
-  ["other features", third({ abilities: ["a", "b"] }), ["warning releases 1,2,3"]],
   ["a bundle with the same features", third({ release: "bundled" }), []],
 ])("%s", (_, nodes, expected) => {
   expect(found(nodes)).toEqual(expected);
@@ -184,17 +181,10 @@ test("a node that may not open its files needs another owner, not another disk",
   expect(problem?.remedy).toContain("chown -R");
 });
 
-test("what an earlier release or a silent store does not report is a problem", () => {
-  const { roles = [] } = up(3).status ?? {};
-  const earlier = { ...down(3), status: { cluster: "c", node: 3, roles, abilities: [] } };
-  const { problems, unchecked } = diagnose(findings([up(1), up(2), earlier], { store: "no answer" }));
-  expect(problems).toMatchObject([
-    { kind: "backup", nodes: [3] },
-    { problem: expect.stringMatching(/1.0.0 on nodes 1, 2; an earlier release on node 3/) },
-    { kind: "unchecked", problem: expect.stringContaining("the quota") },
-    { kind: "unchecked", problem: expect.stringContaining("the certificates of node 3") },
-  ]);
-  expect(unchecked).toEqual([expect.stringContaining("the quota"), expect.stringContaining("of node 3")]);
+test("what a silent store does not report is a problem", () => {
+  const { problems, unchecked } = diagnose(findings([up(1), up(2), up(3)], { store: "no answer" }));
+  expect(problems).toMatchObject([{ kind: "unchecked", problem: expect.stringContaining("the quota") }]);
+  expect(unchecked).toEqual([expect.stringContaining("the quota")]);
 });
 
 test("the remedy for a node that does not answer fits its certificate and its protocol", () => {

@@ -38,7 +38,7 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
     const report = { node, role: "proposer", thread: 1, status: statusOf(node) } as const;
     const role = { node, role: report.role, running: true, failure: undefined, report };
     const roles = [node === failed ? { ...role, running: false, failure: "no space", report: undefined } : role];
-    return { cluster: "test", node, roles, abilities: [], etcd: `http://node${node}` };
+    return { cluster: "test", node, roles, release: "1.0.0", etcd: `http://node${node}` };
   };
   const known = Array.from({ length: Math.max(3, delaysMs.length) }, (_, index) => index + 1);
   const nodes = new Map(known.map((node) => [node, `node${node}:4400`]));

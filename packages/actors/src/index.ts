@@ -23,7 +23,6 @@ export {
   type RunnableProtocol,
   type Surroundings,
 } from "./protocols/hosted.ts";
-export type { Asked, Ground } from "./former-names.ts";
 export * from "./protocols/index.ts";
 export * from "./real-time.ts";
 export { roleFolder, type ActorState, type ClusterFolder } from "./child.ts";

@@ -9,7 +9,7 @@ import {
   type MachineDefinition,
   type StateMachine,
 } from "@synod/machines/internal";
-import { storeFormat, type QuotaWish } from "@synod/store/internal";
+import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type Write } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
 
@@ -58,6 +58,12 @@ export class MemberFacts {
     return this.#machine instanceof StoreWithMachines ? this.#machine : undefined;
   }
 
+  /** The next commands that convert this node's store. A program's own module may have made it, with another copy of the class. */
+  get migration(): readonly Write[] {
+    const machine = this.store?.store ?? this.#machine;
+    return (machine?.name === storeMachine ? (machine as Partial<KeyValueMachine>).migration : undefined) ?? [];
+  }
+
   /** This node has the code of these machines. */
   has(definitions: readonly MachineDefinition[]): void {
     Object.assign(this.own, new Versions(definitions).facts);
@@ -76,7 +82,7 @@ export class MemberFacts {
   /** Whether a node with these facts would apply commands in another way than this one. */
   isTooOld(facts: Facts): boolean {
     if (this.store?.needsLaterRelease(facts) === true) return true;
-    return this.#machine?.format === storeFormat && facts["store"] !== storeFormat;
+    return facts["store"] !== storeFormat;
   }
 
   greeted(node: number, facts: Facts): void {

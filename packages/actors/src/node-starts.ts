@@ -107,21 +107,6 @@ export class NodeStarts {
     ignoreFullDisk(() => writeWholeFile(this.#beside, `${showMark(start)}\n`));
   }
 
-  /** @deprecated Use `recordRunning`. */
-  runsOn(): Promise<void> {
-    return this.recordRunning();
-  }
-
-  /** @deprecated Use `beginAsNewMember`. */
-  beginAnew(): void {
-    this.beginAsNewMember();
-  }
-
-  /** @deprecated Use `addRemembered`. */
-  hears(said: unknown): void {
-    this.addRemembered(said);
-  }
-
   get #isOld(): boolean {
     return this.#remembered !== undefined && !this.#has(this.#remembered);
   }

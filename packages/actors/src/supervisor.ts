@@ -156,9 +156,6 @@ export class Supervisor {
     this.#settings.onNotice(`node ${node} has stopped: ${why}`, "stopped");
   });
 
-  /** @deprecated Use `rejects`. */
-  readonly turnsAway = this.rejects;
-
   /** Connects a participant outside the threads to all threads, including those that start later. */
   readonly admit = (participant: Participant) => this.#children.admit(participant);
 

@@ -13,6 +13,7 @@ import type { Actor } from "./actor.ts";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
 import { MemberFacts } from "./member-facts.ts";
+import { migrateStore } from "./migration.ts";
 import { localNodeOf } from "./network/local-node.ts";
 import { LocalReplica } from "./network/local-replica.ts";
 import type { NodeLink } from "./network/node-link.ts";
@@ -88,6 +89,7 @@ const nodes = new Map<number, NodeActors>();
 const services: Closable[] = [];
 let utilization = performance.eventLoopUtilization();
 let restedMs = 0;
+let migrated: Promise<void> | undefined;
 
 /** The code for the network is loaded only by nodes that have one. */
 async function openLink(network: NodeNetwork): Promise<NodeLink> {
@@ -104,6 +106,16 @@ async function openLink(network: NodeNetwork): Promise<NodeLink> {
     outdated: (failure) => exclude(failure, (role) => !protocol.forgetful.includes(role)),
     differs: (failure) => exclude(failure, () => true),
   });
+}
+
+/** A cluster in one process converts its store through a client of its own. */
+async function migrate(): Promise<void> {
+  const { node, network } = settings;
+  if (link === undefined || network === undefined) return;
+  link.isMigrating = true;
+  const leader = (): number => Number(statusOf("proposer")["leader"] ?? 0);
+  await migrateStore(host, { node, access: network.access, commands: () => facts.migration, leader });
+  link.isMigrating = false;
 }
 
 function statusOf(role: NodeRole): RoleStatus {
@@ -132,6 +144,7 @@ const control: WorkerControl = {
     const node = new NodeActors(roles, parts, (message) => notify(roles.node, message));
     nodes.set(roles.node, node);
     const recoveries = await node.start();
+    migrated ??= migrate();
     await link?.open();
     pulse.start();
     return recoveries;
@@ -194,9 +207,10 @@ const control: WorkerControl = {
     link?.answer(client, text);
   },
   async accept(port, service) {
-    if (service === undefined) link?.transport.accept(port);
-    else if (link === undefined) throw new Error("only a node on a network has services");
-    else services.push(await serve(service, port, localNodeOf(settings.node, host, link, { statusOf, replica })));
+    if (service === undefined) return link?.transport.accept(port);
+    if (link === undefined) throw new Error("only a node on a network has services");
+    await migrated;
+    services.push(await serve(service, port, localNodeOf(settings.node, host, link, { statusOf, replica })));
   },
   renew(tls) {
     link?.renew(tls);

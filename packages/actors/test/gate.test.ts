@@ -43,6 +43,8 @@ function newGate(changes: Partial<NodeGateOptions>): NodeGate {
 test("a node accepts nodes and clients of the first wire version, and understands their greetings", () => {
   const book = new AddressBook({});
   const facts = new MemberFacts(undefined, 1);
+  // The recorded greeting names no store.
+  vi.spyOn(facts, "isTooOld").mockReturnValue(false);
   const gate = newGate({ book, facts });
   const peer = { certificate: undefined, address: "127.0.0.1:50000" };
   const told = { cluster: "orders", protocol: "multi", machine: "kv/1" };

@@ -14,7 +14,6 @@ export type { StoreEffects, StoreFailure } from "./effect/store.ts";
 export * from "./errors.ts";
 export type { FollowOptions } from "./messages/following.ts";
 export * from "./base/client-base.ts";
-export * from "./former-names.ts";
 export * from "./key-value/key-value.ts";
 export type { Collection, CollectionChange, CollectionEntry, ListOptions } from "./key-value/collection.ts";
 export type { CollectionEffects } from "./effect/collection.ts";

@@ -89,23 +89,6 @@ test.for([11, undefined])("a replica that is behind causes no progress before th
   expect((await told).value).toEqual({ revision: 10, changes: [] });
 });
 
-test("a revision stays whole if a replica of an earlier release lacks it, and names its beginning", async () => {
-  const { queries, parts } = newStore();
-  const key = Uint8Array.of(97);
-  const record = { key, value: key, createRevision: 11, modRevision: 11, version: 1, lease: 0n };
-  const changes = [{ revision: 11, kind: "put", record } as const];
-  const told = new Changes({ key, from: 11 }, parts)[Symbol.asyncIterator]().next();
-  for (const page of [
-    { changes, next: { slot: 11, index: 1 }, revision: 11 },
-    { changes: [], next: { slot: 11, index: 0 }, revision: 10 },
-    { changes, next: { slot: 12, index: 0 }, revision: 11 },
-  ]) {
-    await settled();
-    queries.at(-1)?.answer(page);
-  }
-  expect((await told).value?.changes).toHaveLength(2);
-});
-
 test("a request for progress gets a report of its own if the query for an earlier one is under way", async () => {
   const { queries, parts } = newStore();
   const watch = new Changes({ key: Uint8Array.of(97), from: 5 }, parts);

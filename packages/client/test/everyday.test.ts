@@ -1,5 +1,5 @@
 /** Tests keys that expire, prefixes, transactions with optional parts, unknown options, and answers in JSON. */
-import { newKeyValueMachine, StoreError } from "@synod/machines";
+import { StoreError } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import fc from "fast-check";
 import assert from "node:assert/strict";
@@ -40,12 +40,6 @@ describe("a put with ttlMs", () => {
     ]);
     expect([await client.get("a"), await client.get("b"), await leaseOf(client, "b")]).toEqual(["12", "2", 0n]);
     await expect(client.put("b", "3", { ttlMs: 1000, lock: { key: "lock", token: 0 } })).rejects.toThrow(LockLost);
-  });
-
-  test("works in the store of an earlier release", async () => {
-    using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection);
-    await client.put("a", "1", { ttlMs: 1000 });
-    expect(await client.leases()).toEqual([await leaseOf(client, "a")]);
   });
 
   test("sends nothing if an argument is wrong", async () => {
@@ -290,8 +284,8 @@ test.each<[string, Write]>([
         success: [{ kind: "put", key, value }],
       }),
   ],
-])("%s keeps its bytes if it is repeated for the store of an earlier release", async (_, write) => {
-  using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection);
+])("%s keeps its bytes if the caller changes them at once", async (_, write) => {
+  using client = new KeyValueClient(connectToOneNode().connection);
   await client.put("name", "a");
   const [key, value] = [Buffer.from("a"), Buffer.alloc(600_000, "1")];
   const written = write(client, key, value);

@@ -1,5 +1,5 @@
 /** Results above the size of an answer, and readers that a compaction overtakes. */
-import { encodeGrant, newKeyValueMachine, newStore } from "@synod/machines";
+import { encodeGrant, newStore } from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { realTime } from "../src/base/time.ts";
@@ -112,17 +112,6 @@ test("long keys are stored, listed page by page, and watched", async () => {
   await client.put(keys[0] ?? "", "new");
   expect((await watch.next()).value?.value).toBe("new");
   await watch.return();
-});
-
-test("the store of an earlier release becomes current at the first call that needs it", async () => {
-  using client = new KeyValueClient(connectToOneNode(realTime, newKeyValueMachine()).connection);
-  await client.put("", '{"isEnabled":true}');
-  const internals = internalsOf(client);
-  await expect(internals?.accounts()).rejects.toMatchObject({ reason: "earlierStore" });
-  await filled(client);
-  expect(await internals?.status()).toMatchObject({ isCurrent: true });
-  expect(await internals?.accounts()).toMatchObject({ version: 1, bytes: bytes('{"isEnabled":true}') });
-  expect(await client.get("")).toMatch(/no longer kept/);
 });
 
 test("a watch of one very long key reports only that key", async () => {

@@ -4,14 +4,10 @@
 import { StoreError } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
-import { newKeyValueMachine } from "@synod/machines";
-import { builtInMachines, queues, StoreWithMachines } from "@synod/machines/internal";
 import { expect, test, vi } from "vitest";
 import { KeyValue, KeyValueClient, LockLost, SessionExpired } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
-import { MachineClients } from "../src/machines/machine-clients.ts";
 import { commandsOf, revisionVerbs, runLine, runWords, showText, storeVerbs } from "../src/prompt/index.ts";
-import { failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -101,34 +97,6 @@ test("the reads that decide about writes accept no older answer, even with stale
   await client.update("a", () => undefined, shared);
   await client.deletePrefix("a", shared);
   expect(query.mock.calls.map(([, , options]) => options?.staleMs)).toEqual([0, 0, 0]);
-});
-
-test("a read can leave the store of an earlier release without revisions", async () => {
-  using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection);
-  const key = bytes("a");
-  for (const range of [{ key }, { key, end: bytes("b") }, { key }]) {
-    await expect(client.range({ ...range, beginRevisions: false })).rejects.toEqual(new StoreError("noRevisions"));
-  }
-  await client.range({ key });
-  expect(await client.range({ key, beginRevisions: false })).toMatchObject({ count: 0 });
-});
-
-test("many first calls to the store of an earlier release ask its members together", async () => {
-  const membersKnow = vi.fn(() => new Promise<void>((resolve) => setImmediate(resolve)));
-  using client = new KeyValueClient(connectToOneNode(undefined, newKeyValueMachine()).connection, membersKnow);
-  await Promise.all(Array.from({ length: 100 }, () => client.range({ key: bytes("a") })));
-  expect(membersKnow).toHaveBeenCalledOnce();
-});
-
-test("calls of a machine keep their deadlines while the members of an earlier store are asked", async () => {
-  const { connection } = connectToOneNode(heldTime, new StoreWithMachines(newKeyValueMachine(), builtInMachines));
-  using _closing = connection;
-  const membersKnow = vi.fn(() => new Promise<void>(() => undefined));
-  const client = new MachineClients(() => connection, membersKnow).of(queues);
-  const calls = Array.from({ length: 10 }, () => client.counts("mails", { deadlineMs: 100 }));
-  for (const failure of await Promise.all(calls.map(failureOf)))
-    expect(String(failure)).toContain("the store is still that of an earlier release");
-  expect(membersKnow).toHaveBeenCalledOnce();
 });
 
 test("an effect fails with the store's refusal, and a lease is revoked when its scope closes", async () => {

@@ -2,9 +2,8 @@ import { StoreError } from "@synod/machines";
 import { expect, test } from "vitest";
 import { watch, type Told } from "../src/key-value/watching.ts";
 import { ChangesMissed, KeyValueClient } from "../src/index.ts";
-import { Queries, type Asking } from "../src/session/queries.ts";
+import { Queries } from "../src/session/queries.ts";
 import type { Session } from "../src/session/session.ts";
-import { watchWithoutRevisions } from "../src/legacy/watching.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 test("a waiting query continues to wait if its answer did not fit, and takes no room from others", () => {
@@ -48,33 +47,6 @@ test("only a few watches are sent together, because a write that concerns one of
   }
   const taken = [1, 2, 3, 4, 5].map(() => queries.take(0, false)?.open);
   expect(taken).toEqual([32, 32, 32, 4, undefined]);
-});
-
-test("without revisions, changes during the reading of pages are reported by a replica that is as new as the last page", () => {
-  const key = Uint8Array.of(1);
-  const answers: unknown[] = [
-    { slot: 5, entries: [{ key, value: key }], more: true },
-    { slot: 9, entries: [], more: false },
-    { next: { slot: 10, index: 0 }, changes: [] },
-    { next: { slot: 11, index: 0 }, changes: [{ slot: 10, key, value: undefined }] },
-  ];
-  const asked: (boolean | undefined)[] = [];
-  const session = {
-    submitQuery(
-      _encode: unknown,
-      _decode: unknown,
-      resolve: (answer: unknown) => void,
-      _reject: unknown,
-      { isPatient }: Asking,
-    ) {
-      asked.push(isPatient);
-      resolve(answers.shift());
-    },
-  };
-  const changes = watchWithoutRevisions(session as Pick<Session, "submitQuery">, "");
-  expect(changes.next().value).toEqual({ key, value: key, revision: 6 });
-  expect(changes.next().value).toEqual({ key, value: undefined, revision: 10 });
-  expect(asked).toEqual([false, false, false, true]);
 });
 
 test("a watch from a revision that the store has not reached is refused, and one from the present revision works", async () => {

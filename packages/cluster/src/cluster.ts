@@ -29,6 +29,7 @@ import { JobClients, MachineClients } from "@synod/client/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import * as Context from "effect/Context";
+import { storeMachine } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Layer from "effect/Layer";
@@ -42,10 +43,10 @@ import { lossesOf } from "./losses.ts";
 import { Members } from "./members.ts";
 import { nobody, planOf, Roster } from "./roster.ts";
 import { rolesOf } from "./role-states.ts";
-import { storeModuleOf } from "./legacy/cluster-name.ts";
+import { storeModuleOf } from "./cluster-name.ts";
 import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
-import { emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
+import { migrateStore, emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
 import { keepTrustedState, trustsOneNode } from "./trusted-state.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
@@ -115,11 +116,12 @@ export class Cluster implements AsyncDisposable {
     const identity = kept === undefined ? volatileIdentity(plan) : kept.identity;
     const first = plan.nodes.map(({ node }) => node);
     const roster = new Roster(first, kept?.comings ?? nobody, kept?.keep ?? (() => undefined));
+    const machine = checked.machine ?? storeModuleOf(plan, kept?.folder.cluster);
     const supervisor = yield* Supervisor.start({
       plan: planOf(plan, roster.nodes),
       placement,
       paths: { by: paths },
-      machine: checked.machine ?? storeModuleOf(plan, kept?.folder.cluster),
+      machine,
       machines: modulesOf(machines),
       quota: quotaOf(checked, roster.nodes.length),
       signing: identity && { ...identity, place },
@@ -151,6 +153,8 @@ export class Cluster implements AsyncDisposable {
     const isOld = service === "store" && supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     const isRepair = isOld && trustsOneNode();
     if (isOld) yield* requireReplica(cluster.machineClient(emptyCodec), isRepair);
+    const mayBeEarlier = machineName === storeMachine && machine.factory !== "newStore";
+    if (mayBeEarlier && plan.access.unordered !== true) yield* migrateStore(cluster.#connect(), onNotice);
     yield* requireVersions(cluster.#machines, machines, supervisor);
     if (isRepair) yield* keepTrustedState(supervisor, onNotice);
     // After a start that failed, the log has no command for this version, so the earlier one may start again.

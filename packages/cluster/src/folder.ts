@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";
 import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
-import { beganWithRevisions, newClusterName } from "./legacy/cluster-name.ts";
+import { beganWithRevisions, newClusterName } from "./cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";

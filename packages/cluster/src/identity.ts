@@ -10,7 +10,7 @@ import {
   type NodeKeys,
   type Plan,
 } from "@synod/actors";
-import { newClusterName } from "./legacy/cluster-name.ts";
+import { newClusterName } from "./cluster-name.ts";
 
 export interface Identity {
   /** The unique name of the cluster. */

@@ -1,5 +1,5 @@
 /** Names that only Synod's own packages use. They may change in any release. */
-export { newClusterName, storeModuleOf } from "./legacy/cluster-name.ts";
+export { newClusterName, storeModuleOf } from "./cluster-name.ts";
 export { quotaOf } from "./quota.ts";
 export { modulesOf } from "./defined-machines.ts";
 export { recordVersion, requireVersion } from "./machine-version.ts";

@@ -4,8 +4,9 @@
  */
 import type { Supervisor } from "@synod/actors";
 import { CommandRefused, MachineHalted, Timeout, type MachineClient } from "@synod/client";
-import type { MachineClients } from "@synod/client/internal";
+import type { Connection, MachineClients } from "@synod/client/internal";
 import type { MachineDefinition } from "@synod/machines";
+import { migrate } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { ConfigurationError } from "./errors.ts";
 
@@ -39,6 +40,24 @@ export const requireReplica = Effect.fnUntraced(function* (
   client.close();
   if (!(failure instanceof MachineHalted)) return;
   yield* new ConfigurationError({ message: `machine: no replica can run: ${failure.reason}`, cause: failure });
+});
+
+/** Converts the store of an earlier release. A cluster that has no majority yet starts anyway, and converts it later. */
+export const migrateStore = Effect.fnUntraced(function* (connection: Connection, onNotice: (notice: string) => void) {
+  const { session } = connection;
+  const options = { deadlineMs: Infinity };
+  const migrated = migrate(
+    (write, read) => session.query(write, read, options),
+    (write, read) => session.command(write, read, options),
+  )
+    .catch((failure: unknown) => {
+      if (!connection.isClosed) onNotice(`the store could not be converted to this release: ${String(failure)}`);
+    })
+    .finally(() => connection.close());
+  yield* Effect.timeoutOption(
+    Effect.promise(() => migrated),
+    migrationMs,
+  );
 });
 
 /** A migration of a large state takes this long at most, in milliseconds. */

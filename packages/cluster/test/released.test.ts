@@ -32,17 +32,14 @@ test("a folder of format 3 opens with all acknowledged writes and its members", 
   expect(new Set((await cluster.status()).roles.map(({ node }) => node))).toEqual(new Set([2, 3, 4]));
   await client.put("last", "of this release", patient);
   const all = { key: new Uint8Array(1), end: new Uint8Array(1) };
-  const slots = await client.revision(patient);
   const { revision, count, records } = await client.range(all, patient);
-  expect({ count, revisions: new Set(records.map(({ modRevision }) => modRevision)) }).toEqual({
-    count: 62,
-    revisions: new Set([revision]),
-  });
-  // Earlier programs have stored slots as revisions.
-  expect(revision).toBeGreaterThanOrEqual(slots);
+  // Earlier programs have stored slots as revisions, so the keys get a higher one.
+  const revisions = new Set(records.map(({ modRevision }) => modRevision));
+  expect({ count, revisions }).toEqual({ count: 62, revisions: new Set([revision - 1, revision]) });
+  expect(revision).toBeGreaterThan(70);
 });
 
-test("a queue begins beside a store of format 3 that no call has made current", async () => {
+test("a queue begins beside a store of format 3", async () => {
   const data = newFolder();
   cpSync(join(released, "format-3"), data, { recursive: true });
   await using cluster = await Cluster.start({ data, placement: "cluster" });
@@ -59,10 +56,16 @@ test("format 3 with revisions, leases and accounts opens whole, and becomes the 
     await using cluster = await Cluster.start({ data, placement: "cluster" });
     const client = cluster.client();
     const internals = internalsOf(client);
-    await expect.poll(async () => (await internals?.status(patient))?.isCurrent).toBe(true);
+    expect(await internals?.status(patient)).toMatchObject({ isCurrent: true });
     const [counter] = (await client.range(key("counter"), patient)).records;
     expect(counter).toMatchObject({ createRevision: 9, modRevision: 28, version: 20 });
-    expect(await client.range({ ...key("before"), revision: 28 }, patient)).toMatchObject({ count: 1, revision: 30 });
+    expect(await client.range(key("before"), patient)).toMatchObject({ count: 0, revision: 31 });
+    // The history from before the switch has the hashes of passwords.
+    await expect(client.range({ ...key(""), revision: 30 }, patient)).rejects.toMatchObject({ reason: "compacted" });
+    for await (const { changes } of client.changes({ ...key(""), from: 31, previous: true })) {
+      expect(new TextDecoder().decode(changes[0]?.previous?.value)).toMatch(/no longer kept/);
+      break;
+    }
     expect(await client.lease(1n, { keys: true, ...patient })).toMatchObject({
       ttlSeconds: 3600,
       keys: [key("leased").key],

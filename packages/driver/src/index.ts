@@ -1,7 +1,6 @@
 /** The loop that runs each role, in every environment. */
 export * from "./applied-values.ts";
 export * from "./driver.ts";
-export * from "./former-names.ts";
 export * from "./host.ts";
 export * from "./leaving.ts";
 export * from "./membership-snapshot.ts";

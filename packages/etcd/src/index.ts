@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
 import { etcdError } from "./errors.ts";
-import { storageOf } from "./legacy/upgrading-accounts.ts";
+import { storageOf } from "./auth/accounts-key.ts";
 import { withLongBounds } from "./long-bounds.ts";
 import { Feed } from "./watch/feed.ts";
 import { CallCounts } from "./server/call-counts.ts";
@@ -79,8 +79,6 @@ export interface EtcdServerOptions extends ServedAddress, RequestLimits {
   readonly maxPasswordChecks?: number | undefined;
   /** How much history the store keeps. It applies to the whole cluster, unless a program calls `retain`. */
   readonly history?: EtcdHistory | undefined;
-  /** @deprecated Use `permissionOf`. */
-  readonly mayWrite?: ((certificate: X509Certificate) => boolean) | undefined;
 }
 
 const addressOptions: Known<ServedAddress> = {
@@ -95,7 +93,7 @@ const addressOptions: Known<ServedAddress> = {
 const serverOptions: Known<EtcdServerOptions> = {
   ...addressOptions,
   ...{ store: true, renewals: true, cluster: true, history: true, metrics: true, progressMs: true },
-  ...{ certificatesNameUsers: true, permissionOf: true, mayWrite: true },
+  ...{ certificatesNameUsers: true, permissionOf: true },
   ...{ maxRequestBytes: true, maxOperations: true, maxPasswordChecks: true },
 };
 
@@ -131,10 +129,10 @@ export class EtcdServer implements AsyncDisposable {
     warnOfMisspelled("EtcdServer.start", options, serverOptions);
     const history = new History(options.history);
     const internals = internalsOf(options.store);
-    const store = withLongBounds(options.store, internals);
+    const store = internals === undefined ? options.store : withLongBounds(options.store);
     const access = new Access(store, {
       storage: storageOf(options.store),
-      permissionOf: permissionsIn(options),
+      permissionOf: options.permissionOf,
       clusterId: cluster.clusterId,
       maxPasswordChecks: options.maxPasswordChecks,
       certificatesNameUsers: options.certificatesNameUsers,
@@ -240,9 +238,4 @@ export class EtcdServer implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-function permissionsIn({ permissionOf, mayWrite }: Pick<EtcdServerOptions, "permissionOf" | "mayWrite">) {
-  if (permissionOf !== undefined || mayWrite === undefined) return permissionOf;
-  return (certificate: X509Certificate): Permission => (mayWrite(certificate) ? "administer" : "read");
 }

@@ -1,36 +1,14 @@
-/**
- * Clients of etcd may ask for keys and bounds of ranges of any length. A watch with a long bound asks the store for a wider range.
- * The store of an earlier release refuses more than 1 KiB in all calls. Such a key does not exist there, and such a bound can be
- * replaced by a shorter one that selects the same keys.
- */
+/** Clients of etcd may watch ranges whose bounds have any length. A watch with a long bound asks the store for a wider range. */
 import { isWithin } from "./ranges.ts";
-import type { CallOptions, EtcdStore, KeyRange, Operation, StoreInternals, Transaction } from "./store.ts";
+import type { EtcdStore, KeyRange } from "./store.ts";
 
 const maxKeyBytes = 1024;
-const noKeys = { key: Uint8Array.of(1), end: Uint8Array.of(1) };
 const openEnd = Uint8Array.of(0);
 
-/** A store that reads, compares, deletes and watches with bounds of any length, even while it is an earlier one. */
-export function withLongBounds(store: EtcdStore, internals: Pick<StoreInternals, "status"> | undefined): EtcdStore {
-  if (internals === undefined) return store;
-  /** Once a store is current, it remains so. */
-  let isCurrent = false;
-  const isEarlier = async (options: CallOptions | undefined): Promise<boolean> => {
-    if ((await internals.status(options)).isCurrent) isCurrent = true;
-    return !isCurrent;
-  };
+export function withLongBounds(store: EtcdStore): EtcdStore {
   return {
-    range: (request, options) => {
-      if (isCurrent || !isLong(request)) return store.range(request, options);
-      const age = request.staleMs === undefined ? {} : { staleMs: request.staleMs };
-      return isEarlier({ ...options, ...age }).then((is) => store.range(is ? shortened(request) : request, options));
-    },
-    transact: (transaction, options) => {
-      if (isCurrent || !hasLongBound(transaction)) return store.transact(transaction, options);
-      return isEarlier(options).then((is) =>
-        store.transact(is ? shortenedTransaction(transaction) : transaction, options),
-      );
-    },
+    range: (request, options) => store.range(request, options),
+    transact: (transaction, options) => store.transact(transaction, options),
     changes: (options) => (isLong(options) ? widenedChanges(store, options) : store.changes(options)),
     compact: (...given) => store.compact(...given),
     grantLease: (...given) => store.grantLease(...given),
@@ -41,10 +19,7 @@ export function withLongBounds(store: EtcdStore, internals: Pick<StoreInternals,
   };
 }
 
-/**
- * Watches a wider range, and filters it. An earlier store may switch while a watch runs, and long keys exist then. A current one needs
- * this, too: all watches of a node share one range, whose bounds must fit into a query.
- */
+/** Watches a wider range, and filters it. All watches of a node share one range, whose bounds must fit into a query. */
 function widenedChanges(
   store: EtcdStore,
   options: Parameters<EtcdStore["changes"]>[0],
@@ -69,36 +44,7 @@ function isLong({ key, end }: KeyRange): boolean {
   return key.length > maxKeyBytes || (end !== undefined && end.length > maxKeyBytes);
 }
 
-function hasLongBound({ compare, success, failure }: Transaction): boolean {
-  return compare.some(isLong) || success.some(isLongOperation) || failure.some(isLongOperation);
-}
-
-function isLongOperation(operation: Operation): boolean {
-  return operation.kind === "transaction" ? hasLongBound(operation.transaction) : isLong(operation);
-}
-
-function shortenedTransaction({ compare, success, failure }: Transaction): Transaction {
-  return {
-    compare: compare.map(shortened),
-    success: success.map(shortenedOperation),
-    failure: failure.map(shortenedOperation),
-  };
-}
-
-function shortenedOperation(operation: Operation): Operation {
-  if (operation.kind === "put") return operation;
-  if (operation.kind !== "transaction") return shortened(operation);
-  return { kind: "transaction", transaction: shortenedTransaction(operation.transaction) };
-}
-
-function shortened<Request extends KeyRange>(request: Request): Request {
-  if (!isLong(request)) return request;
-  const key = firstKeyFrom(request.key);
-  if (request.end === undefined || key === undefined) return { ...request, ...noKeys };
-  return { ...request, key, end: firstKeyFrom(request.end) ?? openEnd };
-}
-
-/** The first key that the store can contain and that is not before the bound; undefined if there is none. */
+/** The first short key that is not before the bound; undefined if there is none. */
 function firstKeyFrom(bound: Uint8Array): Uint8Array | undefined {
   if (bound.length <= maxKeyBytes) return bound;
   const last = bound.subarray(0, maxKeyBytes).findLastIndex((byte) => byte < 0xff);

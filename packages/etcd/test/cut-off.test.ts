@@ -3,7 +3,6 @@
  * but only when it knows the users and roles.
  */
 import { once } from "node:events";
-import { StoreError } from "@synod/client";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { clusterSource, EtcdConnection, EtcdServer, type EtcdStore } from "../src/index.ts";
 import { awaitNewestWrites, withMajorityFirst } from "../src/internal.ts";
@@ -21,7 +20,6 @@ const record = { key, value: key, createRevision: 2, modRevision: 2, version: 1,
 
 let hasMajority = false;
 /** Whether the store has no revisions yet. They can begin only with all nodes. */
-let isNew = false;
 /** The record of the accounts, which is at the empty key. The node's own data are older and do not contain it. */
 let accounts: readonly unknown[] = [];
 
@@ -29,9 +27,7 @@ let accounts: readonly unknown[] = [];
 let leaders: number[] = [];
 
 const store = {
-  range: async (range: { readonly key: Uint8Array; readonly staleMs?: number; readonly beginRevisions?: boolean }) => {
-    if (isNew && range.beginRevisions === false) throw new StoreError("noRevisions");
-    if (isNew) throw Object.assign(new Error("node 3 is not connected"), { _tag: "NotAnswered" });
+  range: async (range: { readonly key: Uint8Array; readonly staleMs?: number }) => {
     const isOwn = range.staleMs === Infinity;
     if (!isOwn && !hasMajority) throw Object.assign(new Error("no quorum"), { _tag: "NoQuorum" });
     const newest = isOwn ? [] : accounts;
@@ -47,7 +43,7 @@ const store = {
 let server: EtcdServer;
 let client: RawClient;
 beforeEach(async () => {
-  [hasMajority, isNew, accounts, leaders] = [false, false, [], []];
+  [hasMajority, accounts, leaders] = [false, [], []];
   const status = async () => ({ leader: leaders.shift() ?? 0, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
   server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
@@ -105,13 +101,6 @@ test("the node is alive, but not ready", async () => {
   expect(await page("readyz/non_learner")).toBe("200 ok\n");
   expect(await page("health?serializable=true")).toBe('200 {"health":"true","reason":""}');
   expect(await page("health")).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}');
-});
-
-test("a node of a new cluster is alive while another node is missing", async () => {
-  isNew = true;
-  expect(await page("livez")).toBe("200 ok\n");
-  expect(await page("health?serializable=true")).toBe('200 {"health":"true","reason":""}');
-  expect(await page("readyz/linearizable_read")).toContain("503 ");
 });
 
 const hasLeader = { hasleader: "true" };

@@ -1,5 +1,4 @@
 /** The history and the quota of the store, as clients of etcd see them. */
-import { StoreError } from "@synod/client";
 import { expect, test, vi } from "vitest";
 import { PutRequest, PutResponse, RangeRequest, RangeStreamResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
@@ -62,9 +61,9 @@ test("the size of the history is a setting", async () => {
   expect(() => new History({ seconds: 0 })).toThrow("history.seconds: expected a whole number of at least 1, got 0");
 });
 
-test("the history is set again when an earlier store has switched", async () => {
-  const keepHistory = vi.fn(async () => undefined).mockRejectedValueOnce(new StoreError("earlierStore"));
-  await new History().apply({ keepHistory, upgrade: async () => true });
+test("the history is set again after a failure", async () => {
+  const keepHistory = vi.fn(async () => undefined).mockRejectedValueOnce(new Error("the session has expired"));
+  await new History().apply({ keepHistory });
   expect(keepHistory).toHaveBeenNthCalledWith(2, { seconds: 600, sizeBytes: 0 }, expect.anything());
 });
 

@@ -451,17 +451,6 @@ test("data above the quota is refused, and the import continues when there is ro
   expect((await stateOf(store)).slice(1).map((line) => String(line).split("=")[0])).toEqual(["k0", "k1", "k2", "own2"]);
 });
 
-test("an earlier store is upgraded first, or refused if that is not possible", async () => {
-  const store = await newStore();
-  const internals = internalsOf(store) ?? expect.unreachable();
-  const earlier = { ...(await internals.status()), isCurrent: false, quotaBytes: 0 };
-  vi.spyOn(internals, "status").mockResolvedValueOnce(earlier).mockResolvedValueOnce(earlier);
-  vi.spyOn(internals, "upgrade").mockResolvedValueOnce(false).mockResolvedValueOnce(true);
-  await expect(imported(store, await snapshotOf(history))).rejects.toThrow("upgrade and start all of its nodes");
-  await imported(store, await snapshotOf(history));
-  expect(await stateOf(store)).toEqual([6, "a=1 3 3 1", "b=2 2 4 2"]);
-});
-
 test("a key above the limit of the store is named", async () => {
   const path = await snapshotOf([[2, "large", "x".repeat(8_000_000)]]);
   await expect(imported(await newStore(), path)).rejects.toThrow('the key "large" is too large');

@@ -23,7 +23,6 @@ import {
   QueryWriter,
   Replica,
   RequestWriter,
-  type Recent,
 } from "../src/index.ts";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 
@@ -184,10 +183,7 @@ describe("a machine that is a class", () => {
     readonly name = "counters/1";
     readonly #parts = ["a", "b"];
     apply(): void {}
-    written: unknown;
-    query(_query: ByteReader, _reply: ByteWriter, recent?: Recent): void {
-      this.written = recent?.written("", 1)?.writes;
-    }
+    query(): void {}
     snapshot = () => [];
     restore(): void {}
     due() {
@@ -204,15 +200,6 @@ describe("a machine that is a class", () => {
   test("gets `this` in touches and due", () => {
     expect(newInterference(new Counters())(add(1, 0), add(2, 1))).toBe(false);
     expect(new Replica({ machine: new Counters(), node: 1 }).due(0)).toBeDefined();
-  });
-
-  test("tells a replica what its commands have written", () => {
-    const machine = new Counters();
-    const replica = new Replica({ machine, node: 1 });
-    for (const [index, value] of [encodeOpen(sender, 1), add(1, 1)].entries())
-      replica.apply(index + 1, value, () => undefined);
-    replica.answerNow(new Uint8Array(0));
-    expect(machine.written).toMatchObject([{ part: "b" }]);
   });
 
   test("orders a command with all others if touches throws for it", () => {

@@ -20,7 +20,6 @@ export * from "./explored/ruling.ts";
 export type * from "./explored/small-cluster.ts";
 export * from "./explored/small-run.ts";
 export * from "./explored/step-link.ts";
-export * from "./former-names.ts";
 export * from "./seed-film.ts";
 export * from "./seed-link.ts";
 export * from "./seeds.ts";

@@ -19,7 +19,6 @@ import {
 import { ConfigurationError, type ClusterOptions, type RoleState } from "@synod/cluster";
 import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
-import { revisionsAbility, storeFormat } from "@synod/store/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
 import { nameSaid, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
 import { RenewableKeys } from "@synod/transports/network/internal";
@@ -77,12 +76,10 @@ export interface NodeStatus {
   readonly cluster: string;
   readonly node: number;
   readonly roles: readonly RoleState[];
-  /** The features of this release that earlier ones lack. A client uses them only when all members have them. */
-  readonly abilities: readonly string[];
   /** The address for clients of etcd, such as "http://10.0.0.1:2379". */
   readonly etcd?: string | undefined;
-  /** The version of Synod, or "bundled". Earlier releases lack this field and the following ones. */
-  readonly release?: string;
+  /** The version of Synod, or "bundled". */
+  readonly release: string;
   readonly isPeer?: boolean | undefined;
   /** How many members must work, if the members are fixed or the setting `quorums` replaces the majority. */
   readonly quorum?: number | undefined;
@@ -92,8 +89,6 @@ export interface NodeStatus {
   /** Undefined if the node has no continuous backup. */
   readonly backup?: BackupStatus | undefined;
 }
-
-const abilities = [revisionsAbility, storeFormat];
 
 const supervisors = new WeakMap<Node, Supervisor>();
 const observers = new WeakMap<Node, Observer>();
@@ -316,7 +311,6 @@ export class Node implements AsyncDisposable {
       cluster,
       node,
       roles,
-      abilities,
       etcd: etcdUrlOf(this.config),
       ...about,
       backup: observers.get(this)?.backup?.status,

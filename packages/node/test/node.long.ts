@@ -20,9 +20,6 @@ test("three nodes serve clients, continue without one, and bring it up to date w
   const client = cluster.client();
   await client.put("city", "Vienna", patient);
   const range = { key: Buffer.from("city") };
-  const earlier = nodes[2] && vi.spyOn(nodes[2], "answer").mockImplementation(answerAsBefore);
-  await expect(client.range(range, patient)).rejects.toThrow(/begin once all nodes .*; node 3 runs an earlier release/);
-  earlier?.mockRestore();
   expect(await client.range(range, patient)).toMatchObject({ count: 1, records: [{ version: 1 }] });
   await nodes[0]?.close();
   await client.append("city", "!", patient);
@@ -31,16 +28,6 @@ test("three nodes serve clients, continue without one, and bring it up to date w
   await nodes[1]?.close();
   await client.append("city", "!", patient);
   expect(await client.get("city", patient)).toBe("Vienna!!");
-});
-
-test("a store of an earlier release gets revisions without the nodes that were removed", async () => {
-  await using world = await newThreeNodes();
-  const nodes = await startAll(world);
-  await using cluster = await world.connect();
-  await cluster.remove(3, patient);
-  await nodes[2]?.close();
-  const range = { key: Buffer.from("city") };
-  await vi.waitFor(async () => expect(await cluster.client().range(range, patient)).toMatchObject({ count: 0 }), soon);
 });
 
 test("running and new clients rarely call the node that was removed, although it had the highest number", async () => {
@@ -60,25 +47,16 @@ test("running and new clients rarely call the node that was removed, although it
   }, soon);
 });
 
-test("a queue makes an earlier store current, but not while a member runs that release", async () => {
-  await using world = await newThreeNodes();
-  const nodes = await startAll(world);
-  await using cluster = await world.connect();
-  await cluster.client().put("city", "Vienna", patient);
-  const mails = cluster.queue("mails");
-  const earlier = nodes[2] && vi.spyOn(nodes[2], "answer").mockImplementation(answerAsBefore);
-  await expect(mails.add("first", { deadlineMs: 3000 })).rejects.toThrow(
-    "the store is still that of an earlier release",
-  );
-  earlier?.mockRestore();
-  expect(await mails.add("second", patient)).toMatchObject({ isDuplicate: false });
-});
-
-/** A node of a release without revisions, which therefore does not report that it supports them. */
-async function answerAsBefore({ text }: { readonly text: string }): Promise<string> {
-  const { id } = Object(JSON.parse(text));
-  return JSON.stringify({ id, answer: { cluster: "", node: 3, roles: [] } });
-}
+test.each(["multi", "fast", "derecho"])(
+  "nodes of %s convert the store of an earlier release before they serve clients",
+  async (protocol) => {
+    // A name of version 4 says that the log begins with that store.
+    await using world = await newThreeNodes({ cluster: "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11", protocol });
+    await startAll(world);
+    await using cluster = await world.connect();
+    expect(await cluster.client().range({ key: "city" }, patient)).toMatchObject({ count: 0 });
+  },
+);
 
 test("the largest values are stored, even several of them in one turn", async () => {
   await using world = await newThreeNodes();

@@ -17,7 +17,7 @@ export interface ThreeNodes extends AsyncDisposable {
   connect(endpoints?: readonly string[]): Promise<RemoteCluster>;
 }
 
-const cluster = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11";
+const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
 
 export async function newThreeNodes(changes: Partial<NodeConfig> = {}): Promise<ThreeNodes> {
   const folder = await mkdtemp(join(tmpdir(), "synod-nodes-"));

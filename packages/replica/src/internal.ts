@@ -4,7 +4,6 @@ export type { DueCommand, DueHost, NodeFacts } from "./due-commands.ts";
 export { encodeCheck, encodeDue, firstCommandKind, hasCall, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
 export { encodeHalted } from "./replies.ts";
 export { messageOf } from "./error-message.ts";
-export { LastWrites } from "./last-writes.ts";
 export { tooLargeToStore } from "./limit-error.ts";
 export * from "./parts.ts";
 export { ReadQueue } from "./read-queue.ts";

@@ -4,7 +4,6 @@
  */
 import type { DueCommand, DueHost } from "./due-commands.ts";
 import { DecodeError, knownByName, type ByteReader, type ByteWriter } from "@synod/wire";
-import type { LastWrite } from "./last-writes.ts";
 import { messageOf } from "./error-message.ts";
 
 export interface StateMachine {
@@ -93,13 +92,6 @@ export interface Recent {
    */
   visit(from: number, take: VisitCommand): number | undefined;
   /**
-   * The last write to each part of the state whose name begins with `beginning`, from a slot on, in order. The cost
-   * does not depend on other writes. Only for machines with `touches`.
-   *
-   * @returns undefined when the replica no longer remembers all writes from there on
-   */
-  written(beginning: string, from: number): WrittenParts | undefined;
-  /**
    * Says that the answer contains nothing new. The replica keeps it back, and runs the query again when a command
    * writes a part of the state whose name begins with `part`, or when the client repeats its request. Only for machines
    * with `touches`.
@@ -116,12 +108,6 @@ export interface Recent {
   isLate?(): boolean;
   /** The time since this replica first saw a command of `due`, by its name. It differs between replicas. */
   ageMs?(name: string): number;
-}
-
-export interface WrittenParts {
-  readonly writes: readonly LastWrite[];
-  /** The slot to continue at. All slots before it were examined. */
-  readonly next: number;
 }
 
 /**

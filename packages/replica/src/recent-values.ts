@@ -3,8 +3,7 @@ import { keptBytes, type Value } from "@synod/protocol";
 import { ByteReader, DecodeError, isShared, referredBytes } from "@synod/wire";
 import { DueCommands } from "./due-commands.ts";
 import { EntryHeader, entryEnd } from "./entries.ts";
-import { LastWrites } from "./last-writes.ts";
-import type { Recent, StateMachine, VisitCommand, WrittenParts } from "./machine.ts";
+import type { Recent, StateMachine, VisitCommand } from "./machine.ts";
 import { ReadSlice } from "./read-slice.ts";
 import { wholeName } from "./waiting-reads.ts";
 
@@ -31,13 +30,6 @@ export class RecentValues implements Recent {
   readonly #notRun = new Map<number, ReadonlySet<number>>();
   #sizeBytes = 0;
   #last = 0;
-  /**
-   * The writes of the slots from `#firstAdded` to `#lastAdded`. Later slots are added when a read needs them, because
-   * often none does.
-   */
-  readonly #writes = new LastWrites();
-  #firstAdded = 1;
-  #lastAdded = 0;
   knownThrough: number | undefined;
   #awaited: string[] = [];
   /** The bytes that this read has examined. */
@@ -106,7 +98,6 @@ export class RecentValues implements Recent {
     this.#sizeBytes += placeBytes + value.length;
     while (this.#sizeBytes > this.#mostBytes) {
       const oldest = this.#values.first;
-      if (oldest >= this.#firstAdded) this.#forgetWrites(oldest);
       this.#sizeBytes -= placeBytes + this.#values.shift();
       if (this.#notRun.size > 0) this.#notRun.delete(oldest);
     }
@@ -118,42 +109,6 @@ export class RecentValues implements Recent {
     this.#notRun.clear();
     this.#sizeBytes = 0;
     this.#last = slot;
-    this.#beginAdding(slot + 1);
-  }
-
-  written(beginning: string, slot: number): WrittenParts | undefined {
-    const from = Math.max(1, slot);
-    if (from > this.#last) return { writes: [], next: from };
-    if (!this.#values.has(from)) return undefined;
-    if (this.#lastAdded < this.#firstAdded) this.#beginAdding(from);
-    else if (from < this.#firstAdded) this.#beginAdding(this.#values.first);
-    while (this.#lastAdded < this.#last && this.#visitedBytes < visitedBytes) this.#addNext();
-    if (this.#lastAdded < from) return { writes: [], next: from };
-    return { writes: this.#writes.find(beginning, from), next: this.#lastAdded + 1 };
-  }
-
-  #beginAdding(slot: number): void {
-    this.#writes.clear();
-    this.#firstAdded = slot;
-    this.#lastAdded = slot - 1;
-  }
-
-  #addNext(): void {
-    this.#lastAdded += 1;
-    const slot = this.#lastAdded;
-    const value = this.#values.at(slot) ?? nothing;
-    this.#visitedBytes += placeBytes + value.length;
-    this.visitWrites(slot, value, (part, index) => {
-      if (part !== undefined) this.#writes.add(part, slot, index);
-    });
-  }
-
-  #forgetWrites(slot: number): void {
-    if (slot > this.#lastAdded) return this.#beginAdding(slot + 1);
-    this.#firstAdded = slot + 1;
-    this.visitWrites(slot, this.#values.at(slot) ?? nothing, (part) => {
-      if (part !== undefined) this.#writes.forget(part, slot);
-    });
   }
 
   visit(from: number, take: VisitCommand): number | undefined {

@@ -46,5 +46,5 @@ test("values of all sizes come back unchanged, until they are too old", () => {
 test("without a way to tell what a command writes, no value is remembered", () => {
   const recent = new RecentValues(undefined);
   recent.add(1, valueOf(1, 4), []);
-  expect([recent.visit(1, () => undefined), recent.written("", 1)]).toEqual([undefined, undefined]);
+  expect(recent.visit(1, () => undefined)).toBeUndefined();
 });

@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./error.ts";
-import { findEarlierRelease, showHolder, signHolder } from "./lock-holder.ts";
+import { showHolder, signHolder } from "./lock-holder.ts";
 import { attempt, nodeFiles } from "./node-files.ts";
 import { takeLock } from "./system-lock.ts";
 
@@ -44,10 +44,7 @@ function take(folder: string): FolderLock | string {
   };
   try {
     sign = signHolder(folder);
-    const earlier = findEarlierRelease(folder, sign);
-    if (earlier === undefined) return { release, [Symbol.dispose]: release };
-    release();
-    return earlier;
+    return { release, [Symbol.dispose]: release };
   } catch (cause) {
     release();
     throw cause;

@@ -7,7 +7,6 @@ export * from "./file-log.ts";
 export { writeWholeFile, writeWholeFileLater } from "./whole-file.ts";
 export * from "./file-snapshots.ts";
 export * from "./folder-lock.ts";
-export * from "./former-names.ts";
 export * from "./handle-files.ts";
 export * from "./log.ts";
 export { salvageLog } from "./log-salvage.ts";

@@ -1,15 +1,11 @@
 /**
  * Records which process has locked a folder, so that the error of a refused process can name it. The name of a file
  * contains the process id.
- *
- * Earlier releases have only these files as a lock, and check which of the named processes are alive. So they respect
- * the files of this release, and this release respects theirs, if the processes can see each other.
  */
 import fs from "node:fs";
 import { hostname } from "node:os";
-import { basename, join, sep } from "node:path";
+import { join } from "node:path";
 import { errorCode, isFull } from "./error.ts";
-import { segmentNumber } from "./segment.ts";
 
 interface Holder {
   /** The path of the file that names the process. */
@@ -20,15 +16,13 @@ interface Holder {
    * the system does not report it.
    */
   readonly started: string;
-  readonly isEarlierRelease: boolean;
 }
-
-/** Earlier releases put a random id in this part of the name. */
-const noId = "00000000-0000-0000-0000-000000000000";
 
 /** Writes the file that names this process as the owner of the folder's lock, and returns its path. */
 export function signHolder(folder: string): string {
-  const path = join(folder, `lock.${process.pid}.${startOf(process.pid) ?? ""}.${noId}`);
+  // This process has the lock, so the processes that other files name have ended.
+  for (const holder of holdersOf(folder)) fs.rmSync(holder.path, { force: true });
+  const path = join(folder, `lock.${process.pid}.${startOf(process.pid) ?? ""}`);
   try {
     fs.writeFileSync(path, hostname());
   } catch (cause) {
@@ -38,23 +32,9 @@ export function signHolder(folder: string): string {
   return path;
 }
 
-/**
- * Describes a process of an earlier release that uses the folder, if there is one. Removes the files of all other
- * processes except `own`, because those processes have ended. Call this after creating `own`: if two releases start at
- * once, the one that checks last finds the other's file.
- */
-export function findEarlierRelease(folder: string, own: string): string | undefined {
-  for (const holder of holdersOf(folder)) {
-    if (holder.path === own) continue;
-    if (holder.isEarlierRelease && isAlive(holder) && !worksElsewhere(holder, folder)) return `process ${holder.pid}`;
-    fs.rmSync(holder.path, { force: true });
-  }
-  return undefined;
-}
-
 /** Describes the owner of the lock. */
 export function showHolder(folder: string): string {
-  const holder = holdersOf(folder).find(({ isEarlierRelease }) => !isEarlierRelease);
+  const [holder] = holdersOf(folder);
   // The name of the owner's machine. In a container, it is usually the id of the container.
   const host = holder && ifThere(() => fs.readFileSync(holder.path, "utf8"));
   // The file is empty if the disk was full.
@@ -66,9 +46,9 @@ export function showHolder(folder: string): string {
 
 function holdersOf(folder: string): readonly Holder[] {
   return fs.readdirSync(folder).flatMap((name) => {
-    const [, pid, started, id] = /^lock\.(\d+)\.([0-9a-z-]*)\.([0-9a-f-]{36})$/.exec(name) ?? [];
+    const [, pid, started] = /^lock\.(\d+)\.([0-9a-z-]*)(?:\.[0-9a-f-]{36})?$/.exec(name) ?? [];
     if (pid === undefined || started === undefined) return [];
-    return [{ path: join(folder, name), pid: Number(pid), started, isEarlierRelease: id !== noId }];
+    return [{ path: join(folder, name), pid: Number(pid), started }];
   });
 }
 
@@ -97,28 +77,6 @@ function startOf(pid: number): string | undefined {
     const dead = fields[0] === "Z" || fields[0] === "X";
     return dead ? "dead" : `${boot}-${fields[19] ?? ""}`;
   });
-}
-
-/**
- * Whether a process has log files open, but none in this folder. Then this folder is a copy of the one that the process
- * uses.
- */
-function worksElsewhere({ pid }: Holder, folder: string): boolean {
-  const own = fs.realpathSync(folder) + sep;
-  const logs = openFiles(pid).filter((path) => segmentNumber(basename(path)) !== undefined);
-  return logs.length > 0 && !logs.some((path) => path.startsWith(own));
-}
-
-/** The files that a process has open; none where the system does not report them. */
-function openFiles(pid: number): readonly string[] {
-  const folder = `/proc/${pid}/fd`;
-  try {
-    const descriptors = ifThere(() => fs.readdirSync(folder)) ?? [];
-    return descriptors.flatMap((name) => ifThere(() => fs.readlinkSync(join(folder, name))) ?? []);
-  } catch (cause) {
-    if (errorCode(cause) === "EACCES") return [];
-    throw cause;
-  }
 }
 
 /** Reads a file or the state of a process; undefined if it no longer exists. */

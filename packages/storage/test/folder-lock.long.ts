@@ -1,12 +1,12 @@
 import { fork, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import fs, { cpSync, readdirSync, writeFileSync } from "node:fs";
+import fs, { cpSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { FileLog, lockFolder, StorageError } from "@synod/storage";
+import { lockFolder, StorageError } from "@synod/storage";
 import { temporaryFolder } from "./places.ts";
 
 const program = new URL("lock-holder.ts", import.meta.url);
@@ -126,34 +126,6 @@ test("a copy of a folder in use can be locked", () => {
   const copy = join(temporaryFolder(), "copy");
   cpSync(folder, copy, { recursive: true });
   lockFolder(copy).release();
-});
-
-/** The files that an earlier release leaves in a folder that it has locked. */
-function lockAsEarlierRelease(folder: string, pid: number): void {
-  writeFileSync(join(folder, `lock.${pid}..${crypto.randomUUID()}`), `held by process ${pid}\n`);
-}
-
-test("an earlier release that uses the folder is respected while it runs", async () => {
-  const folder = temporaryFolder();
-  const other = new Opener(temporaryFolder());
-  expect(await other.answer()).toBe("held");
-  lockAsEarlierRelease(folder, other.pid);
-  expect(() => lockFolder(folder)).toThrow(inUse(folder, `process ${other.pid}`));
-  await other.kill();
-  lockFolder(folder).release();
-  expect(readdirSync(folder).filter((name) => name.startsWith("lock."))).toEqual(["lock.flock", "lock.sqlite"]);
-});
-
-test.runIf(process.platform === "linux")("a copy of a folder in which an earlier release runs opens", () => {
-  const folder = temporaryFolder();
-  const log = new FileLog(join(folder, "log"), "acceptor 1");
-  log.recover(() => undefined);
-  lockAsEarlierRelease(folder, process.pid);
-  const copy = join(temporaryFolder(), "copy");
-  cpSync(folder, copy, { recursive: true });
-  expect(() => lockFolder(folder)).toThrow(StorageError);
-  lockFolder(copy).release();
-  log.close();
 });
 
 test("a folder is unlocked even if the file that names its holder cannot be removed", () => {

@@ -2,7 +2,7 @@
 export * from "./index.ts";
 export * from "./format/administration.ts";
 export { encodePagedTransaction, readPagedReply, type LeftOut, type PagedReply } from "./format/paged-transactions.ts";
-export { encodeUpgrade } from "./legacy/earlier-store.ts";
+export { encodeUpgrade, migrate, type Write } from "./migrations/commands.ts";
 export { behindAll } from "./memory/key-value-state.ts";
 export { maxQuotaBytes, minQuotaBytes, quotaWishOf, type QuotaWish } from "./revisions/quota.ts";
 export { storeFormat } from "./store.ts";

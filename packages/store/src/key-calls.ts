@@ -139,7 +139,7 @@ export class KeyCalls {
 }
 
 /** Writes the value of an entry with its length. Returns the length. */
-export function writeHeld({ entries }: KeyValueState, entry: number, reply: ByteWriter): number {
+function writeHeld({ entries }: KeyValueState, entry: number, reply: ByteWriter): number {
   const valueBytes = entries.valueBytes(entry);
   reply.u32(valueBytes);
   entries.writeValue(entry, reply);

@@ -5,16 +5,17 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { newContents } from "./contents.ts";
 import { commandKind, replyKind } from "./format/key-value.ts";
 import { readSnapshot } from "./format/snapshot.ts";
-import { EarlierStore } from "./legacy/earlier-store.ts";
-import { PlainStore } from "./legacy/plain-store.ts";
-import { upgraded, withRevisions } from "./legacy/upgrades.ts";
 import { KeyValueState } from "./memory/key-value-state.ts";
+import { migrationOf, type Write } from "./migrations/commands.ts";
+import { EarlierStore } from "./migrations/earlier-store.ts";
+import { upgraded, withRevisions } from "./migrations/upgrades.ts";
+import { PlainStore } from "./plain-store.ts";
 import { Revisions } from "./revisions/revisions.ts";
 import { Store } from "./store.ts";
 import { touches } from "./watches/touches.ts";
 
 /** Used by a machine without a replica, which remembers no recent commands. */
-const nothingRecent: Recent = { slot: 0, visit: () => undefined, written: () => undefined, wait: () => undefined };
+const nothingRecent: Recent = { slot: 0, visit: () => undefined, wait: () => undefined };
 
 export const storeMachine = "kv/1";
 
@@ -42,6 +43,11 @@ export class KeyValueMachine implements StateMachine {
 
   get format(): string | undefined {
     return this.#store.format;
+  }
+
+  /** The next commands that convert the store of an earlier release; none if it is converted. */
+  get migration(): readonly Write[] {
+    return migrationOf(this.#store);
   }
 
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {

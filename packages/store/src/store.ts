@@ -14,7 +14,6 @@ import { readRange, readTransaction } from "./format/transactions.ts";
 import type { Transaction } from "./format/types.ts";
 import { KeyCalls, type KeyWrites } from "./key-calls.ts";
 import { LeaseCalls } from "./leases/lease-calls.ts";
-import { answerNewest } from "./legacy/newest-values.ts";
 import { absent } from "./memory/key-table.ts";
 import type { KeyValueState } from "./memory/key-value-state.ts";
 import { entryBytes } from "./memory/stored-entries.ts";
@@ -105,7 +104,7 @@ export class Store implements KeyWrites {
   *due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     if (host !== undefined) this.#revisions.passTime(host.nowMs);
     yield* this.#compactions();
-    yield* this.dueForMembers(host?.members ?? []);
+    if (this.contents.isCurrent) yield* this.#revisions.quota.due(host?.members ?? []);
     return yield* this.#leases.expiries(host);
   }
 
@@ -129,11 +128,6 @@ export class Store implements KeyWrites {
   delete(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void {
     this.#revisions.delete(found, bytes, keyStart, keyEnd);
     this.#revisions.commit();
-  }
-
-  /** The commands that follow from the facts of the members. */
-  protected dueForMembers(members: DueHost["members"]): Iterable<DueCommand> {
-    return this.#revisions.quota.due(members);
   }
 
   /** Reads a transaction to the end of its call. @throws DecodeError */
@@ -223,8 +217,6 @@ export class Store implements KeyWrites {
       }
       case queryKind.history:
         return writeHistory(this.#revisions, this.#ranges, this.#byKey, query, recent, reply);
-      case queryKind.changes:
-        return answerNewest(this.keys, query, recent, reply, { revisions: this.#revisions, byKey: this.#byKey });
       case queryKind.lease:
         this.#leases.describe(query, reply, recent);
         return this.endLeaseReply(reply);

@@ -3,17 +3,18 @@ import { ByteReader, type ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { encodeOpen, numberRead, QueryWriter, Replica, ReplyReader, RequestWriter } from "@synod/replica";
 import {
-  encodeBegin,
-  encodeChanges,
+  encodeHistory,
+  behindAll,
   encodeDelete,
   encodeEntries,
   encodePut,
-  encodeTransaction,
-  KeyValueMachine,
-  readChanges,
+  newStore,
+  readHistory,
+  StoreError,
   readEntries,
   withoutSessions,
   type ChangePlace,
+  type HistoryPage,
 } from "../src/internal.ts";
 import { WaitingReads } from "@synod/replica/internal";
 
@@ -25,8 +26,25 @@ const put =
   (command) =>
     encodePut(command, key, value);
 
+const changesOf =
+  (prefix: string, from: ChangePlace): Write =>
+  (query) => {
+    const key = new TextEncoder().encode(prefix);
+    encodeHistory(query, { key, end: behindAll(key) ?? Uint8Array.of(0), from, mayWait: true });
+  };
+
+/** Undefined if the changes are compacted. */
+function readChanges(reply: ByteReader): HistoryPage | undefined {
+  try {
+    return readHistory(reply);
+  } catch (failure) {
+    if (failure instanceof StoreError && failure.reason === "compacted") return undefined;
+    throw failure;
+  }
+}
+
 class Host {
-  readonly machine = new KeyValueMachine();
+  readonly machine = newStore();
   readonly replica = new Replica({ machine: this.machine, node: 1 });
   readonly replies: Uint8Array[] = [];
   session = 1;
@@ -62,7 +80,7 @@ class Host {
   }
 
   changes(sequence: number, from: ChangePlace, prefix = "x/", isUrgent = false): ReturnType<Host["told"]> {
-    return this.ask(sequence, [(query) => encodeChanges(query, prefix, from, true)], isUrgent);
+    return this.ask(sequence, [changesOf(prefix, from)], isUrgent);
   }
 
   told() {
@@ -80,8 +98,8 @@ class Host {
   }
 }
 
-const show = ({ slot, key, value }: { slot: number; key: Uint8Array; value: Uint8Array | undefined }): string =>
-  `${slot} ${text(key)}=${value === undefined ? "none" : text(value).slice(0, 9)}`;
+const show = ({ revision, kind, record }: HistoryPage["changes"][number]): string =>
+  `${revision} ${text(record.key)}=${kind === "delete" ? "none" : text(record.value).slice(0, 9)}`;
 
 test("a query for changes is answered when a key with this prefix is written", () => {
   const host = new Host();
@@ -90,29 +108,25 @@ test("a query for changes is answered when a key with this prefix is written", (
   host.write(put("y/1", "b"));
   expect(host.told()).toEqual([]);
   host.write(put("x/2", "c"), put("y/2", "d"), (command) => encodeDelete(command, "x/1"));
-  const next = { slot: 5, index: 0 };
-  expect(host.told()).toEqual([{ next, changes: ["4 x/2=c", "4 x/1=none"] }]);
+  const next = { slot: 7, index: 0 };
+  expect(host.told()).toEqual([{ next, changes: ["4 x/2=c", "6 x/1=none"] }]);
   host.write(put("x/3", "d"));
   expect(host.told()).toEqual([]);
-  expect(host.changes(2, next)).toEqual([{ next: { slot: 6, index: 0 }, changes: ["5 x/3=d"] }]);
+  expect(host.changes(2, next)).toEqual([{ next: { slot: 8, index: 0 }, changes: ["7 x/3=d"] }]);
 });
 
-test("a watch reports no write of a repeated or refused request", () => {
+test("a watch reports no write of a repeated request", () => {
   const host = new Host();
   host.write(put("x/1", "a"));
   host.write(put("x/2", "b"));
   host.write(put("x/1", "c"));
   host.writeAgain(put("x/1", "c"));
   host.writeAgain(put("x/9", "never run"));
-  // The store has no revisions yet, so it refuses transactions.
-  const [key, value] = [new TextEncoder().encode("x/2"), new TextEncoder().encode("refused")];
-  const transaction = { compare: [], success: [{ kind: "put", key, value }], failure: [] } as const;
-  const refused: Write = (command) => encodeTransaction(command, transaction);
-  host.write(refused, put("x/3", "d"));
-  expect(host.changes(1, { slot: 2, index: 0 })).toEqual([
-    { next: { slot: 8, index: 0 }, changes: ["3 x/2=b", "4 x/1=c", "7 x/3=d"] },
+  host.write(put("x/3", "d"));
+  expect(host.changes(1, { slot: 3, index: 0 })).toEqual([
+    { next: { slot: 6, index: 0 }, changes: ["3 x/2=b", "4 x/1=c", "5 x/3=d"] },
   ]);
-  host.changes(2, { slot: 8, index: 0 });
+  host.changes(2, { slot: 6, index: 0 });
   host.writeAgain(put("x/9", "never run"));
   expect(host.told()).toEqual([]);
 });
@@ -130,63 +144,15 @@ test("a repeated query is answered at once, and later ones skip the writes befor
 
 test("queries of one read are answered together, with the first change for any of them", () => {
   const host = new Host();
-  const about =
-    (prefix: string): Write =>
-    (query) =>
-      encodeChanges(query, prefix, { slot: 2, index: 0 }, true);
+  const about = (prefix: string): Write => changesOf(prefix, { slot: 2, index: 0 });
   expect(host.ask(1, [about("x/"), about("y/")])).toEqual([]);
   host.write(put("y/1", "b"));
   expect(host.told().map((each) => each?.changes)).toEqual([[], ["2 y/1=b"]]);
 });
 
-test("a key that was written several times is reported once, after earlier writes to other keys", () => {
-  const host = new Host();
-  host.write(put("x/1", "old"));
-  host.write(put("x/2", "data"));
-  host.write(put("x/1", "ready"));
-  expect(host.changes(1, { slot: 2, index: 0 })[0]?.changes).toEqual(["3 x/2=data", "4 x/1=ready"]);
-});
-
-test("changes that do not fit into one answer come in the next ones, even if one slot has written all of them", () => {
-  const host = new Host();
-  const large = "v".repeat(limits.storedBytes);
-  for (const key of ["1", "2", "3", "4", "5"]) host.write(put(`x/${key}`, large));
-  host.write(...["1", "2", "3", "4", "5"].map((key) => (command: ByteWriter) => encodeDelete(command, `y/${key}`)));
-  const seen: string[] = [];
-  let place: ChangePlace = { slot: 0, index: 0 };
-  for (let sequence = 1; place.slot <= host.replica.appliedSlot; sequence++) {
-    const [told] = host.changes(sequence, place, "");
-    place = told?.next ?? { slot: Infinity, index: 0 };
-    seen.push(...(told?.changes ?? []).map((change) => change.slice(2, 5)));
-  }
-  expect(seen).toEqual(["x/1", "x/2", "x/3", "x/4", "x/5", "y/1", "y/2", "y/3", "y/4", "y/5"]);
-});
-
-test("changes from before the last snapshot, or too long ago, are not remembered", () => {
-  const host = new Host();
-  for (let count = 0; count < 20; count++) host.write(put("x/1", "v".repeat(limits.storedBytes)));
-  expect(host.changes(1, { slot: 2, index: 0 })).toEqual([undefined]);
-  const other = new Host();
-  other.changes(1, { slot: 2, index: 0 });
-  other.replica.restore(host.replica.snapshot());
-  expect(other.changes(2, { slot: 2, index: 0 })).toEqual([undefined]);
-  expect(other.changes(3, { slot: host.replica.appliedSlot + 1, index: 0 })).toEqual([]);
-});
-
-test("one read examines a limited number of changes, and the next one continues there", () => {
-  const host = new Host();
-  for (let count = 0; count < 4; count++) host.write(put("y/1", "v".repeat(limits.storedBytes)));
-  const [first] = host.changes(1, { slot: 2, index: 0 });
-  expect(first).toEqual({ next: { slot: 4, index: 0 }, changes: [] });
-});
-
-test.each([
-  ["slots", []],
-  ["revisions", [encodeBegin]],
-])("watches cost work only for the writes that concern them: %s", (_, begin) => {
+test("watches cost work only for the writes that concern them", () => {
   const workFor = (count: number): number => {
     const host = new Host();
-    if (begin.length > 0) host.write(...begin);
     const numbers = Array.from({ length: count }, (_, index) => index);
     for (const watch of numbers) host.changes(watch, { slot: 2, index: 0 }, `${watch}/`);
     // The number of commands that were read, and of names that were examined.
@@ -202,34 +168,8 @@ test.each([
   expect(workFor(800) / workFor(200)).toBeLessThan(6);
 });
 
-test("a watch of many keys reports the last write to each, even if earlier writes are forgotten", () => {
-  const host = new Host();
-  const large = "v".repeat(limits.storedBytes / 2);
-  const held = new Map<string, number>();
-  let next: ChangePlace = { slot: 2, index: 0 };
-  host.changes(1, next, "");
-  for (let write = 0; write < 200; write++) {
-    const key = `${(write * 7) % 31}`;
-    host.write(put(key, large));
-    held.delete(key);
-    held.set(key, host.replica.appliedSlot);
-    if (write % 20 > 0) continue;
-    host.told();
-    next = { slot: host.replica.appliedSlot - 9, index: 0 };
-    const expected = [...held].filter(([, slot]) => slot >= next.slot).map(([name, slot]) => `${slot} ${name}`);
-    const told: string[] = [];
-    for (let sequence = 10 * write; next.slot <= host.replica.appliedSlot && write > 0; sequence++) {
-      const [answer] = host.changes(sequence, next, "");
-      told.push(...(answer?.changes ?? []).map((change) => change.split("=")[0] ?? ""));
-      next = answer?.next ?? { slot: Infinity, index: 0 };
-    }
-    if (write > 0) expect([...new Set(told)]).toEqual(expected);
-  }
-});
-
 test("a restored store reuses no revision, and knows no revision that came after the backup", () => {
   const old = new Host();
-  old.write(encodeBegin);
   for (const value of ["a", "b"]) old.write(put("x/1", value));
   const passedOver = 1e12;
   const slot = old.replica.appliedSlot + passedOver;
@@ -284,7 +224,7 @@ test.each([
   expect([...keys].length).toBeGreaterThan(3950);
 });
 
-test("entries come with the slot of the state, and the next page begins after the last key", () => {
+test("entries come with the revision of the store, and the next page begins after the last key", () => {
   const host = new Host();
   host.write(put("x/1", "a"), put("x/2", "b"), put("y/1", "c"));
   const pageBehind = (after?: string): ReturnType<typeof readEntries> => {
@@ -302,6 +242,6 @@ test("entries come with the slot of the state, and the next page begins after th
     ...entries.map(({ key, value }) => `${text(key)}=${text(value)}`),
     more,
   ];
-  expect(shown(pageBehind())).toEqual([2, "x/1=a", true]);
-  expect(shown(pageBehind("x/1"))).toEqual([2, "x/2=b", false]);
+  expect(shown(pageBehind())).toEqual([4, "x/1=a", true]);
+  expect(shown(pageBehind("x/1"))).toEqual([4, "x/2=b", false]);
 });

@@ -161,12 +161,10 @@ test("the quota is the lowest wish of the members, and only a setting raises it 
   expect([1024, 100_000].map((size) => calls.quotaWishOf(undefined, size * mebibyte))).toEqual([wish(256), wish(2048)]);
 });
 
-test("an earlier store switches only when all members can, and keeps room to grow", () => {
+test("an earlier store refuses what it did, and its switch keeps room to grow", () => {
   const store = new Store(calls.newKeyValueMachine());
   store.apply(calls.encodeBegin, calls.readOk);
   store.put("a", mebibyte);
-  const able = { store: calls.storeFormat };
-  expect([store.due(able, {}), store.due(able, undefined), store.due(able, able)]).toEqual([[], [], ["upgrade"]]);
   expect(() => store.setQuota(mebibyte)).toThrow("earlier release");
   expect(() => store.transact({ kind: "delete", key: new Uint8Array(1025) })).toThrow("at most 1024 bytes");
   expect(store.grant().revision).toBeUndefined();

@@ -1,5 +1,5 @@
 /** Reads of earlier revisions after thousands of deletions, compared with copies of a plain map. */
-import { LastWrites } from "@synod/replica/internal";
+import { LastWrites } from "../src/watches/last-writes.ts";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as calls from "../src/internal.ts";

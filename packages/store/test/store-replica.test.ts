@@ -19,7 +19,6 @@ import {
 import {
   encodeAccounts,
   encodeBegin,
-  encodeChanges,
   encodeDelete,
   encodeEntries,
   encodeGrant,
@@ -34,13 +33,11 @@ import {
   encodeUpgrade,
   encodeWriteAccounts,
   KeyValueMachine,
-  readChanges,
   readEntries,
   readHistory,
   readRangePage,
   StoreError,
   withoutSessions,
-  type ChangePlace,
 } from "../src/internal.ts";
 
 const client = addressOf("client", 7);
@@ -142,37 +139,10 @@ function earlierRestore(parts: readonly Uint8Array[]): void {
   if (found !== "kv/1") throw new SnapshotMismatch("machine", found, "kv/1");
 }
 
-test("revisions begin above all earlier slots, and watches that use slots continue", () => {
+test("revisions begin above all earlier slots", () => {
   const node = new Node();
   node.write(put("x/1", "1"), put("x/2", "2"), encodeBegin, put("x/1", "3"), (command) => encodeDelete(command, "x/2"));
   expect(node.revision).toBe(6);
-  const told = (from: ChangePlace) => {
-    const answer = node.ask((query) => encodeChanges(query, "x/", from, false), readChanges);
-    const changes = answer?.changes.map(
-      ({ key, value }) => `${text(key)}=${value === undefined ? "none" : text(value)}`,
-    );
-    return { next: answer?.next, changes };
-  };
-  // A watch from the slot of the second put. The key was deleted later, which is reported for the slot of the deletion.
-  expect(told({ slot: 3, index: 0 })).toEqual({ next: { slot: 5, index: 0 }, changes: [] });
-  expect(told({ slot: 5, index: 0 })).toEqual({ next: { slot: 7, index: 0 }, changes: ["x/1=3", "x/2=none"] });
-  expect(told({ slot: 7, index: 0 })).toEqual({ next: { slot: 7, index: 0 }, changes: [] });
-});
-
-test("a watch that began in an empty store learns that revisions below its slot follow", () => {
-  const node = new Node();
-  for (let other = 2; other < 5; other += 1) node.apply(encodeOpen({ client, replyTo: 2 }, other));
-  const place = { slot: node.replica.appliedSlot + 1, index: 0 };
-  const ask = (sequence: number) => node.ask((query) => encodeChanges(query, "", place, true), readChanges, sequence);
-  expect(ask(1)).toBeUndefined();
-  node.write(encodeBegin);
-  expect(node.revision).toBe(1);
-  const reader = new ReplyReader();
-  const told: unknown[] = [];
-  for (const answer of node.answers) reader.read(answer);
-  reader.visit({ reply: (_, reply) => void told.push(readChanges(reply)), refused: () => undefined });
-  // The client reads all keys again.
-  expect(told).toEqual([undefined]);
 });
 
 test("a lease ends when a host has seen no renewal for its full time, and a late expiry does not end it", () => {

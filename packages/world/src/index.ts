@@ -15,7 +15,6 @@ export { LockChecker, type HeldLock } from "./check/locks.ts";
 export { faultGroups, faultKinds, resolveFaults, usualFaults } from "./faults/kinds.ts";
 export type { Fault, FaultGroup, FaultKind } from "./faults/fault.ts";
 export * from "./behaviour.ts";
-export * from "./former-names.ts";
 export { MachineTestError, testMachine, type MachineTest } from "./machines/test-machine.ts";
 export type { CallsOf, MachineCall } from "./machines/calls.ts";
 export type { Execution } from "./machines/observed-machine.ts";

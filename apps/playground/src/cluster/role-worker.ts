@@ -1,7 +1,7 @@
 /** The Web Worker of a role. It uses the same host and driver as a thread of Node. */
 import { multi, type RunnableProtocol } from "@synod/actors/multi";
 import { Host } from "@synod/driver";
-import { newKeyValueMachine } from "@synod/machines";
+import { newStore } from "@synod/machines";
 import { addressOf, tickMilliseconds } from "@synod/protocol";
 import {
   FileLog,
@@ -73,7 +73,7 @@ const control: RoleControl = {
       node,
       random: Math.random,
       clock: () => performance.now() / tickMilliseconds,
-      newMachine: newKeyValueMachine,
+      newMachine: newStore,
       openSnapshots,
       snapshotBytes: 4 * mebibyte,
       later: (job: () => void) => setImmediate(() => work(job)),

@@ -115,9 +115,6 @@ async function reportOf(cluster: RemoteCluster, node: number): Promise<NodeRepor
       quorum: Number(Object(await cluster.ask(node, "status")).quorum) || 0,
     };
   } catch (failure) {
-    const why = errorMessage(failure);
-    return why.includes("does not know the question") ? `node ${node} ${isOfEarlierRelease}` : why;
+    return errorMessage(failure);
   }
 }
-
-export const isOfEarlierRelease = "runs an earlier release, which shuts no key or authority out: upgrade it";

@@ -16,7 +16,7 @@ import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster } from "../node/cluster-folder.ts";
 import { place } from "../remote/reach.ts";
 import { lockAuthority } from "./authority-lock.ts";
-import { askNodes, holderOf, isOfEarlierRelease, unionOf, type Reports } from "./reports.ts";
+import { askNodes, holderOf, unionOf, type Reports } from "./reports.ts";
 
 interface Named extends RevokedKey {
   readonly file: string;
@@ -65,8 +65,7 @@ export const revokeCommand = Command.make(
           `${dir} lacks the authority of this cluster; run this again with --dir, so that renew skips the key`,
         );
       for (const [node, why] of asked.silent) {
-        if (why.endsWith(isOfEarlierRelease)) failures.push(why);
-        else if (named.some(({ name }) => name === `node ${node}`)) yield* Console.log(`${why}; ${whileRevoked}`);
+        if (named.some(({ name }) => name === `node ${node}`)) yield* Console.log(`${why}; ${whileRevoked}`);
         else yield* Console.log(`${why}; it gets the revoked keys as soon as it reaches another node`);
       }
       if (asked.members.filter((node) => confirmed.includes(node)).length <= asked.members.length / 2)

@@ -114,9 +114,6 @@ function* backupProblems({ node, status }: SeenNode): Generator<Problem> {
 
 function* uncheckedIn({ store }: Findings, answering: readonly AnsweringNode[]): Generator<string> {
   if (typeof store === "string") yield `the quota, because the store does not answer: ${store}`;
-  const earlier = answering.filter(({ status }) => status.release === undefined).map(({ node }) => node);
-  if (earlier.length > 0)
-    yield `the certificates of ${named(earlier)}, because an earlier release does not report them`;
   for (const { node, status } of answering) {
     if (status.roles.some(({ running, report }) => running && report === undefined))
       yield `the roles of node ${node}, because they have not reported`;

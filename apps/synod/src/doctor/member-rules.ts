@@ -245,20 +245,15 @@ export function* behindProblems({ answering }: Members): Generator<Problem> {
   }
 }
 
-/** A release is known by its version and by its features, because builds between two versions have the same number. */
 export function* releaseProblems({ answering }: Members): Generator<Problem> {
-  // A bundle does not know its version, so only its features are compared.
-  const usual = answering.find(({ status }) => status.release && status.release !== "bundled")?.status.release;
-  const releaseOf = ({ status: { release, abilities } }: AnsweringNode): string =>
-    JSON.stringify([release === "bundled" ? (usual ?? release) : release, abilities]);
-  const groups = [...Map.groupBy(answering, releaseOf).values()];
-  if (groups.length < 2) return;
-  const shown = groups.map((group) => {
-    const { release, abilities = [] } = group[0]?.status ?? {};
-    const which = release === undefined ? "an earlier release" : `release ${release}`;
-    const isAmbiguous = groups.some((other) => other !== group && other[0]?.status.release === release);
-    return `${which}${isAmbiguous ? ` with the features [${abilities.join(", ")}]` : ""} on ${named(group.map(({ node }) => node))}`;
-  });
+  // A bundle does not know its version.
+  const known = answering.filter(({ status }) => status.release !== "bundled");
+  const groups = Map.groupBy(known, ({ status }) => status.release);
+  if (groups.size < 2) return;
+  const shown = Array.from(
+    groups,
+    ([release, group]) => `release ${release} on ${named(group.map(({ node }) => node))}`,
+  );
   yield {
     kind: "releases",
     severity: "warning",

@@ -75,8 +75,7 @@ export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
         "Check the disk for errors (dmesg, smartctl), and replace the node if it happens again. Each start reports a damaged log file until a snapshot has replaced it.",
     };
   }
-  // An earlier release does not report whether a snapshot has fit since.
-  if (highestOf(seen, "snapshotsWithoutRoom") > 0 && !valuesOf(seen, "lacksRoom").includes(false)) {
+  if (valuesOf(seen, "lacksRoom").includes(true)) {
     yield {
       kind: "full-disk",
       severity: "critical",
@@ -93,6 +92,5 @@ function usualSyncMs(seen: AnsweringNode): number {
   const syncs = Math.max(...valuesOf(seen, "syncs").map(Number));
   if (syncs < minSyncs) return 0;
   const status = seen.status.roles.find(({ report }) => report?.status["syncs"] === syncs)?.report?.status;
-  // An earlier release reports only the mean since its start.
-  return Number(status?.["recentSyncMs"] ?? status?.["meanSyncMs"] ?? 0);
+  return Number(status?.["recentSyncMs"] ?? 0);
 }

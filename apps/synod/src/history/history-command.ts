@@ -38,7 +38,7 @@ async function readHistory(client: KeyValueClient, key: Uint8Array, limit: numbe
 }
 
 async function readFrom(client: KeyValueClient, key: Uint8Array, begin: number, limit: number): Promise<KeyHistory> {
-  let [before] = (await client.range({ key, beginRevisions: false })).records;
+  let [before] = (await client.range({ key })).records;
   const changes: KeyChange[] = [];
   let count = 0;
   for await (const revision of changesUntilNow(client, { key, from: begin, previous: true })) {

@@ -68,6 +68,8 @@ export class NodeLink {
   readonly traffic = new TrafficCounters();
   /** Undefined in protocols with other messages. */
   readonly slow: SlowConnections | undefined;
+  /** Clients wait while the store of an earlier release is converted. */
+  isMigrating = false;
   readonly #options: NodeLinkOptions;
   readonly #gate: NodeGate;
   readonly #book: AddressBook;
@@ -235,7 +237,7 @@ export class NodeLink {
       return true;
     }
     this.traffic.countReceived(message.kind);
-    if (this.#options.backup?.holdsClients[0] === 1) return false;
+    if (this.isMigrating || this.#options.backup?.holdsClients[0] === 1) return false;
     const client = this.#gate.clientAt(networkEndpointOf(from));
     return client !== undefined && maySend(client.may, message, this.#options.machine);
   }

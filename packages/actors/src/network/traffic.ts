@@ -48,14 +48,4 @@ export class TrafficCounters implements Traffic {
   countSent(kind: string): void {
     if (kind in this.denied) this.denied[kind as Denial] += 1;
   }
-
-  /** @deprecated Use `countReceived`. */
-  asks(kind: string): void {
-    this.countReceived(kind);
-  }
-
-  /** @deprecated Use `countSent`. */
-  told(kind: string): void {
-    this.countSent(kind);
-  }
 }

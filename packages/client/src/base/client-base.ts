@@ -173,16 +173,6 @@ export abstract class ClientBase<Message extends { readonly kind: string }> impl
     return role;
   }
 
-  /** @deprecated Use `context`. */
-  protected get ground(): ClientContext<Message> {
-    return this.context;
-  }
-
-  /** @deprecated Use `attach`. */
-  protected seat<Role extends ClientRole<Message>>(role: Role): Role {
-    return this.attach(role);
-  }
-
   #beat(readUntil?: number): void {
     if (this.#neededMs !== undefined) {
       this.#role?.tick(readUntil);

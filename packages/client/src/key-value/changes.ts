@@ -160,8 +160,6 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
           highest = changed;
           last.changes.push(previous === undefined ? { kind, record } : { kind, record, previous });
         }
-        // A replica of an earlier release that lacks this revision names its beginning as the next place.
-        if (place.index > 0 && page.revision < place.slot) continue;
         place = page.next;
         if (last !== undefined && (place.slot !== last.revision || place.index === 0)) {
           yield last;

@@ -4,7 +4,6 @@
 import type { Connection } from "../session/connection.ts";
 import { requireKnown, signalOption } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
-import type { MembersKnow } from "../legacy/earlier-store.ts";
 import { passBarrier, type BarrierOptions } from "./barrier.ts";
 import { Election } from "./election.ts";
 import type { LeasedStore } from "./leased-key.ts";
@@ -22,8 +21,8 @@ export class CoordinationClient extends StoreClient {
   readonly #connection: Connection;
   #lockStore: LockStore | undefined;
 
-  constructor(connection: Connection, membersKnow?: MembersKnow) {
-    super(connection, membersKnow);
+  constructor(connection: Connection) {
+    super(connection);
     this.#connection = connection;
   }
 

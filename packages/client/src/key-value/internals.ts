@@ -1,13 +1,13 @@
 /** The calls of the store that only Synod's own packages use, such as the server for clients of etcd. */
-import { StoreError, type HistoryRequest, type RangePage, type RangeRequest } from "@synod/machines";
+import { type HistoryRequest, type RangePage, type RangeRequest } from "@synod/machines";
 import { encodeAccounts, encodeImport, encodeKeepHistory, encodeWriteAccounts } from "@synod/store/internal";
 import { readAccounts, readAccountsWritten, readImported, readStoreRevision } from "@synod/store/internal";
+import { encodeStatus, readStatus } from "@synod/store/internal";
 import type { AccountsWritten, HistorySettings, ImportBatch, StoreStatus } from "@synod/store/internal";
 import type { EncodedRecords, PageOf } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { eachOf } from "../base/routine.ts";
-import { mayBeOfEarlierStore, type EarlierStore } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
 import { readRevisionsNow, type ReplicaChanges } from "./replica-history.ts";
 import { presentRevisionOf } from "./replica-pages.ts";
@@ -26,26 +26,17 @@ interface PageReaders {
   encoded(options: QueryOptions | undefined): ReadPage<EncodedPage>;
 }
 
-/** All calls but `status`, `upgrade`, those for pages and the local ones reject with the StoreError `earlierStore` until the store is current. */
 export class StoreInternals {
   readonly #connection: Connection;
-  readonly #earlier: EarlierStore;
   readonly #readers: PageReaders;
 
-  constructor(connection: Connection, earlier: EarlierStore, readers: PageReaders) {
+  constructor(connection: Connection, readers: PageReaders) {
     this.#connection = connection;
-    this.#earlier = earlier;
     this.#readers = readers;
   }
 
   status(options?: QueryOptions): Promise<StoreStatus> {
-    return this.#earlier.status(options);
-  }
-
-  /** Makes the store of an earlier release current if all members support that. Resolves with whether it is. */
-  async upgrade(options?: CallOptions): Promise<boolean> {
-    this.#connection.requireRevisions();
-    return this.#earlier.upgrade(options);
+    return this.#connection.session.query(encodeStatus, readStatus, options);
   }
 
   /** With `after`, this is a long poll until the version is higher, without a deadline unless one is given. */
@@ -55,8 +46,11 @@ export class StoreInternals {
     this.#connection.requireAdministration();
     const asking = after === undefined ? options : { deadlineMs: Infinity, ...options, isPatient: true };
     for (;;) {
-      const answer = this.#connection.session.query((query) => encodeAccounts(query, after), readAccounts, asking);
-      const accounts = await answer.catch(this.#explain);
+      const accounts = await this.#connection.session.query(
+        (query) => encodeAccounts(query, after),
+        readAccounts,
+        asking,
+      );
       if (after === undefined || accounts.version > after) return accounts;
     }
   }
@@ -70,7 +64,6 @@ export class StoreInternals {
   /** Sets the history for clients of etcd. It counts unless a program has called `retain`. */
   async keepHistory(history: HistorySettings, options?: CallOptions): Promise<void> {
     await this.#command((command) => encodeKeepHistory(command, history), readStoreRevision, options);
-    this.#earlier.noteCurrent();
   }
 
   /** Writes changes of another store with their revisions. See `imports.ts` of @synod/store. */
@@ -113,18 +106,12 @@ export class StoreInternals {
     return localReplica && readRevisionsNow(localReplica, request);
   }
 
-  #command<Answer>(
+  async #command<Answer>(
     encode: (command: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
     options: CallOptions | undefined,
   ): Promise<Answer> {
-    return this.#connection.session.command(encode, decode, options).catch(this.#explain);
+    this.#connection.requireRevisions();
+    return this.#connection.session.command(encode, decode, options);
   }
-
-  /** A refusal does not say whether an earlier store was the reason. */
-  readonly #explain = async (failure: unknown): Promise<never> => {
-    if (!mayBeOfEarlierStore(failure)) throw failure;
-    const isExplained = /earlier release|no revisions yet|one that the store knows/.test(String(failure));
-    throw isExplained || !(await this.status()).isCurrent ? new StoreError("earlierStore") : failure;
-  };
 }

@@ -22,7 +22,6 @@ import { rejectUnknown, requireKnown } from "../base/known-options.ts";
 import { requireWanted } from "../base/shared-call.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
-import { mayBeTooLarge, type MembersKnow } from "../legacy/earlier-store.ts";
 import { CoordinationClient } from "./coordination.ts";
 import { encodeWhere, readRevision } from "./lock-store.ts";
 import { eachAs, type Telling } from "../base/routine.ts";
@@ -40,9 +39,8 @@ export class KeyValueClient extends CoordinationClient {
   readonly #connection: Connection;
   readonly #updates: Updates;
 
-  /** @param membersKnow see `MembersKnow`; members in one process need none */
-  constructor(connection: Connection, membersKnow?: MembersKnow) {
-    super(connection, membersKnow);
+  constructor(connection: Connection) {
+    super(connection);
     this.#connection = connection;
     this.#updates = new Updates(this, connection);
   }
@@ -60,10 +58,8 @@ export class KeyValueClient extends CoordinationClient {
     }
     if (options?.ttlMs !== undefined || options?.lease !== undefined) return this.#putExpiring(key, value, options);
     if (options?.lock !== undefined) return putLocked(this, key, value, options);
-    if (mayBeTooLarge(key, value)) {
-      const own = [copyOf(key), copyOf(value)] as const;
-      return this.#writeLarge(key, (command) => encodePut(command, ...own), readOk, options);
-    }
+    if (!this.#connection.hasRevisions)
+      return this.#write(key, (command) => encodePut(command, key, value), readOk, options);
     return this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
   }
 
@@ -72,15 +68,15 @@ export class KeyValueClient extends CoordinationClient {
     return putExpiring(this, key, value, options);
   }
 
-  /** A write that the store of an earlier release may refuse for its size, until it is current. */
-  async #writeLarge<Answer>(
+  /** A store without revisions has only short keys. */
+  async #write<Answer>(
     key: string | Uint8Array,
     encode: (command: ByteWriter) => void,
     decode: (reply: ByteReader) => Answer,
     options: CallOptions | undefined,
   ): Promise<Answer> {
     if (!this.#connection.hasRevisions) encodeShortKey(key);
-    return this.earlier.run((attempt) => this.#connection.session.command(encode, decode, attempt), options, "current");
+    return this.#connection.session.command(encode, decode, options);
   }
 
   /**
@@ -110,7 +106,7 @@ export class KeyValueClient extends CoordinationClient {
     requireKnown("append", options, storeOptions);
     const own = [copyOf(key), copyOf(value)] as const;
     if (options?.lock !== undefined) return appendLocked(this.#updates, ...own, options);
-    return this.#writeLarge(key, (command) => encodeAppend(command, ...own), readInteger, options);
+    return this.#write(key, (command) => encodeAppend(command, ...own), readInteger, options);
   }
 
   /** Removes a key. Resolves with whether it existed. */
@@ -171,7 +167,7 @@ export class KeyValueClient extends CoordinationClient {
     const own = [copyOf(key), copyOf(expected), copyOf(value)] as const;
     if (options?.lock !== undefined) return casLocked(this, ...own, options);
     try {
-      return (await this.#writeLarge(key, (command) => encodeCas(command, ...own), readInteger, options)) === 1;
+      return (await this.#write(key, (command) => encodeCas(command, ...own), readInteger, options)) === 1;
     } catch (failure) {
       const areTooLargeTogether = failure instanceof LimitError && failure.limit === "valueBytes";
       if (!areTooLargeTogether || !this.#connection.hasRevisions) throw failure;

@@ -9,7 +9,6 @@ import {
   encodeRenew,
   encodeRetain,
   encodeRevoke,
-  encodeTransaction,
   mayWrite,
   readLease,
   readHistory,
@@ -40,7 +39,6 @@ import { backoffMs } from "./backoff.ts";
 import { passed } from "../base/pause.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
-import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import { isForwarded, minRevisionOf, pageTakerOf } from "../base/forwarded.ts";
 import { describeLease, listLeases } from "./lease-reads.ts";
 import { internalsKey, StoreInternals } from "./internals.ts";
@@ -64,11 +62,6 @@ import { ownOptions, requireLock, storeOptions, underLock, type WriteOptions } f
 /** A range can also be read from a replica that is slightly behind. */
 export interface RangeQuery extends RangeRequest {
   readonly staleMs?: number | undefined;
-  /**
-   * False to reject with a StoreError if the store of an earlier release has no revisions yet. By default, this read lets
-   * them begin, which needs an answer of all nodes.
-   */
-  readonly beginRevisions?: boolean | undefined;
 }
 
 export interface LeaseTerms {
@@ -76,18 +69,15 @@ export interface LeaseTerms {
   readonly ttlSeconds: number;
 }
 
-const rangeQueryOptions: Known<WithKeys<RangeQuery>> = { ...rangeOptions, staleMs: true, beginRevisions: true };
+const rangeQueryOptions: Known<WithKeys<RangeQuery>> = { ...rangeOptions, staleMs: true };
 const leaseTerms: Known<LeaseTerms> = { id: true, ttlSeconds: true };
 
 export class StoreClient {
   readonly #connection: Connection;
-  protected readonly earlier: EarlierStore;
 
-  /** @param membersKnow see `MembersKnow`; members in one process need none */
-  constructor(connection: Connection, membersKnow?: MembersKnow) {
+  constructor(connection: Connection) {
     this.#connection = connection;
-    this.earlier = new EarlierStore(connection, membersKnow);
-    const internals = new StoreInternals(connection, this.earlier, {
+    const internals = new StoreInternals(connection, {
       decoded: (options) => this.#pagesFor(options),
       encoded: (options) => this.#encodedPagesFor(options),
     });
@@ -106,18 +96,17 @@ export class StoreClient {
     const present = query.staleMs === Infinity && localReplica && readAtOnce(localReplica, query as RangeRequest);
     if (present) return present;
     const asked = query.staleMs === undefined ? options : { ...options, staleMs: query.staleMs };
-    return this.earlier.run((attempt) => this.#range(query as RangeRequest, attempt), asked, "revisions");
+    return this.#range(query as RangeRequest, asked);
   }
 
   async #checkedRange(query: WithKeys<RangeQuery>, options: QueryOptions): Promise<RangeReply> {
     requireKnown("range", query, rangeQueryOptions);
     requireKnown("range", options, storeOptions);
-    const { staleMs, beginRevisions = true } = query;
+    const { staleMs } = query;
     const request = rangeOf(query);
     const asked = staleMs === undefined ? options : { ...options, staleMs };
-    const ask = (attempt: QueryOptions | undefined): Promise<RangeReply> => this.#range(request, attempt);
     this.#connection.requireRevisions();
-    const reply = await (beginRevisions ? this.earlier.run(ask, asked, "revisions") : ask(asked));
+    const reply = await this.#range(request, asked);
     reply.records.forEach(withJson);
     return reply;
   }
@@ -147,7 +136,7 @@ export class StoreClient {
       requireSingleWrites(request as Transaction);
       const { localReplica } = this.#connection;
       const minRevision = minRevisionOf(options);
-      if (minRevision !== undefined && localReplica !== undefined && this.earlier.isCurrent) {
+      if (minRevision !== undefined && localReplica !== undefined) {
         const present = transactAtOnce(localReplica, request as Transaction, minRevision);
         if (present !== undefined) return Promise.resolve(present);
       }
@@ -177,14 +166,11 @@ export class StoreClient {
       const paged = readPagedReply(reply);
       return isWhole(paged) ? paged : this.#readWhole(transaction, paged, options);
     };
-    const send = (attempt: CallOptions | undefined) =>
-      new Promise<TransactionReply>((resolve, reject) => {
-        const encodeKind = this.earlier.isEarlier ? encodeTransaction : encodePagedTransaction;
-        const encode = (writer: ByteWriter): void => encodeKind(writer, transaction);
-        if (mayWrite(transaction)) session.submitCommand(encode, decode, resolve, reject, attempt);
-        else session.submitQuery(encode, decode, resolve, reject, attempt);
-      });
-    return this.earlier.run(send, options, "revisions");
+    const encode = (writer: ByteWriter): void => encodePagedTransaction(writer, transaction);
+    return new Promise((resolve, reject) => {
+      if (mayWrite(transaction)) session.submitCommand(encode, decode, resolve, reject, options);
+      else session.submitQuery(encode, decode, resolve, reject, options);
+    });
   }
 
   async #readWhole(transaction: Transaction, reply: PagedReply, options: CallOptions): Promise<TransactionReply> {
@@ -231,8 +217,8 @@ export class StoreClient {
   changes(options: WithKeys<ChangesOptions>): Changes {
     requireKnown("changes", options, changesOptions);
     const { session, time, localReplica } = this.#connection;
-    // A watch with `from` asks for the revision only to make sure that the store has revisions.
-    const mustAsk = !options.from || !this.earlier.isCurrent || !this.#connection.hasRevisions;
+    // A watch with `from` asks for the revision only to be refused by a protocol without revisions.
+    const mustAsk = !options.from || !this.#connection.hasRevisions;
     const revision = (signal: AbortSignal): Routine<number> =>
       mustAsk ? resultOf(this.#revision(signal)) : answerTo((resolve) => resolve(0));
     return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision, localReplica });
@@ -284,11 +270,7 @@ export class StoreClient {
   renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
     const encode = (command: ByteWriter): void => encodeRenew(command, id);
     if (!isForwarded(options) || !this.#connection.hasRevisions) return this.#checkedRenewal(encode, options);
-    return this.earlier.run(
-      (attempt) => this.#connection.session.command(encode, readLease, attempt),
-      options,
-      "revisions",
-    );
+    return this.#connection.session.command(encode, readLease, options);
   }
 
   async #checkedRenewal(encode: (command: ByteWriter) => void, options?: WriteOptions): Promise<LeaseRecord> {
@@ -326,11 +308,7 @@ export class StoreClient {
   ): Promise<Answer> {
     this.#connection.requireRevisions();
     if (options?.lock !== undefined) await requireLock(this, options);
-    return this.earlier.run(
-      (attempt) => this.#connection.session.command(encode, decode, attempt),
-      options,
-      "revisions",
-    );
+    return this.#connection.session.command(encode, decode, options);
   }
 
   async #query<Answer>(
@@ -339,7 +317,7 @@ export class StoreClient {
     options?: QueryOptions,
   ): Promise<Answer> {
     this.#connection.requireRevisions();
-    return this.earlier.run((attempt) => this.#connection.session.query(encode, decode, attempt), options, "revisions");
+    return this.#connection.session.query(encode, decode, options);
   }
 
   async #revision(signal: AbortSignal): Promise<number> {

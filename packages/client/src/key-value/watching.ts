@@ -18,8 +18,6 @@ import { showValue } from "../base/numbers.ts";
 import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
 import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
-import { mayBeOfEarlierStore } from "../legacy/earlier-store.ts";
-import { watchWithoutRevisions } from "../legacy/watching.ts";
 import type { Session } from "../session/session.ts";
 import { tellChanges } from "./changes.ts";
 import type { Told, WatchOptions } from "./watch-types.ts";
@@ -37,12 +35,7 @@ export function* watch(session: Asked, prefix: string | Uint8Array, options: Wat
   }
   const watching = new Watching(session, encodeKey(prefix), signal ?? new AbortController().signal);
   try {
-    try {
-      yield* from === undefined ? watching.withValues() : watching.from(from);
-    } catch (failure) {
-      if (!mayBeOfEarlierStore(failure)) throw failure;
-      yield* watchWithoutRevisions(session, prefix, options);
-    }
+    yield* from === undefined ? watching.withValues() : watching.from(from);
   } catch (failure) {
     if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal?.aborted === true)) throw failure;
   }

@@ -7,7 +7,6 @@ import { admit, lasting, type CallOptions, type QueryOptions } from "../base/adm
 import { queryOptions, requireKnown } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { Cancelled, Closed, CommandRefused, Timeout } from "../errors.ts";
-import type { EarlierStore } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Asking } from "../session/queries.ts";
 
@@ -16,7 +15,6 @@ type Write = (call: ByteWriter) => void;
 export class MachineCalls {
   readonly #machine: MachineDefinition;
   readonly #connection: Connection;
-  readonly #earlier: EarlierStore;
   /** Whether the cluster is known to run a version of the machine. It begins to, a moment after all members have it. */
   #isRunning = false;
   /** Each of these lets a call continue that waits for that. */
@@ -24,10 +22,9 @@ export class MachineCalls {
   /** Resolves when the last call that waits for that has been sent, or has failed. */
   #lastWaiting: Promise<unknown> | undefined;
 
-  constructor(machine: MachineDefinition, connection: Connection, earlier: EarlierStore) {
+  constructor(machine: MachineDefinition, connection: Connection) {
     this.#machine = machine;
     this.#connection = connection;
-    this.#earlier = earlier;
   }
 
   async command(name: string, input: unknown, options?: CallOptions): Promise<unknown> {
@@ -67,8 +64,6 @@ export class MachineCalls {
         );
         if (running.version >= minVersion) return;
         obstacle = running.obstacle;
-        // Machines begin only beside the current store.
-        if (running.version === 0) this.#earlier.upgradeInBackground();
       } catch (failure) {
         if (failure instanceof CommandRefused) obstacle = { reason: noMachines, isFinal: true };
         else if (failure instanceof Timeout && obstacle !== undefined) break;
@@ -143,7 +138,7 @@ export class MachineCalls {
   }
 }
 
-const noMachines = "its nodes run an earlier release, or a state machine in place of the store";
+const noMachines = "its nodes run a state machine in place of the store";
 
 /** The caller may change its input as soon as `subscribe` returns. */
 function copyOfInput(input: unknown): unknown {

@@ -1,21 +1,17 @@
 /** The clients of a cluster's defined machines. They share one session, which sends nothing else. */
 import type { MachineDefinition } from "@synod/machines";
-import { EarlierStore, type MembersKnow } from "../legacy/earlier-store.ts";
 import type { Connection } from "../session/connection.ts";
 import { MachineCalls } from "./machine-calls.ts";
 import type { ClientOf } from "./types.ts";
 
 export class MachineClients {
   readonly #connect: () => Connection;
-  readonly #membersKnow: MembersKnow | undefined;
   #connection: Connection | undefined;
   readonly #calls = new WeakMap<MachineDefinition, MachineCalls>();
   readonly #clients = new WeakMap<MachineDefinition, object>();
 
-  /** @param membersKnow see `MembersKnow`; members in one process need none */
-  constructor(connect: () => Connection, membersKnow?: MembersKnow) {
+  constructor(connect: () => Connection) {
     this.#connect = connect;
-    this.#membersKnow = membersKnow;
   }
 
   /** @throws WrongService if the protocol cannot run defined machines */
@@ -30,9 +26,7 @@ export class MachineClients {
     if (typeof machine?.commands !== "object") throw new TypeError("machine: expected the result of defineMachine");
     this.#connection ??= this.#connect();
     this.#connection.requireLeader("defined machines", "give them the time");
-    const calls =
-      this.#calls.get(machine) ??
-      new MachineCalls(machine, this.#connection, new EarlierStore(this.#connection, this.#membersKnow));
+    const calls = this.#calls.get(machine) ?? new MachineCalls(machine, this.#connection);
     this.#calls.set(machine, calls);
     return calls;
   }

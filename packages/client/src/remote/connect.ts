@@ -2,7 +2,7 @@
  * Clients for a cluster whose nodes run in separate processes, on this host or on others. They have the same interface
  * as those of a cluster in the same process.
  */
-import { inProgramOnly, StoreError, type MachineDefinition } from "@synod/machines/internal";
+import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import type { NodeRole } from "@synod/protocol";
 import type { TlsKeys } from "@synod/transports/network";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
@@ -21,7 +21,7 @@ import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
 import { MessageMemory } from "../messages/message-memory.ts";
 import { MulticastClient, requireMember } from "../messages/multicast.ts";
-import { clusterStatusOf, membersIn, type ClusterStatus, type RoleState } from "../status.ts";
+import { clusterStatusOf, type ClusterStatus, type RoleState } from "../status.ts";
 import { takeBackup } from "./backup.ts";
 import { readNothing } from "./empty-read.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
@@ -105,10 +105,7 @@ export class RemoteCluster implements AsyncDisposable {
   readonly #clients = new Set<RemoteClient>();
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
-  readonly #machines = new MachineClients(
-    () => this.#connection(),
-    (ability) => this.#requireOfAll(ability),
-  );
+  readonly #machines = new MachineClients(() => this.#connection());
   readonly #jobs = new JobClients(this.#machines, () => this.#connection());
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
@@ -155,7 +152,7 @@ export class RemoteCluster implements AsyncDisposable {
   client(options: { readonly replica?: number } = {}): KeyValueClient {
     requireKnown("client", options, { replica: true });
     const { replica } = options;
-    return new KeyValueClient(this.#connection({ replica }), (ability) => this.#requireOfAll(ability));
+    return new KeyValueClient(this.#connection({ replica }));
   }
 
   /** The client of a machine from `defineMachine`, which the nodes must have. It closes with the cluster. */
@@ -287,20 +284,6 @@ export class RemoteCluster implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  /**
-   * Rejects unless all members report an ability. An earlier release would refuse the commands that need it, and its state
-   * would differ. Nodes that have left stay known, and need not answer.
-   */
-  async #requireOfAll(ability: string): Promise<void> {
-    const { nodes } = this.#network;
-    const members = membersIn((await this.status()).roles) ?? nodes.all;
-    for (const node of new Set([...members, ...nodes.reachable])) {
-      const { abilities } = Object(await this.ask(node, "status"));
-      if (Array.isArray(abilities) && abilities.includes(ability)) continue;
-      throw new StoreError("noRevisions", 0, `node ${node} runs an earlier release`);
-    }
   }
 
   async #administer<Done>(ask: (administrator: AdministratorClient) => Promise<Done>): Promise<Done> {

@@ -67,7 +67,6 @@ export class KnownNodes {
     return 2 * connected.length > members.length || performance.now() < this.#changedMs + reconnectMs;
   }
 
-  /** Nodes of earlier releases do not report this. */
   hasLeft(node: number): boolean {
     return node <= this.#highest && !this.#members.includes(node);
   }

@@ -1,11 +1,11 @@
 /** Determines who calls and what that caller may do. */
 import type { X509Certificate } from "node:crypto";
 import { etcdError } from "../errors.ts";
-import { findLogin, newStoredToken, withLogin } from "../legacy/stored-logins.ts";
-import { storageOf } from "../legacy/upgrading-accounts.ts";
+import { findLogin, newStoredToken, withLogin } from "./stored-logins.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore } from "../store.ts";
 import type { AccountStorage } from "./account-storage.ts";
+import { storageOf } from "./accounts-key.ts";
 import { findUser, type Accounts } from "./accounts.ts";
 import { Caller, type Permission } from "./caller.ts";
 import { GuardedStore } from "./guarded-store.ts";
@@ -121,7 +121,7 @@ export class Access {
       const until = Date.now() + tokenMs;
       // The password may have changed during the check. Then the new one is checked.
       const isChecked = (now: Accounts): boolean => hashOf(now, name) === checked;
-      if (this.#known.isLegacy) {
+      if (this.#known.isInKey) {
         const token = newStoredToken();
         await this.change((now) => (isChecked(now) ? withLogin(now, token, name, until) : now));
         accounts = this.accounts;

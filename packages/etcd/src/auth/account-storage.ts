@@ -3,15 +3,13 @@ import { NotPermitted } from "@synod/client";
 import type { StoreInternals } from "@synod/client/internal";
 import { codes, GrpcError } from "../errors.ts";
 
-export type AccountInternals = Pick<StoreInternals, "status" | "accounts" | "writeAccounts">;
+export type AccountInternals = Pick<StoreInternals, "accounts" | "writeAccounts">;
 
 export interface StoredAccounts {
   /** Undefined if there are none. */
   readonly bytes: Uint8Array | undefined;
-  /** Higher for newer accounts at the same place. */
+  /** Higher for newer accounts. */
   readonly version: number;
-  /** Whether they are under the empty key of an earlier store. */
-  readonly isLegacy: boolean;
 }
 
 export interface ReadAccounts extends StoredAccounts {
@@ -20,6 +18,8 @@ export interface ReadAccounts extends StoredAccounts {
 }
 
 export interface AccountStorage {
+  /** Whether other clients of the store can read and write the accounts as a key. */
+  readonly isInKey: boolean;
   /** A linearizable read. */
   read(): Promise<ReadAccounts>;
   /** Compare-and-swap. Resolves with undefined if the accounts have changed since `seen`. */
@@ -28,8 +28,9 @@ export interface AccountStorage {
   follow(seen: StoredAccounts, signal: AbortSignal): AsyncIterable<StoredAccounts>;
 }
 
-/** The accounts of a current store, which no key reaches. */
+/** The accounts that no key reaches. */
 export class InternalAccounts implements AccountStorage {
+  readonly isInKey = false;
   readonly #internals: AccountInternals;
 
   constructor(internals: AccountInternals) {
@@ -43,7 +44,7 @@ export class InternalAccounts implements AccountStorage {
 
   async write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined> {
     const { isWritten, version } = await this.#internals.writeAccounts(seen.version, bytes).catch(explained);
-    return isWritten ? { bytes, version, isLegacy: false } : undefined;
+    return isWritten ? { bytes, version } : undefined;
   }
 
   async *follow(seen: StoredAccounts, signal: AbortSignal): AsyncGenerator<StoredAccounts, void> {
@@ -57,7 +58,7 @@ export class InternalAccounts implements AccountStorage {
 
 /** Only accounts that were never written are missing. Empty bytes are unreadable. */
 function storedOf({ version, bytes }: { readonly version: number; readonly bytes: Uint8Array }): StoredAccounts {
-  return { bytes: version === 0 ? undefined : bytes, version, isLegacy: false };
+  return { bytes: version === 0 ? undefined : bytes, version };
 }
 
 /** etcd's "permission denied" would blame the etcd client, whose permissions do not matter here. */

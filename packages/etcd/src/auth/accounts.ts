@@ -20,7 +20,7 @@ export interface Grant {
   readonly end: string;
 }
 
-/** A login at an earlier store. Other logins are not stored. */
+/** A login to accounts under a key. Other logins are not stored. */
 export interface StoredLogin {
   readonly user: string;
   /** The hash of the token, so that reading the accounts does not reveal tokens. */

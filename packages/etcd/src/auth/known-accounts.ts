@@ -47,8 +47,8 @@ export class KnownAccounts {
     return this.#isFollowing && this.#accounts !== undefined;
   }
 
-  get isLegacy(): boolean {
-    return this.#stored?.isLegacy === true;
+  get isInKey(): boolean {
+    return this.#storage.isInKey;
   }
 
   /** @throws GrpcError if they are unreadable */
@@ -75,9 +75,9 @@ export class KnownAccounts {
 
   /** Like `refresh`, with the revision that the store had at the same moment. */
   async withRevision(): Promise<{ readonly accounts: Accounts; readonly revision: number }> {
-    const { bytes, isLegacy, revision } = await this.#read();
+    const { bytes, revision } = await this.#read();
     // This node's copy may already be newer. It counts only if the stored accounts are lost or unreadable.
-    const read = bytes === undefined && !isLegacy ? noAccounts : bytes && decodeAccounts(bytes);
+    const read = bytes === undefined && !this.isInKey ? noAccounts : bytes && decodeAccounts(bytes);
     return { accounts: read ?? this.accounts, revision };
   }
 
@@ -131,7 +131,7 @@ export class KnownAccounts {
           refusals.set(each, refusal);
         }
       }
-      if (!seen.isLegacy) changed = withSecret(changed);
+      if (!this.isInKey) changed = withSecret(changed);
       if (changed === this.accounts && !this.#isLost) return refusals;
       const written = await asked(this.#storage.write(seen, encodeAccounts(changed)));
       if (written === undefined) continue;
@@ -174,16 +174,11 @@ export class KnownAccounts {
 
   #take(stored: StoredAccounts): void {
     const before = this.#stored;
-    if (before !== undefined && !isNewer(stored, before)) return;
+    if (before !== undefined && stored.version <= before.version) return;
     this.#stored = stored;
     const accounts = stored.bytes && decodeAccounts(stored.bytes);
-    // Any client that may write can delete or overwrite the key of an earlier store. That must not turn logins off.
-    const mayBeLost = before?.isLegacy === true || this.#isLost;
-    this.#isLost = accounts === undefined && mayBeLost && this.#accounts?.isEnabled === true;
+    // Any client that may write can delete or overwrite the key. That must not turn logins off.
+    this.#isLost = accounts === undefined && this.isInKey && this.#accounts?.isEnabled === true;
     if (!this.#isLost) this.#accounts = stored.bytes === undefined ? noAccounts : accounts;
   }
-}
-
-function isNewer(one: StoredAccounts, other: StoredAccounts): boolean {
-  return one.isLegacy === other.isLegacy ? one.version > other.version : other.isLegacy;
 }

@@ -1,5 +1,5 @@
 /** The way out for an operator whose accounts are unreadable, or who has lost the password of root. */
-import { storageOf } from "../legacy/upgrading-accounts.ts";
+import { storageOf } from "./accounts-key.ts";
 import type { EtcdStore } from "../store.ts";
 import { decodeAccounts, encodeAccounts } from "./accounts-format.ts";
 import { addRole, addUser, enable, grantRole, noAccounts, root, type Accounts } from "./accounts.ts";

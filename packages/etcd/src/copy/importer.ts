@@ -142,11 +142,8 @@ export class Importer implements Disposable {
     if ((imported?.through ?? 0) < this.through) throw new ImportRefused(lostChanges);
   }
 
-  async #status() {
-    const status = await this.#internals.status(this.#options);
-    if (status.isCurrent) return status;
-    if (await this.#internals.upgrade(this.#options)) return this.#internals.status(this.#options);
-    throw new ImportRefused("the cluster has the store of an earlier release: upgrade and start all of its nodes");
+  #status() {
+    return this.#internals.status(this.#options);
   }
 
   async #begin({ continues, isSameEtcd }: Plan, last: Position | undefined): Promise<void> {

@@ -41,7 +41,7 @@ export interface ClusterView {
   readonly alarms?: readonly AlarmView[];
   /** A role of the member that answers, if it has stopped after a failure, such as that of a disk. */
   readonly failedRole?: string | undefined;
-  /** @deprecated Use `members` of the source. */
+  /** The members as this one knows them without asking others. The metrics probe these. */
   readonly members?: readonly MemberView[];
 }
 
@@ -166,8 +166,7 @@ export class Backing {
   }
 
   async members(): Promise<readonly MemberView[]> {
-    // Sources of earlier releases name the members in their view.
-    return (await this.cluster.members?.()) ?? (await this.view()).members ?? [];
+    return (await this.cluster.members?.()) ?? [];
   }
 
   async others(): Promise<readonly MemberView[]> {

@@ -1,6 +1,6 @@
 /** The pages for probes: whether this member answers, and whether the cluster does. */
 import { etcdVersion, storageVersion } from "./maintenance.ts";
-import { asked, grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
+import { asked, revisionOnly, serializable } from "./asking.ts";
 import type { Backing, ClusterView } from "./backing.ts";
 import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
@@ -11,14 +11,8 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
     // Without the accounts, all calls are refused.
     await backing.access.ready();
   };
-  /** Reads the data of this node. If the store of an earlier release answers that it has no revisions yet, the node works, too. */
   const readOwn = async (): Promise<void> => {
-    try {
-      // Revisions would begin only with all nodes.
-      await backing.store.range({ ...revisionOnly, ...serializable, beginRevisions: false });
-    } catch (failure) {
-      if (!isWithoutRevisions(failure)) throw grpcErrorOf(failure);
-    }
+    await asked(backing.store.range({ ...revisionOnly, ...serializable }));
   };
   /** Each check rejects if it fails. The names are those of etcd 3.6. */
   const checks: Readonly<Record<string, (view: () => Promise<ClusterView>) => Promise<void>>> = {
@@ -95,11 +89,6 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       },
     ],
   ]);
-}
-
-function isWithoutRevisions(failure: unknown): boolean {
-  const { name, reason } = Object(failure) as Readonly<Record<string, unknown>>;
-  return name === "StoreError" && reason === "noRevisions";
 }
 
 function messageOf(failure: unknown): string {

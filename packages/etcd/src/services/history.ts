@@ -39,13 +39,12 @@ export class History {
    * Tries until the store has taken the limits, and never rejects. The commands of a client take effect in order, so this
    * one comes before all writes of the server, even if the cluster has no majority yet.
    */
-  async apply(store: Pick<StoreInternals, "keepHistory" | "upgrade">): Promise<void> {
+  async apply(store: Pick<StoreInternals, "keepHistory">): Promise<void> {
     const { signal } = this.#closing;
     const options = { deadlineMs: Infinity, signal };
-    for (let isFirst = true; !signal.aborted; isFirst = false) {
+    while (!signal.aborted) {
       try {
-        // The store of an earlier release refuses the command until it has switched.
-        if (isFirst || (await store.upgrade(options))) return await store.keepHistory(this.#limits, options);
+        return await store.keepHistory(this.#limits, options);
       } catch (failure) {
         if (isFinal(failure)) return;
       }

@@ -33,7 +33,7 @@ const maxRenewals = 1024;
 /** @param renewals the client that renews leases */
 export function leaseMethods(backing: Backing, renewals = backing.store): readonly Method[] {
   const batches = new RenewalBatches();
-  /** A missing lease has no revision, nor has one of an earlier store. A failed read must not hide that a grant succeeded. */
+  /** A missing lease has no revision. A failed read must not hide that a grant succeeded. */
   const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
     backing.header(lease?.revision ?? (await backing.revision(call).catch(() => backing.knownRevision)));
   return [

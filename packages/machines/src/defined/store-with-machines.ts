@@ -30,8 +30,7 @@ const mark = 0xfffffffd;
 const formatVersion = 1;
 
 const earlierStore: RunningVersion["obstacle"] = {
-  reason:
-    "the store is still that of an earlier release; when all nodes run this release and answer, call again with a client that may write",
+  reason: "the store of an earlier release is still being converted",
   isFinal: false,
 };
 

@@ -1,6 +1,8 @@
 /** Bugs of watches: where they begin, and what they miss when they begin again. */
 import { ChangesMissed } from "@synod/client";
 import { answerTo, encodeWhere, nextOf, readRevision, watch } from "@synod/client/routines";
+import { encodeRetain, type StateMachine } from "@synod/machines";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 
@@ -35,6 +37,14 @@ const begunAfterReading: Exhibit = {
   }),
 };
 
+/** A store that soon forgets the changes that a client has missed. */
+function withShortHistory(store: StateMachine): StateMachine {
+  const command = new ByteWriter();
+  encodeRetain(command, { changes: 4, sizeBytes: 1 << 20, seconds: 0 });
+  store.apply(new ByteReader(command.view()), new ByteWriter(), 0);
+  return store;
+}
+
 const gonePassedOver: Exhibit = {
   name: "watch-forgets-the-gone",
   title: "A client that has missed changes reads the keys again, but keeps keys that no longer exist",
@@ -45,6 +55,7 @@ const gonePassedOver: Exhibit = {
     "nothing.",
   source: "kubernetes/kubernetes issue 115658 (2023)",
   simulation: multiWith({
+    machine: withShortHistory,
     *watch(...[session, prefix, given]: Parameters<Watch>) {
       let from = given?.from;
       let isAnew = from === undefined;
@@ -66,7 +77,7 @@ const gonePassedOver: Exhibit = {
       }
     },
   }),
-  options: { ...options, earlierStore: true },
+  options,
 };
 
 const goesOnBehind: Exhibit = {

@@ -79,12 +79,11 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
     expect(sample('synod_sync_duration_seconds_count{role="acceptor"}')).toBeGreaterThan(0);
   }, soon);
   const untold = metrics.filter(({ name }) => !text.includes(`\n${name}`)).map(({ name }) => name);
-  // There is no view, no certificate, no quota in this store of an earlier release, no snapshot yet, and no backup.
+  // There is no view, no certificate, no snapshot yet, and no backup.
   const absent = [
     "synod_view",
     "synod_certificate_end_timestamp_seconds",
     "synod_authority_end_timestamp_seconds",
-    ...["synod_store_bytes", "synod_store_quota_bytes", "synod_store_full"],
     "synod_snapshot_timestamp_seconds",
   ];
   expect(untold).toEqual([...absent, "synod_backup_writing", "synod_backup_behind_seconds", "synod_backup_failing"]);

@@ -23,7 +23,6 @@ export interface IndexedRead {
   readonly slot: Slot;
 }
 
-/** Only a learner that asks for a `ReadIndex` gets one, because earlier releases do not know the message. */
 export function wantsIndex({ client, read }: IndexedRead): boolean {
   return roleOf(client) === "learner" && takesIndex(read);
 }

@@ -45,23 +45,19 @@ interface Question {
 }
 
 /**
- * The `sequence` of a learner's question tells the leader whether clients of the learner wait for writes: a read waits now, or a
- * write has recently answered one that waited. Earlier releases always send 0.
+ * The `sequence` of a learner's question consists of these flags. Clients of the learner wait for writes if a read waits now, or a
+ * write has recently answered one that waited. With an index, the reads that wait now do not count, because it brings their commit point.
  */
-export const questions = { clientsWait: 0, nobodyWaits: 1 } as const;
+export const questions = { clientsWait: 0, nobodyWaits: 1, takesIndex: 2 } as const;
 
 const markBytes = 8;
 
-/**
- * A learner asks for a `ReadIndex` with a further byte after the mark of its question, which earlier releases ignore. That byte replaces
- * the `sequence`. It does not count the reads that wait now, because the index brings their commit point.
- */
-export function takesIndex({ query }: Read): boolean {
-  return query.length > markBytes;
+export function takesIndex({ sequence }: Read): boolean {
+  return (sequence & questions.takesIndex) !== 0;
 }
 
-export function clientsWait({ sequence, query }: Read): boolean {
-  return (query[markBytes] ?? sequence) === questions.clientsWait;
+export function clientsWait({ sequence }: Read): boolean {
+  return (sequence & questions.nobodyWaits) === 0;
 }
 
 /** For how many ticks such clients are expected to wait for further writes. */
@@ -142,7 +138,7 @@ export class StaleReads {
 
   /** The state has reached the slot that the leader named in its answer. */
   confirmed(mark: Uint8Array, out: Output): void {
-    const index = this.#questions.findIndex((each) => sameValue(mark.subarray(0, markBytes), each.mark));
+    const index = this.#questions.findIndex((each) => sameValue(mark, each.mark));
     // The earlier questions need no answers of their own.
     const question = this.#questions.splice(0, index + 1).at(-1);
     if (question === undefined) return;
@@ -197,19 +193,10 @@ export class StaleReads {
   #ask({ mark, ticks }: Question, leader: number, out: Output): void {
     // A repeated question does without the acceptor of this node, which may have stopped.
     const wantsIndex = this.#configuration.isThrifty === true && leader !== this.#node && ticks === 0;
-    const { hasWoken } = this;
-    const anyWaits = hasWoken || this.#waiting.length > 0;
-    this.#isLeaderTold = wantsIndex ? hasWoken : anyWaits;
-    const sequence = anyWaits ? questions.clientsWait : questions.nobodyWaits;
-    const query = wantsIndex ? followedBy(mark, hasWoken ? questions.clientsWait : questions.nobodyWaits) : mark;
-    const message = { kind: "Read", sequence, learner: this.#node, query } as const;
+    this.#isLeaderTold = this.hasWoken || (!wantsIndex && this.#waiting.length > 0);
+    const waits = this.#isLeaderTold ? questions.clientsWait : questions.nobodyWaits;
+    const sequence = wantsIndex ? waits | questions.takesIndex : waits;
+    const message = { kind: "Read", sequence, learner: this.#node, query: mark } as const;
     out.send.push({ to: addressOf("proposer", leader), message });
   }
-}
-
-function followedBy(mark: Uint8Array, last: number): Uint8Array {
-  const bytes = new Uint8Array(markBytes + 1);
-  bytes.set(mark);
-  bytes[markBytes] = last;
-  return bytes;
 }

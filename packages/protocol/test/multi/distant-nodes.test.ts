@@ -88,8 +88,8 @@ describe("a leader", () => {
 
   test("tells waiting clients of a commit although later slots are in flight", () => {
     const role = leaderAt(50);
-    const query = Uint8Array.of(...value("the mark"), questions.clientsWait);
-    step(role, learner(3), { kind: "Read", sequence: questions.clientsWait, learner: 3, query });
+    const query = value("the mark");
+    step(role, learner(3), { kind: "Read", sequence: questions.takesIndex, learner: 3, query });
     for (const sequence of [1, 2]) write(role, sequence);
     for (const node of [1, 2]) step(role, acceptor(node), { kind: "Accepted", ballot: 1, slot: 1 });
     expect(flush(role).send).toMatchObject([{ to: acceptor(3), message: { kind: "Heartbeat", commitPoint: 1 } }]);

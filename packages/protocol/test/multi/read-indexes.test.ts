@@ -8,9 +8,9 @@ import { accept, acceptor, client, flush, heartbeat, learner, prepare, proposer 
 import { promised, sentKind, step, tick, value } from "./stage.ts";
 
 const three = configurationOf(3, { isThrifty: true });
-/** The mark of a question, and the byte that asks for an index. */
-const query = Uint8Array.of(...value("the mark"), questions.nobodyWaits);
-const asksIndex: Message = { kind: "Read", sequence: questions.clientsWait, learner: 2, query };
+const query = value("the mark");
+const sequence = questions.nobodyWaits | questions.takesIndex;
+const asksIndex: Message = { kind: "Read", sequence, learner: 2, query };
 const index = (commitPoint: number): Message => ({ kind: "ReadIndex", ballot: 1, commitPoint, node: 2, query });
 
 test("with three nodes, the leader needs no heartbeat", () => {
@@ -60,14 +60,14 @@ test("with five nodes, two acceptors are no quorum, so a heartbeat confirms the 
 
 test("while the members may be changing, two acceptors confirm nothing", () => {
   const reads = new PendingReads([firstMemberships(three).latest.membership]);
-  reads.add(learner(2), { kind: "Read", sequence: questions.clientsWait, learner: 2, query }, 0);
+  reads.add(learner(2), { kind: "Read", sequence, learner: 2, query }, 0);
   reads.isHeld = true;
   expect(reads.confirmedOnTheWay(1)).toEqual([]);
   reads.isHeld = false;
   expect(reads.confirmedOnTheWay(1)).toHaveLength(1);
 });
 
-test.each([questions.clientsWait, questions.nobodyWaits])("a learner of an earlier release gets none: %i", (waits) => {
+test.each([questions.clientsWait, questions.nobodyWaits])("a question for no index gets none: %i", (waits) => {
   const { role } = leadingProposer(three, 1);
   step(role, learner(2), { kind: "Read", sequence: waits, learner: 2, query: value("the mark") });
   expect(sentKind(flush(role), "ReadIndex")).toEqual([]);
@@ -98,6 +98,4 @@ test("a repeated question does without the node's acceptor, which may have stopp
   const asked = turns.flatMap((did) => sentKind(did, "Read"));
   expect(asked.map(takesIndex)).toEqual([true, false]);
   expect(asked.map(clientsWait)).toEqual([false, true]);
-  // A leader of an earlier release reads only this, and must send the commit point for the waiting read.
-  expect(asked.map(({ sequence }) => sequence)).toEqual([questions.clientsWait, questions.clientsWait]);
 });

@@ -9,10 +9,7 @@ import type { LeaseRecord, Retention, Transaction } from "./types.ts";
 export type { PageRequest } from "./transactions.ts";
 export { readRangePage, readTransactionReply, type RangePage } from "./replies.ts";
 
-/** A node uses this name to report that its store supports revisions. */
-export const revisionsAbility = "revisions";
-
-/** Gives the store revisions if it has none. All members must support them. `readOk` reads the reply. */
+/** Gives the store revisions if it has none. `readOk` reads the reply. */
 export function encodeBegin(command: ByteWriter): void {
   command.u8(commandKind.begin);
 }

@@ -58,7 +58,6 @@ export const queryKind = {
   keys: 5,
   count: 6,
   entries: 7,
-  changes: 8,
   transaction: 10,
   range: 11,
   history: 18,
@@ -78,8 +77,6 @@ export const replyKind = {
   tooLarge: 4,
   keys: 5,
   entries: 6,
-  changes: 7,
-  forgotten: 8,
   range: 9,
   transaction: 10,
   storeError: 11,
@@ -109,12 +106,6 @@ export interface Entry {
  * A key that was written in a slot. The value may be newer than that write. It is undefined when the key does not exist
  * any more.
  */
-export interface ChangedEntry {
-  readonly slot: number;
-  readonly key: Uint8Array<ArrayBuffer>;
-  readonly value: Uint8Array<ArrayBuffer> | undefined;
-}
-
 /** Some of the keys, in the order of their bytes. */
 export interface Listing {
   readonly keys: readonly Uint8Array<ArrayBuffer>[];
@@ -186,22 +177,6 @@ export function encodeEntries(
   most: number,
 ): void {
   writePage(query, queryKind.entries, prefix, after, most);
-}
-
-/**
- * Returns the keys with `prefix` that were written from a place on, with their values. A query. With `mayWait`, it
- * waits for a change if there is none. Answered by `readChanges`. @throws LimitError
- */
-export function encodeChanges(
-  query: ByteWriter,
-  prefix: string | Uint8Array,
-  { slot, index }: ChangePlace,
-  mayWait: boolean,
-): void {
-  writeKey(query, queryKind.changes, prefix, "prefix");
-  query.integer(slot);
-  query.u32(index);
-  query.u8(mayWait ? 1 : 0);
 }
 
 function writePage(
@@ -288,22 +263,6 @@ export function readEntriesAs<Data>(reply: ByteReader, convert: (view: Uint8Arra
   const entries: { readonly key: Data; readonly value: Data }[] = [];
   while (reply.remaining > 0) entries.push({ key: convert(reply.bytes("key")), value: convert(reply.bytes("value")) });
   return { slot, entries, more };
-}
-
-/** Undefined when the store no longer remembers all changes from there on. @throws DecodeError */
-export function readChanges(
-  reply: ByteReader,
-): { readonly next: ChangePlace; readonly changes: readonly ChangedEntry[] } | undefined {
-  if (reply.remaining === 1) return void expectKind(reply, replyKind.forgotten, "forgotten");
-  expectKind(reply, replyKind.changes, "changes");
-  const changes: ChangedEntry[] = [];
-  for (let left = reply.u32("count of changes"); left > 0; left--) {
-    const slot = reply.integer("slot");
-    const key = new Uint8Array(reply.bytes("key"));
-    const value = reply.flag("has a value") ? new Uint8Array(reply.bytes("value")) : undefined;
-    changes.push({ slot, key, value });
-  }
-  return { changes, next: { slot: reply.integer("next slot"), index: reply.u32("next place") } };
 }
 
 /** @throws LimitError when the command was refused; DecodeError */

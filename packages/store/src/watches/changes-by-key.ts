@@ -3,7 +3,7 @@
  * behind examines each change, because an index of a long history would need more memory than the history itself.
  */
 import { byteString } from "@synod/wire";
-import { LastWrites } from "@synod/replica/internal";
+import { LastWrites } from "./last-writes.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 
 /** How many changes are added for one query at most, because other work waits meanwhile. */

@@ -163,7 +163,7 @@ export function writeHistory(
 }
 
 /** Writes the place of the change with this number, or `end` if there is no such change yet. */
-export function writePlace({ log }: Revisions, change: number, end: ChangePlace, reply: ByteWriter): void {
+function writePlace({ log }: Revisions, change: number, end: ChangePlace, reply: ByteWriter): void {
   const revision = change < log.next ? log.revision(change) : end.slot;
   reply.integer(revision);
   reply.u32(change < log.next ? change - log.after(revision - 1) : end.index);

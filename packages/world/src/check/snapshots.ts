@@ -59,11 +59,6 @@ export class SnapshotsChecker {
     return this.#durable.get(node) ?? 0;
   }
 
-  /** @deprecated use `durableOf` */
-  reportedOf(node: number): number {
-    return this.durableOf(node);
-  }
-
   /**
    * A learner has started with a snapshot of a slot, or with none (slot 0). `kept` is the newest one that was on its
    * disk.

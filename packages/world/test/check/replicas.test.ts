@@ -169,7 +169,7 @@ describe("snapshots and the log", () => {
     // A new segment repeats the entry.
     checker.trims(1, 5);
     expect(reports).toEqual([]);
-    expect([checker.durableOf(1), checker.reportedOf(1)]).toEqual([5, 5]);
+    expect(checker.durableOf(1)).toBe(5);
   });
 
   test("a learner may report a snapshot that a fault has just damaged, but no later one", () => {

@@ -35,11 +35,11 @@ type NewPerson = (
   askReplica?: SessionOptions["askReplica"],
 ) => Person<ServiceMessage>;
 
-/** Creates the clients. There are none if the workload does not use the key-value store. */
+/** Creates the clients. There are none if the workload does not use the key-value store, or if that has no revisions. */
 export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOptions): readonly NewPerson[] {
   const { report, reached, machine, workload, locksAndWatches } = setting;
   const randomness = setting.randomness.stream("locks");
-  if (machine !== undefined || workload !== undefined || access().unordered === true) return [];
+  if (machine !== undefined || workload !== undefined || !checkers.hasRevisions) return [];
   if (!(locksAndWatches ?? randomness.chance(chance))) return [];
   const locks = new LockChecker(report);
   const written = checkers.recordWrites();

@@ -50,7 +50,8 @@ export function storeCast<Message, Entry>({
   const { randomness } = setting;
   const { access } = clients;
   const mayHaveRevisions = access().unordered !== true;
-  const { earlierStore = !randomness.stream("new-store").chance(newStoreChance) } = setting;
+  const { earlierStore = setting.locksAndWatches !== true && !randomness.stream("new-store").chance(newStoreChance) } =
+    setting;
   checkers.hasRevisions = mayHaveRevisions && !earlierStore;
   const workload = setting.workload ?? drawWorkload(setting, checkers.hasRevisions);
   const { people, thinkMicroseconds } = drawCrowd(randomness.stream("crowd"));

@@ -1,11 +1,19 @@
-/** An earlier store has the accounts under the empty key, which clients of etcd cannot name. */
-import type { AccountStorage, ReadAccounts, StoredAccounts } from "../auth/account-storage.ts";
+/** A `store` of the program's own has only keys. It has the accounts under the empty key, which clients of etcd cannot name. */
+import { internalsOf } from "@synod/client/internal";
 import type { EtcdStore } from "../store.ts";
+import { InternalAccounts, type AccountStorage, type ReadAccounts, type StoredAccounts } from "./account-storage.ts";
 
 const key = new Uint8Array(0);
 
+/** The key is the place of the accounts only if the store is no client of Synod. */
+export function storageOf(store: EtcdStore): AccountStorage {
+  const internals = internalsOf(store);
+  return internals === undefined ? new AccountsKey(store) : new InternalAccounts(internals);
+}
+
 /** The version of these accounts is a revision of the store in which the key had this value. */
 export class AccountsKey implements AccountStorage {
+  readonly isInKey = true;
   readonly #store: EtcdStore;
 
   constructor(store: EtcdStore) {
@@ -14,7 +22,7 @@ export class AccountsKey implements AccountStorage {
 
   async read(): Promise<ReadAccounts> {
     const { records, revision } = await this.#store.range({ key });
-    return { bytes: records[0]?.value, version: revision, revision, isLegacy: true };
+    return { bytes: records[0]?.value, version: revision, revision };
   }
 
   async write(seen: StoredAccounts, bytes: Uint8Array): Promise<StoredAccounts | undefined> {
@@ -23,23 +31,13 @@ export class AccountsKey implements AccountStorage {
       success: [{ kind: "put", key, value: bytes }],
       failure: [],
     });
-    return succeeded ? { bytes, version: revision, isLegacy: true } : undefined;
-  }
-
-  /** Deletes the key if it has this value. Resolves with whether it had. */
-  async remove(bytes: Uint8Array): Promise<boolean> {
-    const { succeeded } = await this.#store.transact({
-      compare: [{ key, target: "value", is: "equal", operand: bytes }],
-      success: [{ kind: "delete", key }],
-      failure: [],
-    });
-    return succeeded;
+    return succeeded ? { bytes, version: revision } : undefined;
   }
 
   async *follow(seen: StoredAccounts, signal: AbortSignal): AsyncGenerator<StoredAccounts, void> {
     for await (const { changes, revision } of this.#store.changes({ key, from: seen.version + 1, signal })) {
       for (const { kind, record } of changes) {
-        yield { bytes: kind === "put" ? record.value : undefined, version: revision, isLegacy: true };
+        yield { bytes: kind === "put" ? record.value : undefined, version: revision };
       }
     }
   }

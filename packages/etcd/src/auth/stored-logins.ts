@@ -1,9 +1,9 @@
 /**
- * The tokens of an earlier store. Each login is written into the accounts, because nodes of an earlier release look for
- * it there, and because every client of such a store could read a secret for signatures.
+ * The tokens of accounts under a key. Each login is written into the accounts, because every client of the store could read a
+ * secret for signatures.
  */
 import { createHash, randomBytes } from "node:crypto";
-import type { Accounts, StoredLogin } from "../auth/accounts.ts";
+import type { Accounts, StoredLogin } from "./accounts.ts";
 
 /** The oldest logins are forgotten first. */
 const maxLogins = 1000;

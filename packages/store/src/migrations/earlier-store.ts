@@ -1,21 +1,16 @@
 /**
- * The store with revisions as the first release with them has it: without accounts, quota, imports and long keys. While
- * nodes of that release may be members, it must apply each command exactly as they do, and remember the same replies.
+ * The store with revisions as the first release with them has it: without accounts, quota, imports and long keys. It only
+ * replays logs, so it must apply each command exactly as that release did, and remember the same replies.
  */
 import { limits } from "@synod/protocol";
-import { RefusalError, type DueCommand, type DueHost, type Recent } from "@synod/replica/internal";
+import { RefusalError, type Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { commandKind, queryKind } from "../format/key-value.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { KeyRange, Transaction } from "../format/types.ts";
-import { Store, storeFormat } from "../store.ts";
+import { Store } from "../store.ts";
 
 const maxNested = 16;
-
-/** Makes the store current. All members must support this. `readOk` reads the reply. */
-export function encodeUpgrade(command: ByteWriter): void {
-  command.u8(commandKind.upgrade);
-}
 
 export class EarlierStore extends Store {
   override readonly format = "revisions";
@@ -29,11 +24,6 @@ export class EarlierStore extends Store {
   override query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
     if (kind === queryKind.pagedTransaction || kind === queryKind.accounts) throw refusal();
     super.query(kind, query, reply, recent);
-  }
-
-  protected override dueForMembers(members: DueHost["members"]): Iterable<DueCommand> {
-    const allCan = members.length > 0 && members.every((facts) => facts?.["store"] === storeFormat);
-    return allCan ? [{ name: "upgrade", afterMs: 0, write: encodeUpgrade }] : [];
   }
 
   protected override readTransaction(call: ByteReader): Transaction {

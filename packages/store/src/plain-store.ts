@@ -1,19 +1,18 @@
 /**
- * The store without revisions, with which clusters of earlier releases began. `generalized` has it for good, because its
- * replicas apply commands in different orders. It must apply each command exactly as those releases do.
+ * The store without revisions. `generalized` has it, because its replicas apply commands in different orders. Clusters of earlier
+ * releases began with it too, so it must replay each command exactly as they applied it.
  */
 import { limits } from "@synod/protocol";
 import { RefusalError, type DueCommand, type NextPart, type Recent } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { writeStatus } from "../format/administration.ts";
-import { commandKind, queryKind } from "../format/key-value.ts";
-import { writeStoreError } from "../format/replies.ts";
-import { plainParts } from "../format/snapshot.ts";
-import { StoreError } from "../format/store-error.ts";
-import { KeyCalls, type KeyWrites } from "../key-calls.ts";
-import type { KeyValueState } from "../memory/key-value-state.ts";
-import { unknownKind } from "../store.ts";
-import { answerNewest } from "./newest-values.ts";
+import { writeStatus } from "./format/administration.ts";
+import { commandKind, queryKind } from "./format/key-value.ts";
+import { writeStoreError } from "./format/replies.ts";
+import { plainParts } from "./format/snapshot.ts";
+import { StoreError } from "./format/store-error.ts";
+import { KeyCalls, type KeyWrites } from "./key-calls.ts";
+import type { KeyValueState } from "./memory/key-value-state.ts";
+import { unknownKind } from "./store.ts";
 
 const commands: readonly number[] = Object.values(commandKind);
 const queries: readonly number[] = Object.values(queryKind);
@@ -44,7 +43,6 @@ export class PlainStore implements KeyWrites {
         return this.keys.get(command, reply);
       default:
         if (!commands.includes(kind)) throw unknownKind("command", command, kind);
-        // Nodes that do not know the command refuse it in the same way, so all replicas remember the same reply.
         throw new RefusalError(new StoreError("noRevisions").message);
     }
   }
@@ -60,8 +58,6 @@ export class PlainStore implements KeyWrites {
         return this.keys.page(query, reply, recent.slot);
       case queryKind.count:
         return this.keys.count(query, reply);
-      case queryKind.changes:
-        return answerNewest(this.keys, query, recent, reply, this);
       case queryKind.status: {
         query.end("status");
         const nothing = {

@@ -7,13 +7,16 @@ import { defaultQuotaBytes } from "../revisions/quota.ts";
 import { Revisions } from "../revisions/revisions.ts";
 import { Store } from "../store.ts";
 import { EarlierStore } from "./earlier-store.ts";
-import { newStoreSlots } from "./newest-values.ts";
-import { PlainStore } from "./plain-store.ts";
+import { PlainStore } from "../plain-store.ts";
+
+/** The highest slot in which the revisions of an empty store begin at 1. */
+const newStoreSlots = 16;
 
 /** Earlier releases kept the accounts of etcd's clients under the empty key, as JSON with this beginning. */
+export const accountsKey = new Uint8Array(0);
 const accountsStart = '{"isEnabled":';
 /** This is no JSON, so an earlier server that still reads the key refuses all calls instead of turning logins off. */
-const movedNotice = "The accounts of etcd's clients are no longer kept under this key.";
+export const movedNotice = "The accounts of etcd's clients are no longer kept under this key.";
 
 /** Gives a store revisions. Existing keys get the first one. @throws RefusalError */
 export function withRevisions(store: Store | PlainStore, slot: number | undefined): Store {
@@ -39,13 +42,12 @@ export function upgraded(store: Store | PlainStore, slot: number | undefined): S
 /** Any value counts as the accounts, because a value that cannot be read may have replaced them. */
 function moveAccounts(contents: Contents): void {
   const { revisions } = contents;
-  const key = new Uint8Array(0);
-  const found = revisions.state.find(key, 0, 0);
+  const found = revisions.state.find(accountsKey, 0, 0);
   if (found === absent) return;
   const bytes = revisions.state.entries.value(found);
   contents.accounts = { version: 1, bytes };
   if (byteString(bytes.subarray(0, accountsStart.length)) !== accountsStart) return;
   const notice = utf8(movedNotice);
-  revisions.put(found, key, 0, 0, notice, 0, notice.length);
+  revisions.put(found, accountsKey, 0, 0, notice, 0, notice.length);
   revisions.commit();
 }
