@@ -10,11 +10,7 @@ export const keyValueModule: MachineModule = { url: "synod:key-value", factory: 
 
 /** Rejects with the error of the import. */
 export function importMachine({ url }: MachineModule): Promise<Readonly<Record<string, unknown>>> {
-  if (url === keyValueModule.url) return import("./key-value-machine.ts");
-  const built = asBuilt(url);
-  // Node strips types with WebAssembly, and Node 24 may abort if a thread ends while that code is collected: nodejs/node issue 64500.
-  if (/\.[cm]?ts($|\?)/.test(built)) process.getBuiltinModule("node:v8").setFlagsFromString("--no-wasm-code-gc");
-  return import(built);
+  return url === keyValueModule.url ? import("./key-value-machine.ts") : import(asBuilt(url));
 }
 
 /**

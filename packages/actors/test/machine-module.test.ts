@@ -2,8 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import v8 from "node:v8";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { importMachine, keyValueModule } from "../src/index.ts";
 
 /** A module named ledger.ts, in a folder that has only these files. Each exports its own name. */
@@ -25,12 +24,4 @@ test("an error about a missing machine contains the given name", async () => {
 
 test("the key-value store needs no file", async () => {
   expect(await importMachine(keyValueModule)).toHaveProperty(keyValueModule.factory);
-});
-
-test("a machine in TypeScript turns off the collection of WebAssembly code, by which Node may abort", async () => {
-  using setFlags = vi.spyOn(v8, "setFlagsFromString");
-  await imported("ledger.js");
-  expect(setFlags).not.toHaveBeenCalled();
-  await imported("ledger.ts");
-  expect(setFlags).toHaveBeenCalledWith("--no-wasm-code-gc");
 });

@@ -104,17 +104,14 @@ test("an end whose key is revoked accepts nobody until it has a new one", async 
   await connected();
 });
 
-test("a revocation list may be longer than the parser allows by default", () => {
-  expect(readCrlFile(newFile("crl", listWith(keys.certificate, 3500)))).toContain("X509 CRL");
-});
-
-/** A revocation list in DER with one certificate, and without `nextUpdate`. Its signature is never checked. */
-function listWith(certificate: string, times = 1): Uint8Array {
+/** A revocation list in DER with one certificate. Its signature is never checked. */
+function listWith(certificate: string): Uint8Array {
   const { raw } = new X509Certificate(certificate);
   const { issuer, signature, serialNumber } = AsnConvert.parse(raw, asn1.Certificate).tbsCertificate;
   const thisUpdate = new asn1.Time(new Date());
-  const entry = new asn1.RevokedCertificate({ userCertificate: serialNumber, revocationDate: thisUpdate });
-  const revokedCertificates = Array.from({ length: times }, () => entry);
+  const revokedCertificates = [
+    new asn1.RevokedCertificate({ userCertificate: serialNumber, revocationDate: thisUpdate }),
+  ];
   const tbsCertList = new asn1.TBSCertList({ issuer, signature, thisUpdate, revokedCertificates });
   return new Uint8Array(AsnConvert.serialize(new asn1.CertificateList({ tbsCertList, signatureAlgorithm: signature })));
 }

@@ -3,9 +3,8 @@ import { rootCertificates } from "node:tls";
 import { expect, test, vi } from "vitest";
 import { Trust } from "../src/network/trust.ts";
 
-/** A list with an empty issuer, and without entries or a signature. */
-const [algorithm, date] = ["300506032b6570", "170d3236303130313030303030305a"];
-const emptyList = Buffer.from(`30243018${algorithm}3000${date}${algorithm}030100`, "hex").toString("base64");
+/** A list with an empty algorithm, issuer and date, and without entries. */
+const emptyList = Buffer.from("30083006300030001700", "hex").toString("base64");
 const crl = `-----BEGIN X509 CRL-----\n${emptyList}\n-----END X509 CRL-----`;
 
 test("with a revocation list, an authority counts between its dates, whenever it was loaded", () => {
