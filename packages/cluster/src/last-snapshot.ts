@@ -2,8 +2,11 @@
 import { pause, type RoleReport, type Supervisor } from "@synod/actors";
 import * as Effect from "effect/Effect";
 
-/** How often, and at which distance in milliseconds, the replicas are asked whether they have reached the same slot. */
-const [tries, pauseMs] = [50, 20];
+/**
+ * How often, and at which distance in milliseconds, the replicas are asked whether they have reached the same slot. One that is behind
+ * may need another's snapshot, for which it alone waits a second.
+ */
+const [tries, pauseMs] = [250, 20];
 
 /** How often the snapshots are written if the log has grown meanwhile. */
 const maxRounds = 5;

@@ -1,7 +1,7 @@
 import type { Supervisor } from "@synod/actors";
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
-import { writeCompleteSnapshot } from "../src/last-snapshot.ts";
+import { writeCompleteSnapshot, writeLastSnapshot } from "../src/last-snapshot.ts";
 
 test.each([
   { when: "the log is quiet", lateSlots: 0, unchosen: 0, expected: [true, 1] },
@@ -23,4 +23,16 @@ test.each([
     }),
   } as unknown as Supervisor;
   expect([await Effect.runPromise(writeCompleteSnapshot(supervisor)), snapshots]).toEqual(given.expected);
+});
+
+test("the last snapshots wait for a replica that needs more than a second to catch up", async () => {
+  let looks = 0;
+  const supervisor = {
+    actors: [1, 2].map(() => ({ plan: { roles: ["learner"] } })),
+    report: Effect.sync(() =>
+      [7, ++looks > 55 ? 7 : 3].map((delivered) => ({ role: "learner", status: { delivered } })),
+    ),
+    snapshot: Effect.void,
+  } as unknown as Supervisor;
+  expect(await Effect.runPromise(writeLastSnapshot(supervisor))).toBe(true);
 });
