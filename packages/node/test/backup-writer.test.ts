@@ -112,6 +112,17 @@ test("a follower that stops writes the slots that it has voted for, once they ar
   expect((await findHead(archive))?.last.slot).toBe(2);
 });
 
+test.each([
+  ["lacks the backup", [], "lacks the backup of this cluster"],
+  ["has an old copy of it", [[1, 1, 1]], "ends at slot 1, but the backup has reached 9"],
+] as const)("a follower reports a target that %s", async (_, logs, why) => {
+  const { writer, source } = await leaderWithFiles(undefined, ...logs);
+  const record = { place: { target: source.target, archive: "cluster", isEncrypted: false, head: 9 }, epochs: [] };
+  const report = { leader: 2, slot: 9, revision: 9, snapshotSlot: 0, snapshotBytes: 0, record, records: undefined };
+  vi.spyOn(source, "tail").mockResolvedValue(report);
+  await expect.poll(() => writer.status).toMatchObject({ isWriting: false, failure: expect.stringContaining(why) });
+});
+
 test("a new writer calls no backup current that it has not read or that has no snapshot, and reports it later", async () => {
   const { archive, writer, apply } = leaderOf(newFolder());
   await expect.poll(() => writer.status.waiting).toBeUndefined();

@@ -80,6 +80,18 @@ test("a span begins at a complete snapshot, includes the files of overlapping le
   expect(spansOf({ logs, snapshots })).toEqual([{ from: pointOf(5), to: pointOf(30) }]);
 });
 
+test("a restore gets no file of a writer that has lost a race", async () => {
+  const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
+  for (const [first, parent, id] of [
+    [1, "0", "a"],
+    [2, "a", "b"],
+    [2, "a", "c"],
+    [3, "c", "d"],
+  ] as const)
+    await archive.write(logName(logFolder(1), { first, last: pointOf(first), since: 1, link: { parent, id } }), body);
+  expect((await archive.catalog()).logs.map(({ link }) => link?.id)).toEqual(["a", "c", "d"]);
+});
+
 const newReplica = () => new Replica({ machine: new StoreWithMachines(newStore(), builtInMachines), node: 1 });
 
 /**
