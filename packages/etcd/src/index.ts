@@ -126,6 +126,8 @@ export class EtcdServer implements AsyncDisposable {
    *   port: 2379 });
    */
   static async start({ cluster, metrics, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+    // If this option were ignored like other unknown ones, every certificate could write.
+    if ("mayWrite" in options) throw new TypeError("EtcdServer.start: there is no option mayWrite; use permissionOf");
     warnOfMisspelled("EtcdServer.start", options, serverOptions);
     const history = new History(options.history);
     const internals = internalsOf(options.store);
