@@ -7,7 +7,7 @@ import { StorageError } from "./error.ts";
 import type { FileLayer, OpenFile } from "./files.ts";
 import { recordHeaderBytes, segmentNumber } from "./segment.ts";
 
-/** The path of a log no longer leads to what the log has written. */
+/** The file at the path of a log is gone, or lacks the last records of that log. */
 export class DisplacedLog extends StorageError {
   constructor(path: string) {
     const detail = "this file was deleted, moved or replaced while it was in use, so no more writes are accepted";

@@ -1,4 +1,4 @@
-/** Finds the backup of a node's cluster in the node's target, and compares it with what the cluster has recorded. */
+/** Finds the cluster's backup in the target, and compares that backup with the cluster's record of it. */
 import type { TailReport } from "@synod/actors";
 import type { BackupPlace, BackupRecord } from "@synod/machines/internal";
 import type { Archive } from "./archive.ts";
