@@ -64,7 +64,7 @@ test("the size of the history is a setting", async () => {
 test("the history is set again after a failure", async () => {
   const keepHistory = vi.fn(async () => undefined).mockRejectedValueOnce(new Error("the session has expired"));
   await new History().apply({ keepHistory });
-  expect(keepHistory).toHaveBeenNthCalledWith(2, { seconds: 600, sizeBytes: 0 }, expect.anything());
+  expect(keepHistory).toHaveBeenNthCalledWith(2, { seconds: 2 ** 31 - 1, sizeBytes: 0 }, expect.anything());
 });
 
 test("a full store raises etcd's alarm until keys are deleted", async () => {

@@ -17,7 +17,7 @@ export const etcd = Flag.String("etcd").pipe(
 
 export const etcdHistory = {
   seconds: wholeNumber("etcd-history-seconds", 1, 2 ** 31 - 1).pipe(
-    Flag.withDescription("How long the store keeps its history for clients of etcd. Default: 600"),
+    Flag.withDescription("How long the store keeps its history for clients of etcd. Default: no limit"),
     Flag.optional,
     Flag.map(Option.getOrUndefined),
   ),

@@ -6,7 +6,7 @@ import type { EtcdStore, StoreInternals } from "../store.ts";
 import { revisionOnly } from "./asking.ts";
 
 export interface EtcdHistory {
-  /** How long earlier revisions are kept; 600 by default. Kubernetes compacts them itself after 5 to 10 minutes. */
+  /** How long earlier revisions are kept. By default their age does not matter, as in etcd. */
   readonly seconds?: number | undefined;
   /** Their largest size; a quarter of the store's quota by default. */
   readonly sizeBytes?: number | undefined;
@@ -14,7 +14,8 @@ export interface EtcdHistory {
   readonly revisions?: number | undefined;
 }
 
-const defaultSeconds = 600;
+/** 68 years. Go's mutexes and barriers break if the revision at which they began to wait is compacted. */
+const defaultSeconds = 2 ** 31 - 1;
 /** The pause before the next attempt, in milliseconds. */
 const retryMs = 1000;
 const compactionMs = 5 * 60_000;

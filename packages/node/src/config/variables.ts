@@ -131,7 +131,7 @@ export const nodeVariables = [
     name: "etcd-history-seconds",
     path: ["etcdHistorySeconds"],
     value: "NUMBER",
-    about: "How long the store keeps its history for clients of etcd. Default: 600",
+    about: "How long the store keeps its history for clients of etcd. Default: no limit",
   },
   {
     name: "etcd-history-bytes",
