@@ -1,12 +1,11 @@
 /** Tests certificates that are incomplete, expired or signed in two steps, and rotations while a node is down. */
-import { checkCertificateFiles } from "@synod/node/internal";
+import { checkCertificateFiles, followEtcdKeys, keysOf } from "@synod/node/internal";
 import { loadNodeConfigPromise, Node } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { chownSync, copyFileSync, cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { followEtcdKeys, keysOf } from "../src/etcd/certificates.ts";
 import { run } from "./etcd-members.ts";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";

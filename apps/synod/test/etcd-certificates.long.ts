@@ -1,5 +1,6 @@
 /** Renews the certificates of a node that serves clients of etcd. */
 import { connect } from "@synod/client";
+import { permissionsOf } from "@synod/node/internal";
 import { RenewableKeys } from "@synod/transports/network/internal";
 import { freePorts } from "@synod/transports/network";
 import { X509Certificate } from "node:crypto";
@@ -10,7 +11,6 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createServer, type TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { permissionsOf } from "../src/etcd/permissions.ts";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 

@@ -1,13 +1,12 @@
 /** The server for clients of etcd runs in the thread of its node's roles, and starts again with them. */
 import { Supervisor } from "@synod/actors";
 import { loadNodeConfig, Node } from "@synod/node";
-import { serviceOf } from "@synod/node/internal";
+import { loadEtcdServer, serviceOf } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { serveNode } from "../src/etcd/serve-node.ts";
 import { newFolder } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
@@ -20,6 +19,7 @@ async function startNode() {
   const notices: string[] = [];
   const tell = (notice: string): void => void notices.push(notice);
   const node = await Node.start(config, { onNotice: tell });
+  const { serveNode } = await loadEtcdServer();
   const serving = Effect.runFork(serveNode(node, { addresses: [{ host: "127.0.0.1", port, flag: "--etcd" }] }, tell));
   onTestFinished(() => Effect.runPromise(Fiber.interrupt(serving)).then(() => node.close()));
   const served = (times: number) =>

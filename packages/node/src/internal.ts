@@ -1,8 +1,10 @@
 /** Names that only Synod's own packages use. They may change in any release. */
 export { checkCertificateFiles } from "./certificates/certificate-files.ts";
-export { readCrlFile } from "./certificates/crl-file.ts";
-export { renewKeys, watchFiles } from "./certificates/renewable-keys.ts";
-export { followKeys } from "./keys.ts";
+export { followEtcdKeys, keysOf } from "./etcd/certificates.ts";
+export { permissionsOf } from "./etcd/permissions.ts";
+export { refusalOf } from "./etcd/refusal.ts";
+export type { EtcdAddress, EtcdSettings } from "./etcd/server-thread.ts";
+export const loadEtcdServer = () => import("./etcd/serve-node.ts");
 export { hasPeers, loadPeerConfig } from "./config/load-peer-config.ts";
 export { readEndpoints } from "./init/certificates.ts";
 export { Peer, type PeerOfNode, type PeerOptions } from "./peers/peer.ts";

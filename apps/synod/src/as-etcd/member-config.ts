@@ -1,15 +1,14 @@
 /** Turns the settings of etcd into those of a peer and of its server for clients. */
 import { requestBytesLimit } from "@synod/etcd/internal";
 import type { LogFormat, PeerConfig } from "@synod/node";
-import { checkCertificateFiles, maxQuotaBytes, minQuotaBytes, type PeerOptions } from "@synod/node/internal";
+import { checkCertificateFiles, keysOf, maxQuotaBytes, minQuotaBytes } from "@synod/node/internal";
+import type { EtcdAddress, EtcdSettings, PeerOptions } from "@synod/node/internal";
 import { maxAcceptors } from "@synod/protocol";
 import { electionTimeouts } from "@synod/protocol/internal";
 import { isThere } from "@synod/storage";
 import { showPlace, type Place } from "@synod/transports/network";
 import { join, resolve } from "node:path";
 import { DEFAULT_CIPHERS } from "node:tls";
-import { keysOf } from "../etcd/certificates.ts";
-import type { EtcdAddress, EtcdSettings } from "../etcd/serve-node.ts";
 import { ignored, refusals, type Circumstances, type SupportedFlag } from "./flags.ts";
 import type { Given } from "./given.ts";
 import {

@@ -1,11 +1,11 @@
 /** Takes the ports of a member. */
+import { refusalOf } from "@synod/node/internal";
 import { listeningOptions, type Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { ProgramError } from "@synod/cli/failure";
-import { refusalOf } from "../etcd/refusal.ts";
 
 type Address = Place & { readonly flag: string };
 

@@ -2,6 +2,7 @@
 import type { NodeCertificates } from "@synod/actors";
 import type { RemoteCluster } from "@synod/client";
 import { membersIn } from "@synod/client/internal";
+import { expectedMembers } from "@synod/client/prompt";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage";
 import { certificatesIn } from "@synod/transports/network/internal";
@@ -11,7 +12,6 @@ import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { ProgramError } from "@synod/cli/failure";
-import { expectedMembers } from "../remote/expected-members.ts";
 import { attempt, connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
 
 export interface NodeReport {

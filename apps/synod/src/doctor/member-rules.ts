@@ -1,9 +1,8 @@
 /** The problems of a cluster as a whole: its members, their connections, and how many of them may still fail. */
 import { witnessesOf } from "@synod/client/internal";
-import { membersOf } from "@synod/client/prompt";
+import { expectedMembers, membersOf, reportsViews } from "@synod/client/prompt";
 import { limits } from "@synod/protocol";
 import { stalledSyncMs } from "@synod/protocol/internal";
-import { expectedMembers, reportsViews } from "../remote/expected-members.ts";
 import { highestOf, isAboutCertificate, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
 import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
 

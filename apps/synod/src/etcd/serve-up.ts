@@ -1,12 +1,12 @@
 /** Serves etcd's protocol for a cluster in this process. */
 import type { Cluster } from "@synod/cluster";
 import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
+import { refusalOf } from "@synod/node/internal";
 import { showPlace, type Place } from "@synod/transports/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "@synod/cli/failure";
-import { refusalOf } from "./refusal.ts";
 
 /** Clients of etcd see the process as one member, because they reach all its nodes at one address. */
 const member = 1;

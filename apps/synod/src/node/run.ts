@@ -1,7 +1,7 @@
 /** `synod node`: runs one node of a cluster until it is stopped. */
 import { formatNotice, loadNodeConfig, logFormats, Node, nodeVariables } from "@synod/node";
 import type { LogFormat, Notice, NodeFlag } from "@synod/node";
-import { hasPeers, loadPeerConfig, setAwaitsEtcd } from "@synod/node/internal";
+import { hasPeers, loadEtcdServer, loadPeerConfig, setAwaitsEtcd } from "@synod/node/internal";
 import { showPlace } from "@synod/transports/network";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
@@ -50,9 +50,11 @@ const run = Effect.fnUntraced(function* (
   const { etcd } = config;
   if (etcd !== undefined) {
     setAwaitsEtcd(started, true);
-    const { serveNode } = yield* Effect.promise(() => import("../etcd/serve-node.ts"));
+    const { serveNode } = yield* Effect.promise(loadEtcdServer);
     const serving = serveNode(started, { addresses: [{ ...etcd, flag: "--etcd" }] }, tell);
-    yield* Effect.forkScoped(Effect.catch(serving, (failure) => Deferred.fail(over, failure)));
+    yield* Effect.forkScoped(
+      Effect.catch(serving, ({ message }) => Deferred.fail(over, new ProgramError({ message }))),
+    );
   }
   tell(`node ${node} runs at ${showPlace(listen)}, with its data in ${data}`, "started");
   yield* Deferred.await(over);

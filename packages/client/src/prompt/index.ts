@@ -5,6 +5,7 @@ export { textOrBase64 } from "../base/json.ts";
 export { exactText } from "../base/texts.ts";
 export * from "./cluster-commands.ts";
 export * from "./completion.ts";
+export { expectedMembers, reportsViews } from "./expected-members.ts";
 export * from "./message-commands.ts";
 export * from "./reply.ts";
 export * from "./revision-commands.ts";

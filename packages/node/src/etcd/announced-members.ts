@@ -4,7 +4,7 @@ import { membersOf } from "@synod/client/prompt";
 import type { Membership, MemberView, SeenMember } from "@synod/etcd";
 import { etcdError } from "@synod/etcd/internal";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
-import type { PeerOfNode } from "@synod/node/internal";
+import type { PeerOfNode } from "../peers/peer.ts";
 import { recently } from "./seen-nodes.ts";
 
 /** As in etcd, a learner must have this part of the log before it is promoted. */

@@ -5,8 +5,8 @@
  */
 import { clusterStatusOf, type RoleState } from "@synod/client";
 import { membersOf } from "@synod/client/prompt";
-import type { NodeStatus } from "@synod/node";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
+import type { NodeStatus } from "../node.ts";
 
 export interface Answer {
   readonly node: number;

@@ -1,19 +1,22 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
-import { readKeys, readTextFile, type NodeConfig } from "@synod/node";
-import { followKeys, readCrlFile, renewKeys, watchFiles } from "@synod/node/internal";
+import { ConfigurationError } from "@synod/cluster";
 import { certificatesIn, RenewableKeys } from "@synod/transports/network/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { ProgramError } from "@synod/cli/failure";
+import { readCrlFile } from "../certificates/crl-file.ts";
+import { renewKeys, watchFiles } from "../certificates/renewable-keys.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { readTextFile } from "../config/text-file.ts";
+import { followKeys, readKeys } from "../keys.ts";
 
-type Followed = Effect.fn.Return<RenewableKeys | undefined, ProgramError, Scope.Scope>;
+type Followed = Effect.fn.Return<RenewableKeys | undefined, ConfigurationError, Scope.Scope>;
 
 /** The keys of the node itself; undefined for a cluster without TLS. */
 export const followNodeKeys = Effect.fnUntraced(function* (config: NodeConfig): Followed {
-  const first = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ProgramError({ message })));
+  const first = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ConfigurationError({ message })));
   if (first === undefined) return undefined;
   const keys = new RenewableKeys(first);
   // The node watches the same files, and logs their faults.
@@ -30,7 +33,10 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
 ): Followed {
   if (files === "plain") return undefined;
   const keys = new RenewableKeys(
-    yield* Effect.try({ try: () => keysOf(files), catch: (cause) => new ProgramError({ message: faultOf(cause) }) }),
+    yield* Effect.try({
+      try: () => keysOf(files),
+      catch: (cause) => new ConfigurationError({ message: faultOf(cause) }),
+    }),
   );
   const read = (): void =>
     void renewKeys(keys, files.crl, () => requireUnexpired(keysOf({ ...files, crl: undefined }), files));

@@ -1,6 +1,8 @@
 /** The metrics that etcd's dashboards and alerts use (`contrib/mixin`), followed by those of Synod. */
 import type { CallCounts, MemberState, MethodCounts } from "@synod/etcd/internal";
-import { fieldOf, histogramOf, metrics, only, type Metric, type Sample } from "@synod/node/internal";
+import { metrics } from "../observe/metrics.ts";
+import { fieldOf, only, type Metric, type Sample } from "../observe/metrics/metric.ts";
+import { histogramOf } from "../observe/metrics/storage.ts";
 import type { Probed } from "./probes.ts";
 
 export interface Measured {

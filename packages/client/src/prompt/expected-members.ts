@@ -1,6 +1,6 @@
 /** The members of a cluster, with those that are expected back: `cheap` and `derecho` continue without a node that fails. */
-import type { RoleState } from "@synod/client";
-import { membersOf } from "@synod/client/prompt";
+import type { RoleState } from "../status.ts";
+import { membersOf } from "./status.ts";
 
 /** @param known all nodes that the client knows */
 export function expectedMembers(roles: readonly RoleState[], known: readonly number[]): readonly number[] {

@@ -1,26 +1,20 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
 import { mayPass, type Remote } from "@synod/actors/internal";
-import { etcdUrlOf, type Node, type Notice } from "@synod/node";
-import {
-  clusterOf,
-  hasJoined,
-  whenHolding,
-  observationOf,
-  prometheusText,
-  revokedOf,
-  serviceOf,
-} from "@synod/node/internal";
-import { setAwaitsEtcd, statusOf, type PeerOfNode } from "@synod/node/internal";
+import { ConfigurationError } from "@synod/cluster";
 import { errorMessage } from "@synod/storage";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { ProgramError } from "@synod/cli/failure";
+import { etcdUrlOf, observationOf, revokedOf, serviceOf, setAwaitsEtcd, whenHolding, type Node } from "../node.ts";
+import type { Notice } from "../observe/log-line.ts";
+import { prometheusText } from "../observe/prometheus.ts";
+import { hasJoined } from "../observe/readiness.ts";
+import { statusOf } from "../observe/statuses.ts";
+import { clusterOf } from "../peers/peer-state.ts";
+import type { PeerOfNode } from "../peers/peer.ts";
 import { followEtcdKeys, followNodeKeys } from "./certificates.ts";
 import { metricsFor } from "./metrics.ts";
 import type { EtcdSettings, ServerControl, ServerKeys, ServerMain } from "./server-thread.ts";
-
-export type { EtcdAddress, EtcdSettings } from "./server-thread.ts";
 
 const script = new URL(`./server-thread.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url).href;
 
@@ -48,7 +42,7 @@ export const serveNode = Effect.fnUntraced(function* (
   settings: EtcdSettings,
   tell: Tell,
   peer?: PeerOfNode,
-): Effect.fn.Return<never, ProgramError, Scope.Scope> {
+): Effect.fn.Return<never, ConfigurationError, Scope.Scope> {
   const { config } = node;
   const own = yield* retried(followNodeKeys(config), tell);
   const shown =
@@ -69,10 +63,10 @@ export const serveNode = Effect.fnUntraced(function* (
 
 /** Repeats a step while the disk fails or too many files are open. */
 function retried<Result, Needs>(
-  step: Effect.Effect<Result, ProgramError, Needs>,
+  step: Effect.Effect<Result, ConfigurationError, Needs>,
   tell: Tell,
   attempt = 1,
-): Effect.Effect<Result, ProgramError, Needs> {
+): Effect.Effect<Result, ConfigurationError, Needs> {
   return Effect.catch(Effect.catchDefect(step, cannotServe), (failure) => {
     if (!mayPass(failure.message) || attempt === maxAttempts) return Effect.fail(failure);
     if (attempt === 1) tell(`${failure.message}; it is tried again for a minute`, "waiting");
@@ -80,8 +74,8 @@ function retried<Result, Needs>(
   });
 }
 
-function cannotServe(defect: unknown): Effect.Effect<never, ProgramError> {
-  return Effect.fail(new ProgramError({ message: `clients of etcd cannot be served: ${errorMessage(defect)}` }));
+function cannotServe(defect: unknown): Effect.Effect<never, ConfigurationError> {
+  return Effect.fail(new ConfigurationError({ message: `clients of etcd cannot be served: ${errorMessage(defect)}` }));
 }
 
 /** Completes when the thread has ended, or at once if it does not run. */
@@ -107,7 +101,7 @@ const serveInThread = Effect.fnUntraced(function* (serving: Serving) {
 const serve = Effect.fnUntraced(function* (
   server: Remote<ServerControl>,
   { node, settings, keys, peer, tell }: Serving,
-): Effect.fn.Return<never, ProgramError, Scope.Scope> {
+): Effect.fn.Return<never, ConfigurationError, Scope.Scope> {
   const { config } = node;
   const present = (): ServerKeys => ({ own: copyOf(keys.own), shown: copyOf(keys.shown) });
   const {
@@ -147,7 +141,7 @@ const serve = Effect.fnUntraced(function* (
   yield* Effect.promise(renew);
   while (!(yield* Effect.promise(() => mayServe(node, server)))) yield* Effect.sleep(pause);
   const port = yield* Effect.promise(async () => server.listen());
-  if (typeof port === "string") return yield* new ProgramError({ message: port });
+  if (typeof port === "string") return yield* new ConfigurationError({ message: port });
   setAwaitsEtcd(node, false);
   const [first] = settings.addresses;
   const served = { ...config, etcd: { ...first, port }, ...(first.isPlain && { etcdTls: "plain" as const }) };

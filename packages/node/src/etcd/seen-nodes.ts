@@ -2,12 +2,13 @@
 import type { LocalNode } from "@synod/actors/internal";
 import { witnessesOf } from "@synod/client/internal";
 import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteCluster } from "@synod/client";
+import { expectedMembers } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
-import type { NodeConfig, NodeStatus } from "@synod/node";
-import type { PeerOfNode } from "@synod/node/internal";
 import { setImmediate } from "node:timers/promises";
-import { expectedMembers } from "../remote/expected-members.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { NodeStatus } from "../node.ts";
+import type { PeerOfNode } from "../peers/peer.ts";
 import { LastRound, type Answer } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
