@@ -1,6 +1,9 @@
 /** A node that hangs must not delay the status, the health and the list of members of the other nodes. */
 import type { NodeStatus } from "@synod/node";
 import type { RoleStatus } from "@synod/protocol";
+import { syncBuiltinESMExports } from "node:module";
+import { performance } from "node:perf_hooks";
+import timers from "node:timers";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SeenNodes } from "../src/etcd/seen-nodes.ts";
@@ -22,8 +25,17 @@ beforeEach(() => {
   own = {};
   questions.length = 0;
   vi.useFakeTimers();
+  // The source takes its clock and timers from Node's modules, which Vitest leaves alone.
+  vi.spyOn(performance, "now").mockImplementation(() => Date.now());
+  for (const name of ["setTimeout", "clearTimeout", "setInterval", "clearInterval"] as const)
+    vi.spyOn(timers, name).mockImplementation(globalThis[name]);
+  syncBuiltinESMExports();
 });
-afterEach(() => void vi.useRealTimers());
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+  syncBuiltinESMExports();
+});
 
 function statusOf(node: number): RoleStatus {
   if (node === failed) return {};

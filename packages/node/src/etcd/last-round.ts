@@ -6,6 +6,7 @@
 import { clusterStatusOf, type RoleState } from "@synod/client";
 import { membersOf } from "@synod/client/prompt";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
+import { performance } from "node:perf_hooks";
 import type { NodeStatus } from "../node.ts";
 
 export interface Answer {

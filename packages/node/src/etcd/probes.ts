@@ -2,6 +2,7 @@
 import { NotAnswered, type RemoteCluster } from "@synod/client";
 import type { ClusterSource, MemberView } from "@synod/etcd";
 import { syncBounds } from "@synod/storage";
+import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 
 export interface Probed {

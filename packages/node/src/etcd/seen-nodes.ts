@@ -5,6 +5,8 @@ import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteClus
 import { expectedMembers } from "@synod/client/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
+import { performance } from "node:perf_hooks";
+import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { setImmediate } from "node:timers/promises";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { NodeStatus } from "../node.ts";
