@@ -1,7 +1,7 @@
 /** A peer whose disk or files fail while it joins. */
 import { connect } from "@synod/client";
 import { freePorts, NetworkTransport } from "@synod/transports/network";
-import { lockFolder } from "@synod/storage";
+import { isThere, lockFolder } from "@synod/storage";
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -109,4 +109,19 @@ test("a peer waits while its folder is gone, and does not start from a copy that
   await peer.close();
   await start(0, { data });
   await logged("this is an old copy of the folder");
+});
+
+test("a peer also waits if its folder goes in the middle of a round, and does not create it again", async () => {
+  const { start, notices } = await peersOf(1);
+  const data = newFolder();
+  const { keep } = PeerFolder.prototype;
+  const spy = vi.spyOn(PeerFolder.prototype, "keep").mockImplementation(function (this: PeerFolder, change) {
+    if (change.isAlone === true) rmSync(data, { recursive: true, maxRetries: 5 });
+    keep.call(this, change);
+  });
+  onTestFinished(() => spy.mockRestore());
+  await start(0, { data, tls: { secret: "a secret for this test" } });
+  await expect.poll(() => notices.join("\n")).toMatch(/is gone|has stopped: restart/);
+  expect(notices.join("\n")).toContain(`its data folder ${data} is gone`);
+  expect(isThere(data)).toBe(false);
 });

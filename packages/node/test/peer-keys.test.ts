@@ -1,13 +1,12 @@
 import { runPromise } from "@synod/actors";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keysFromSecret } from "../src/certificates/secret.ts";
 import { loadPeerConfig } from "../src/config/load-peer-config.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
-import { PeerLock } from "../src/peers/peer-lock.ts";
 
 function load(flags: Readonly<Record<string, string>>) {
   return runPromise(loadPeerConfig({ environment: {}, flags: { peers: "a,b,c", ...flags } }, "a secret for this test"));
@@ -36,18 +35,6 @@ test("a peer whose folder is emptied while it runs makes its keys again", async 
   expect(keys.refresh()).toBe(true);
   expect(readdirSync(join(data, "tls")).toSorted()).toEqual(["authority.pem", "certificate.pem", "key.pem"]);
   expect(statSync(join(data, "tls", "key.pem")).mode & 0o077).toBe(0);
-});
-
-test("a peer does not create its folder again while that is moved away", async () => {
-  const above = mkdtempSync(join(tmpdir(), "synod-keys-"));
-  onTestFinished(() => rmSync(above, { recursive: true }));
-  const data = join(above, "data");
-  const [lock, keys] = [new PeerLock(data), new PeerKeys(await load({ data }))];
-  onTestFinished(() => lock.release());
-  renameSync(data, join(above, "moved"));
-  lock.renew();
-  expect(() => keys.refresh()).toThrow("no such file");
-  expect(readdirSync(above)).toEqual(["moved"]);
 });
 
 test("an alias with a port is refused", async () => {

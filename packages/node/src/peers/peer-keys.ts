@@ -70,8 +70,8 @@ export class PeerKeys {
     const ageMs = Date.now() - (this.#made?.at ?? 0);
     // A certificate from a clock that was ahead is not valid yet.
     const isValid = secret === this.#made?.secret && ageMs > -clockStepMs && ageMs < renewalMs;
-    // The folder may have been emptied while the peer runs. If it is gone, it may only have been moved, and must not be created again.
-    if (isValid && (names.every((name) => isThere(files[name])) || !isThere(data))) return;
+    // The folder may have been emptied while the peer runs.
+    if (isValid && names.every((name) => isThere(files[name]))) return;
     // Clients of etcd check the name or address under which they call.
     const addresses = Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []);
     const hosts = [hostname(), ...[...peers, ...(advertise ? [advertise] : [])].map(({ host }) => host), ...addresses];

@@ -1,5 +1,5 @@
 /** The lock of a peer's data folder. The peer continues if the folder is emptied while it runs, and its lock is then gone, too. */
-import { isThere, lockFolder, type FolderLock } from "@synod/storage";
+import { lockFolder, type FolderLock } from "@synod/storage";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 
@@ -16,8 +16,6 @@ export class PeerLock {
 
   /** Takes the lock again if its file is gone, or is a copy. @throws StorageError */
   renew(): void {
-    // A folder that is gone may only have been moved. A new one would be in its way, and the next start would find no data.
-    if (!isThere(this.#folder)) return;
     if (this.#taken !== undefined && this.#presentFile === this.#lockedFile) return;
     this.release();
     this.#take();

@@ -166,7 +166,9 @@ export class Peer implements AsyncDisposable {
     try {
       while (!signal.aborted) {
         this.#woken = new AbortController();
-        const waitedMs = this.#note(await this.#round(lock).catch(reasonToWait));
+        const waitedMs = this.#note(
+          await this.#round(lock).catch((failure) => reasonToWait(failure, this.#config.data)),
+        );
         const pauseMs =
           waitedMs === undefined ? (this.#missesMember ? maxPauseMs : restMs) : Math.min(maxPauseMs, waitedMs / 10);
         await pause(minPauseMs, signal);
@@ -188,12 +190,12 @@ export class Peer implements AsyncDisposable {
 
   /** Returns why the peer is not settled; undefined if it is. */
   async #round(lock: PeerLock): Promise<string | undefined> {
-    lock.renew();
-    this.#refreshKeys();
     if (this.#host.mustListen) await this.#host.listen();
     this.#host.markCopy();
-    if (this.#host.isLost && !isThere(this.#config.data))
-      return `its data folder ${this.#config.data} is gone; put it back, or restart the peer to begin with an empty one`;
+    // A folder that is gone may only have been moved. A new one would be in its way, and the next start would find no data.
+    if (!isThere(this.#config.data)) return whyGone(this.#config.data);
+    lock.renew();
+    this.#refreshKeys();
     this.#folder.finishSetAside();
     this.#own ??= this.#config.advertise && ownPlaceOf(this.#config, this.#folder.record, this.#instance);
     const listed = this.#listed;
@@ -513,10 +515,15 @@ function pause(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Any other failure of a round ends the peer. */
-function reasonToWait(failure: unknown): string {
+function reasonToWait(failure: unknown, data: string): string {
   const message = errorMessage(failure);
   if (isDiskError(message)) return `its disk does not work: ${message}`;
   if (lacksFiles(message)) return `it has too many open files; raise the limit (ulimit -n): ${message}`;
+  if (!isThere(data)) return whyGone(data);
   if (failure instanceof KeysError) return message;
   throw failure;
+}
+
+function whyGone(data: string): string {
+  return `its data folder ${data} is gone; put it back, or restart the peer to begin with an empty one`;
 }
