@@ -4,7 +4,7 @@
  */
 import { empty, roleOf, type Address } from "@synod/protocol";
 import type { Endpoint, Transport } from "@synod/transports";
-import { DecodeError, FrameReader, FrameWriter, type Codec, type Reference, type Slab } from "@synod/wire";
+import { DecodeError, FrameReader, FrameWriter, type Codec, type Slab } from "@synod/wire";
 
 /** An actor that a host runs: a driver with its role, or a client. */
 export interface HostedActor<Message> {
@@ -35,6 +35,8 @@ export interface HostOptions<Message> {
   readonly lends?: boolean;
   /** The endpoint of an address. */
   readonly route: (address: Address) => Endpoint;
+  /** Another thread of this process, which reaches all others only through this host. Its frames have no checksum. */
+  readonly inner?: { readonly endpoint: Endpoint; readonly transport: Transport };
   /** Whether a sender may send this message, for hosts that restrict their senders. Other messages are dropped. */
   admits?(from: Address, message: Message): boolean;
   /** Whether a message for another host is dropped. */
@@ -91,7 +93,6 @@ export class Host<Message> {
   readonly #actors = new Map<Address, Attached<Message>>();
   /** Whether an actor was called since the last round began. */
   #hasCalls = false;
-  readonly #reader: FrameReader<Message>;
   readonly #outgoing = new Map<Endpoint, FrameWriter<Message>>();
   /** The endpoints for which a frame was begun in this turn. */
   readonly #begun: Endpoint[] = [];
@@ -109,9 +110,8 @@ export class Host<Message> {
 
   constructor(options: HostOptions<Message>) {
     this.#options = options;
-    const { codec, group, checksum: requireChecksum } = options;
-    this.#reader = new FrameReader(codec, { group, requireChecksum, isSender: this.livesAt.bind(this) });
-    options.transport.receive(this.#open);
+    this.#receive(options.transport, options.checksum);
+    if (options.inner !== undefined) this.#receive(options.inner.transport, false);
   }
 
   attach(address: Address, actor: HostedActor<Message>): void {
@@ -233,13 +233,14 @@ export class Host<Message> {
 
   /** @returns false when the frame was dropped */
   #leave(endpoint: Endpoint, writer: FrameWriter<Message>): boolean {
-    const { transport } = this.#options;
+    const { transport } = endpoint === this.#options.inner?.endpoint ? this.#options.inner : this.#options;
     if (transport.sendParts === undefined) return transport.send(endpoint, writer.take());
     return transport.sendParts(endpoint, writer.takeParts(), writer.mayWait);
   }
 
   #newWriter(endpoint: Endpoint): FrameWriter<Message> {
-    const { codec, group, checksum, slab, lends, frameBytes } = this.#options;
+    const { codec, group, inner, slab, lends, frameBytes } = this.#options;
+    const checksum = this.#options.checksum && endpoint !== inner?.endpoint;
     const writer = new FrameWriter(codec, { group, checksum, slab, lends, frameBytes });
     this.#outgoing.set(endpoint, writer);
     return writer;
@@ -250,27 +251,37 @@ export class Host<Message> {
     return this.#options.route(address) === endpoint;
   }
 
-  readonly #open = (frame: Uint8Array, source: Endpoint, references?: readonly Reference[]): void => {
-    this.counters.frames += 1;
-    try {
-      this.#reader.read(frame, this.#take, source, references);
-    } catch (failure) {
-      if (!(failure instanceof DecodeError)) throw failure;
-      // The network may damage a frame, and a faulty node may write anything. The protocol treats such a frame as lost.
-      this.counters.refusedFrames += 1;
-    }
-    if (!this.#scheduled) this.#schedule();
-  };
+  #receive(transport: Transport, requireChecksum: boolean): void {
+    const { codec, group } = this.#options;
+    const reader = new FrameReader(codec, { group, requireChecksum, isSender: this.livesAt.bind(this) });
+    transport.receive((frame, source, references) => {
+      this.counters.frames += 1;
+      try {
+        reader.read(frame, this.#take, source, references);
+      } catch (failure) {
+        if (!(failure instanceof DecodeError)) throw failure;
+        // The network may damage a frame, and a faulty node may write anything. The protocol treats such a frame as lost.
+        this.counters.refusedFrames += 1;
+      }
+      if (!this.#scheduled) this.#schedule();
+    });
+  }
 
   readonly #take = (from: Address, to: Address, message: Message): void => {
     const here = this.#actors.get(to);
     if (this.#options.admits?.(from, message) === false) this.counters.refusedMessages += 1;
-    else if (here === undefined) this.counters.strayMessages += 1;
-    else {
+    else if (here !== undefined) {
       here.actor.post(from, message);
       this.#hasCalls = here.isCalled = true;
-    }
+    } else if (this.#relays(from, to)) this.send(from, to, message);
+    else this.counters.strayMessages += 1;
   };
+
+  /** Whether a message goes from the inner thread to another endpoint, or back. */
+  #relays(from: Address, to: Address): boolean {
+    const { inner, route } = this.#options;
+    return inner !== undefined && (route(from) === inner.endpoint) !== (route(to) === inner.endpoint);
+  }
 
   #schedule(): void {
     this.#scheduled = true;

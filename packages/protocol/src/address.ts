@@ -57,6 +57,22 @@ export function roleOf(address: Address): Role {
   return role;
 }
 
+/** The highest numbers of clients belong to the nodes. Each node has this many, for sessions of its own. */
+export const clientsOfNode = 4;
+export const firstClientOfNodes = maxNode + 1 - 2 ** 19;
+
+/** The number of a client that runs in the process of a node. */
+export function clientOfNode(node: number, index: number): number {
+  return firstClientOfNodes + node * clientsOfNode + index;
+}
+
+/** The node in whose process an address is; 0 for any other client. */
+export function homeOf(address: Address): number {
+  const number = nodeOf(address);
+  if (address % rolesPerNode !== 0) return number;
+  return number < firstClientOfNodes ? 0 : Math.floor((number - firstClientOfNodes) / clientsOfNode);
+}
+
 /** Whether an address is that of a role on one of the nodes from 1 to `highestNode`. */
 export function isOnNode(address: Address, role: NodeRole, highestNode: number): boolean {
   const node = (address - roles.indexOf(role)) / rolesPerNode;

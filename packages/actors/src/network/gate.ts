@@ -2,7 +2,7 @@
  * Decides which connections a node accepts. A certificate identifies a node; a certificate or a token gives a client
  * its permissions. The greeting of the other end must agree with them.
  */
-import { limits, nodeOf, roleOf } from "@synod/protocol";
+import { homeOf, limits, nodeOf, roleOf } from "@synod/protocol";
 import type { Majority } from "@synod/protocol/internal";
 import type { Endpoint } from "@synod/transports";
 import {
@@ -89,6 +89,7 @@ export class NodeGate implements Gate {
 
   admit(hello: Hello, peer: Peer, present: string | undefined): Admission {
     const { endpoint, instance, about } = hello;
+    if (roleOf(endpoint) === "client" && homeOf(endpoint) !== 0) throw new EndpointTaken("nodes use these numbers");
     if (roleOf(endpoint) === "client" && endpoint === networkEndpointOf(endpoint)) {
       // The first client with a number keeps it, so that no other client receives its answers.
       if (present !== undefined && present !== instance)

@@ -303,7 +303,9 @@ export class Session implements HostedActor<ServiceMessage> {
 
   #sendQueries(batch: Batch, now: number): void {
     stamp(batch, ++this.#tickets, now);
-    if (batch.staleMs === 0 && !this.#target.prefersReplica(now)) batch.staleMs = undefined;
+    // A replica that must answer gets the read index itself, which saves a round trip.
+    if (this.#options.learner !== undefined) batch.staleMs ??= 0;
+    else if (batch.staleMs === 0 && !this.#target.prefersReplica(now)) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
     if (batch.sequence === 0) {
       batch.sequence = batch.ticket;
@@ -453,7 +455,8 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#halted.add(node);
     this.#target.avoid(node, now);
     this.#retryAllSoon(now);
-    if (!this.#options.access.nodes.every((each) => this.#halted.has(each))) return;
+    const { learner, access } = this.#options;
+    if (learner === undefined && !access.nodes.every((each) => this.#halted.has(each))) return;
     this.#expire(Infinity);
     // Later calls ask each replica again, because any of them may have restarted.
     this.#halted.clear();

@@ -1,5 +1,5 @@
 /** A proposer while it leads: phase 2 for slot after slot, heartbeats, and reads, all in one ballot. */
-import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
+import { addressOf, homeOf, nodeOf, roleOf, type Address } from "../address.ts";
 import type { Ballot } from "../ballot.ts";
 import { Attendance } from "../leader/attendance.ts";
 import type { Preparation } from "../leader/preparation.ts";
@@ -43,6 +43,8 @@ export class Leadership implements Leader {
   readonly members: Members;
   /** The commit point in the last Accept or heartbeat. */
   #announced: Slot;
+  /** The nodes with a chosen request of their own. They answer it themselves, so they need the commit point at once. */
+  readonly #answering = new Set<number>();
   readonly #heartbeats: HeartbeatTimer;
 
   /** @param memberships the memberships after every value that `preparation` knows to be chosen */
@@ -128,6 +130,10 @@ export class Leadership implements Leader {
       if (this.reads.wantsRound) this.members.audience.asks(this.heartbeat(), out, this.reads.confirmers);
     }
     this.#indexes?.flush(this.window.commitPoint, out);
+    if (this.#answering.size > 0) {
+      this.members.audience.learns(this.heartbeat(0), out, this.#answering);
+      this.#answering.clear();
+    }
     // Accepts contain the commit point. If none follows, clients that wait at other nodes need not wait for the next tick.
     if (this.reads.readersTicks <= 0 || this.#announced === this.window.commitPoint) return;
     if (this.reads.toldReaders === this.window.commitPoint || this.window.size >= this.reads.depth) return;
@@ -147,7 +153,11 @@ export class Leadership implements Leader {
     const { chosen } = this.window;
     if (chosen.length === 0) return;
     const isTold = this.#configuration.learning === "distinguished";
-    for (const { slot, value } of chosen) {
+    for (const { slot, value, origins } of chosen) {
+      for (const { client } of origins) {
+        const home = homeOf(client);
+        if (home !== 0 && home !== this.node) this.#answering.add(home);
+      }
       if (isMembershipValue(value)) this.members.chosen(slot, value);
       if (isTold) out.send.push({ to: this.#ownLearner, message: { kind: "Learned", slot, value } });
     }

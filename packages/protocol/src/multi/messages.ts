@@ -16,7 +16,7 @@
  *     each learner counts    acceptor -> learners     : Accepted          in place of Learned: a vote for all of them
  *                            acceptor -> own learner  : AcceptedValue     a vote, and the value, once
  *
- *     watches at other nodes leader   -> acceptors x2 : Heartbeat         the commit point, if no Accept follows; no answer
+ *     waiting at other nodes leader   -> acceptors x2 : Heartbeat         the commit point, for their writes and watches
  *
  *     reads                  client   -> leader       : Read
  *                            leader   -> acceptors x3 : Heartbeat         am I still the leader?

@@ -89,9 +89,8 @@ export interface InFlight {
   ageTicks: number;
 }
 
-export interface ChosenValue {
+export interface ChosenValue extends Batch {
   readonly slot: Slot;
-  readonly value: Value;
 }
 
 export class Window {
@@ -171,7 +170,7 @@ export class Window {
       this.#sizeBytes -= next.value.length;
       this.#slots.delete(this.commitPoint);
       if (next.votes !== this.#lastVotes || next.membership.members !== this.#lastMembers) this.#noteVoters(next);
-      this.chosen.push({ slot: this.commitPoint, value: next.value });
+      this.chosen.push({ slot: this.commitPoint, value: next.value, origins: next.origins });
     }
   }
 

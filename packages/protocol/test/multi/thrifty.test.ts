@@ -1,6 +1,6 @@
 /** A thrifty leader delays messages, but never for longer than a tick. */
 import { expect, test } from "vitest";
-import { nodeOf } from "../../src/index.ts";
+import { clientOfNode, nodeOf } from "../../src/index.ts";
 import { Acceptor, configurationOf, type Proposer } from "../../src/multi/index.ts";
 import { questions } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";
@@ -119,4 +119,15 @@ test.each([
   expect(sendAfterPersist).toContainEqual(
     expect.objectContaining({ to: proposer(1), message: { kind: "Accepted", ballot: 1, slot: 1 } }),
   );
+});
+
+test("a node that answers a request itself gets the commit point at once, and no other node does", () => {
+  const role = newLeader();
+  step(role, client(clientOfNode(3, 1)), { kind: "Request", sequence: 1, command: value("a") });
+  flush(role);
+  choose(role, 1, 1, 2);
+  expect(flush(role).send).toMatchObject([{ to: acceptor(3), message: { kind: "Heartbeat", commitPoint: 1 } }]);
+  request(role, "b");
+  choose(role, 2, 1, 2);
+  expect(flush(role).send).toEqual([]);
 });

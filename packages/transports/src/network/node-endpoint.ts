@@ -1,5 +1,5 @@
-/** The endpoints of roles on a network. All roles of a node share one endpoint, and so do all clients of a process. */
-import { addressOf, maxNode, nodeOf, roleOf, type Address } from "@synod/protocol";
+/** The endpoints of roles on a network. A node shares one with its roles and its own clients, and so do the clients of any other process. */
+import { addressOf, firstClientOfNodes, homeOf, nodeOf, roleOf, type Address } from "@synod/protocol";
 import type { Endpoint } from "../transport.ts";
 
 /** Each process has this many consecutive numbers for its clients. */
@@ -10,10 +10,10 @@ export function endpointOfNode(node: number): Endpoint {
 }
 
 export function networkEndpointOf(address: Address): Endpoint {
-  const number = nodeOf(address);
-  return roleOf(address) === "client"
+  const [number, home] = [nodeOf(address), homeOf(address)];
+  return roleOf(address) === "client" && home === 0
     ? addressOf("client", number - (number % clientsOfProcess))
-    : endpointOfNode(number);
+    : endpointOfNode(home);
 }
 
 /**
@@ -21,6 +21,6 @@ export function networkEndpointOf(address: Address): Endpoint {
  * does, the nodes notice.
  */
 export function drawClientNumbers(random: () => number): number {
-  const places = Math.floor(maxNode / clientsOfProcess);
+  const places = firstClientOfNodes / clientsOfProcess;
   return clientsOfProcess * (1 + Math.floor(random() * (places - 1)));
 }
