@@ -4,12 +4,12 @@
  * when `tick` is called.
  */
 import { Connection, KeyValueClient } from "@synod/client";
-import { clientsEndpoint, endpointOf, loadProtocol, routes, type AnyMessage } from "@synod/actors";
+import { clientsEndpoint, endpointOf, loadProtocol, routes, type AnyMessage } from "@synod/actors/internal";
 import { Host } from "@synod/driver";
 import { newStore } from "@synod/machines";
 import { addressOf, tickMilliseconds } from "@synod/protocol";
-import { changeBuffers, MemoryLog, MemorySnapshots, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage";
-import type { Log } from "@synod/storage";
+import { MemoryLog, MemorySnapshots, newMemoryLogArea, newMemorySnapshotArea, type Log } from "@synod/storage";
+import { changeBuffers } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";

@@ -1,4 +1,4 @@
-import { costOf, scenarios, type Trace } from "@synod/stage";
+import { costOf, scenarios, type Trace } from "@synod/stage/internal";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";

@@ -141,10 +141,11 @@ describe.each(packages)("$name", (one) => {
 describe("synod, which has all packages inside,", () => {
   const synod = readManifest(read("package.json"));
 
-  test("exports what the public ones export", () => {
+  test("exports what the public ones export, but not their internal entries", () => {
+    const entries = [...entriesOf(packages.filter(({ isPrivate }) => !isPrivate))];
     const exported = [...synod.exports].filter(([subpath]) => subpath !== ".");
     expect(Object.fromEntries(exported.map(([subpath, targets]) => [subpath, Object.fromEntries(targets)]))).toEqual(
-      Object.fromEntries(entriesOf(packages.filter(({ isPrivate }) => !isPrivate))),
+      Object.fromEntries(entries.filter(([subpath]) => !subpath.includes("/internal"))),
     );
   });
 

@@ -4,7 +4,7 @@
  */
 import { connect } from "@synod/client";
 import { newClusterName } from "@synod/cluster/internal";
-import { makeNodeFolder, Node, type NodeConfig } from "@synod/node";
+import { makeNodeFolder, Node, type NodeConfig } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { fork, spawn, type ChildProcess } from "node:child_process";

@@ -1,4 +1,4 @@
-/** The names that are meant for users, in the order of docs/api.md. All other exports are for adapters, or for older programs. */
+/** The names that are meant for users, in the order of docs/api.md. The READMEs of the packages show the other exports. */
 
 export interface Section {
   readonly title: string;
@@ -39,7 +39,7 @@ export const sections: readonly Section[] = [
   ),
 ];
 
-/** Members that stay for older programs, that only Synod's own packages use, or that every error has. */
+/** Members that only Synod's own packages use, or that every error has. */
 export const hiddenMembers: ReadonlySet<string> = new Set([
   "machineClient",
   "ask",

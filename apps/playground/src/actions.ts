@@ -2,7 +2,7 @@
  * The actions of the user: opening a play, selecting a role or message, and changing the run. Each change can be
  * undone.
  */
-import { mostUnits, type Blow, type Fate, type Linked, type Move, type Play } from "@synod/stage";
+import { mostUnits, type Blow, type Fate, type Linked, type Move, type Play } from "@synod/stage/internal";
 import { batch, signal } from "@preact/signals";
 import { glideTo, stopAt, usualPace } from "./clock.ts";
 import { atRest, boards, newBoard, other, place, play, unit, type Board } from "./state.ts";

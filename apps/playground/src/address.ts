@@ -3,7 +3,7 @@
  * the same. Each change, and each newly opened play, is a step in the browser's history, also after the page is
  * reloaded.
  */
-import { readLink, writeChapterLink, writeLink } from "@synod/stage";
+import { readLink, writeChapterLink, writeLink } from "@synod/stage/internal";
 import { batch, effect, signal } from "@preact/signals";
 import { beginPage } from "./chapter.ts";
 import { open, takeTurn } from "./actions.ts";

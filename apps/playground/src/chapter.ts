@@ -1,5 +1,5 @@
 /** The current chapter, if one is open: a question, and plays that answer it. */
-import { chapters, readLink, type Answer, type Chapter, type ChapterPart } from "@synod/stage";
+import { chapters, readLink, type Answer, type Chapter, type ChapterPart } from "@synod/stage/internal";
 import { computed, signal } from "@preact/signals";
 import { isPlaying, pace, storyPace } from "./clock.ts";
 import { open } from "./actions.ts";

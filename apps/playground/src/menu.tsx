@@ -1,5 +1,5 @@
 /** The menu for the selected role or message. */
-import { nameOf, type Blow, type Fate, type Seen } from "@synod/stage";
+import { nameOf, type Blow, type Fate, type Seen } from "@synod/stage/internal";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { act, picked } from "./actions.ts";
 import { nodesOf } from "./partition.ts";

@@ -1,5 +1,5 @@
 /** The picture: the roles on their nodes, the quorums around them, and the messages between them. */
-import { marksOf, nameOf, type TracedMessage } from "@synod/stage";
+import { marksOf, nameOf, type TracedMessage } from "@synod/stage/internal";
 import { untracked, useSignalEffect } from "@preact/signals";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { hasPicked, isPicked, pick } from "./actions.ts";

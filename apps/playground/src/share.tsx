@@ -1,5 +1,5 @@
 /** Ways to share what is shown: a link, a command, a test, JSON lines, and a drawing. */
-import { linesOf, testOf, writeLink } from "@synod/stage";
+import { linesOf, testOf, writeLink } from "@synod/stage/internal";
 import { signal } from "@preact/signals";
 import { addressOfNow } from "./address.ts";
 import { copyText } from "./clipboard.ts";

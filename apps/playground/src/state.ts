@@ -2,7 +2,7 @@
  * The state of the page: one play, or two that are compared, and the current time. Everything on the page follows from
  * it.
  */
-import { film, newsIn, quorumsAt, tell, type Film, type Linked, type Play, type Quorums } from "@synod/stage";
+import { film, newsIn, quorumsAt, tell, type Film, type Linked, type Play, type Quorums } from "@synod/stage/internal";
 import { computed, signal, type ReadonlySignal, type Signal } from "@preact/signals";
 
 /** A play on the page. */

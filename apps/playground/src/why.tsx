@@ -2,7 +2,7 @@
  * Details behind the picture: common members of quorums, contents of disks, learners that know chosen values, and
  * whether the answers to clients are consistent.
  */
-import type { Moment } from "@synod/stage";
+import type { Moment } from "@synod/stage/internal";
 import { board, shown, unit } from "./state.ts";
 import { shorten, shortName } from "./words.ts";
 

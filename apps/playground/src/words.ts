@@ -1,5 +1,6 @@
 /** Short texts for roles and messages. */
-import { nameOf, namesOf, showReply, type Film, type Seen, type Shown, type TracedMessage } from "@synod/stage";
+import type { Film, Seen, TracedMessage } from "@synod/stage";
+import { nameOf, namesOf, showReply, type Shown } from "@synod/stage/internal";
 
 /** The purpose of a message. It determines its colour and shape. */
 export type Phase = "client" | "first" | "second" | "other";

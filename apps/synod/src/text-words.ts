@@ -1,6 +1,6 @@
 /** Node turns bytes of the command line that are not UTF-8 into U+FFFD. So two different keys would become the same one. */
 import { Refused } from "@synod/cli/failure";
-import { showError } from "@synod/client/prompt";
+import { showError } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";

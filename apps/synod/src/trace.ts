@@ -1,5 +1,5 @@
 /** `synod trace`: shows the messages of a protocol in a scenario. The real roles send them. */
-import { costOf, drawSequence, scenarios, type Scenario, type Trace } from "@synod/stage";
+import { costOf, drawSequence, scenarios, type Scenario, type Trace } from "@synod/stage/internal";
 import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";
 

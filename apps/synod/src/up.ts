@@ -11,7 +11,7 @@ import type { Reads, Recovery } from "@synod/cli/command-line";
 import type { ProgramError, ReaderGone, Refused } from "@synod/cli/failure";
 import { runCommands, type ReplyOptions } from "./shell/conversation.ts";
 import { openCommands } from "./shell/services.ts";
-import { showBytes } from "@synod/client/prompt";
+import { showBytes } from "@synod/client/internal/prompt";
 import { openTerminal } from "./shell/terminal.ts";
 
 export interface UpSettings extends ReplyOptions {

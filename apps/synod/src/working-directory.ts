@@ -1,6 +1,6 @@
 /** If the working directory was removed, Node resolves no relative path and starts no thread. */
 import { Refused } from "@synod/cli/failure";
-import { showError } from "@synod/client/prompt";
+import { showError } from "@synod/client/internal/prompt";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 

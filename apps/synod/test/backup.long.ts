@@ -2,7 +2,7 @@
  * Tests `synod snapshot` and `synod init --snapshot`.
  */
 import { connect } from "@synod/client";
-import { loadClientConfigPromise } from "@synod/node/client";
+import { loadClientConfigPromise } from "@synod/node/internal/client";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {

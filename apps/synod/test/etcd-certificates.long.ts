@@ -1,7 +1,7 @@
 /** Renews the certificates of a node that serves clients of etcd. */
 import { connect } from "@synod/client";
 import { permissionsOf } from "@synod/node/internal";
-import { RenewableKeys } from "@synod/transports/network/internal";
+import { RenewableKeys } from "@synod/transports/internal/network";
 import { freePorts } from "@synod/transports/network";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";

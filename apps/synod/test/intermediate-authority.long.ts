@@ -2,7 +2,7 @@
 import { connect } from "@synod/client";
 import { EtcdConnection } from "@synod/etcd";
 import { freePorts } from "@synod/transports/network";
-import { trustAnchorsOf } from "@synod/transports/network/internal";
+import { trustAnchorsOf } from "@synod/transports/internal/network";
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EtcdMembers, eventually, run } from "./etcd-members.ts";

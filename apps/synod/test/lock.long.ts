@@ -2,7 +2,7 @@
  * Tests `synod lock` and `synod elect` as scripts use them.
  */
 import { connect } from "@synod/client";
-import { loadClientConfigPromise } from "@synod/node/client";
+import { loadClientConfigPromise } from "@synod/node/internal/client";
 import { shellWord } from "@synod/cli/output";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
 import { connect, KeyValueClient } from "@synod/client";
-import { loadClientConfig } from "@synod/node/client";
+import { loadClientConfig } from "@synod/node/internal/client";
 import * as Effect from "effect/Effect";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

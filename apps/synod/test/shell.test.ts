@@ -11,7 +11,7 @@ import {
   type ClusterDesk,
   type ShellCommands,
   type StoreClient,
-} from "@synod/client/prompt";
+} from "@synod/client/internal/prompt";
 
 interface Stage {
   readonly shell: ShellCommands;

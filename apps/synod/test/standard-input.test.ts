@@ -1,4 +1,4 @@
-import { commandsOf, storeVerbs, type Verb } from "@synod/client/prompt";
+import { commandsOf, storeVerbs, type Verb } from "@synod/client/internal/prompt";
 import { describe, expect, test } from "vitest";
 import { readLastWord, type Input } from "../src/remote/standard-input.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Tests the keys at the prompt, with a simulated terminal.
  */
-import { withHelp } from "@synod/client/prompt";
+import { withHelp } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import { PassThrough } from "node:stream";

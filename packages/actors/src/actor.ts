@@ -1,25 +1,21 @@
 /** Runs one role in a worker thread: the role itself, its driver and its storage. */
 import { addressOf } from "@synod/protocol";
 import type { AnyMessage, Clock, NodeRole, Random, RoleStatus, Signatures } from "@synod/protocol";
-import type { Host, SnapshotRefusal } from "@synod/driver";
+import type { Host, SnapshotRefusal } from "@synod/driver/internal";
 import type { MachineError, StateMachine } from "@synod/machines";
 import {
-  beginLog,
-  errorCode,
   FileLog,
   FileSnapshots,
-  hasLog,
   MemoryLog,
   MemorySnapshots,
   nodeFiles,
   requireLog,
-  snapshotTime,
-  SyncTimes,
+  StorageError,
   type BufferChange,
   type Log,
   type SnapshotStore,
-  StorageError,
 } from "@synod/storage";
+import { beginLog, errorCode, hasLog, snapshotTime, SyncTimes } from "@synod/storage/internal";
 import type { Codec } from "@synod/wire";
 import { join } from "node:path";
 import type { RoleFolder, RoleRecovery, RoleStorage, WorkerSettings } from "./control.ts";

@@ -1,6 +1,6 @@
 /** The supervisor's record of roles that start and stop together, whether they run or not. */
 import type { NodeRole } from "@synod/protocol";
-import { changeBuffers, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage";
+import { changeBuffers, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage/internal";
 import * as Semaphore from "effect/Semaphore";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";

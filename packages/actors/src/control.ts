@@ -5,7 +5,7 @@
 import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
 import type { QuotaWish } from "@synod/store/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
-import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage";
+import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { Permission, TlsKeys } from "@synod/transports/network";

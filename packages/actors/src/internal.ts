@@ -1,4 +1,22 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./control.ts";
+export { importDefinitions } from "./definitions.ts";
+export * from "./machine-module.ts";
+export type { NodeCertificates } from "./network/certificate-questions.ts";
+export { generationFile, readGeneration, replacedNotice, writeGeneration } from "./network/generation.ts";
+export { newDisk } from "./network/known-disks.ts";
+export { revokedFile, writeRevokedFile } from "./network/revoked-file.ts";
+export * from "./network/settings.ts";
+export type * from "./network/traffic.ts";
+export * from "./node-keys.ts";
+export { NodeStarts } from "./node-starts.ts";
+export * from "./placement.ts";
+export type { Joiners, ProtocolOptions } from "@synod/protocol/internal";
+export type { Plan, Surroundings } from "./protocols/hosted.ts";
+export * from "./real-time.ts";
+export { roleFolder, type ClusterFolder } from "./child.ts";
+export type { SigningSettings } from "./signing.ts";
 export type { LocalNode } from "./network/local-node.ts";
 export { startService, type Remote, type RunningService, type Service } from "./network/service.ts";
 export { isDiskError, lacksFiles, mayPass } from "./passing-failures.ts";

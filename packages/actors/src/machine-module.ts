@@ -1,5 +1,5 @@
 /** Finds the module of a state machine. The main thread checks it, and the threads of the roles import it. */
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 import type { MachineModule } from "./control.ts";
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { Host } from "@synod/driver";
 import { encodeClose, encodeOpen, ReplyReader, RequestWriter } from "@synod/machines";
-import { addressOf, maxNode, tickMilliseconds } from "@synod/protocol";
+import { addressOf, maxNode, tickMilliseconds } from "@synod/protocol/internal";
 import type { Access, AnyMessage, Request, Response } from "@synod/protocol";
 import type { Write } from "@synod/store/internal";
 import { randomInt } from "node:crypto";

@@ -4,7 +4,7 @@
  * different one.
  */
 import { keyPairOf, makeKeyPair, newKeyPair, type KeyPair } from "@synod/signatures";
-import { isThere, StorageError } from "@synod/storage";
+import { isThere, StorageError } from "@synod/storage/internal";
 import { join } from "node:path";
 
 /** The public key of each node, in PEM. */

@@ -6,7 +6,8 @@
  * file beside the folder and by the other nodes. If the list lacks a remembered start, the folder is an old copy. A
  * start is added to the list before others learn of it, so a crash never makes a current folder look old.
  */
-import { isFull, isThere, readIfThere, StorageError, writeWholeFile, writeWholeFileLater } from "@synod/storage";
+import { StorageError } from "@synod/storage";
+import { isFull, isThere, readIfThere, writeWholeFile, writeWholeFileLater } from "@synod/storage/internal";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /** Decides which roles share a thread. The roles themselves run the same code in either case. */
-import { addressOf, rolesPerNode, type Address, type NodeRole } from "@synod/protocol";
+import { addressOf, rolesPerNode, type Address, type NodeRole } from "@synod/protocol/internal";
 import type { Endpoint } from "@synod/transports";
 import { availableParallelism } from "node:os";
 

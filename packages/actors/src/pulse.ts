@@ -7,7 +7,7 @@
  * always stays in its event loop.
  */
 import { tickMilliseconds, timing } from "@synod/protocol";
-import { attentive, Sleep, sparing, type SleepingRoles } from "@synod/driver";
+import { attentive, Sleep, sparing, type SleepingRoles } from "@synod/driver/internal";
 import { performance } from "node:perf_hooks";
 import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 

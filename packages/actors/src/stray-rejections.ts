@@ -3,7 +3,7 @@
  * every replica, and again at each replay of the log. So it is only reported. An error in Synod's own code still ends the
  * thread, because it may have interrupted a role.
  */
-import { errorCode } from "@synod/storage";
+import { errorCode } from "@synod/storage/internal";
 import { unescape } from "node:querystring";
 import { clearImmediate, setImmediate } from "node:timers";
 

@@ -4,7 +4,7 @@ import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import { Worker } from "node:worker_threads";
-import { Bell } from "@synod/transports/bell";
+import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { pause } from "./real-time.ts";
 import { workerScript } from "./worker-script.ts";

@@ -1,5 +1,5 @@
 /** Finds the script for worker threads. It is beside this module, both in the sources and in the build. */
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 
 /** @throws Error when a bundler has left the script out */
 export function workerScript(): URL {

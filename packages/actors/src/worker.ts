@@ -1,6 +1,6 @@
 /** The script of a worker thread. The supervisor tells it over comlink which roles to run. */
 import { addressOf, type Address, type AnyMessage, type NodeRole, type RoleStatus } from "@synod/protocol";
-import { AppliedValues, Host } from "@synod/driver";
+import { AppliedValues, Host } from "@synod/driver/internal";
 import { LogTail } from "@synod/machines/internal";
 import type { StorageError } from "@synod/storage";
 import { MessagePortTransport } from "@synod/transports/message-port";

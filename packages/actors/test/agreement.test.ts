@@ -1,4 +1,4 @@
-import { AppliedValues } from "@synod/driver";
+import { AppliedValues } from "@synod/driver/internal";
 import { expect, test } from "vitest";
 import { Agreement } from "../src/network/agreement.ts";
 

@@ -13,7 +13,7 @@ import {
 } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { encodeAccounts, encodeSetQuota, encodeStatus, storeMachine } from "@synod/store/internal";
-import { permissions } from "@synod/transports/network";
+import { permissions } from "@synod/transports/internal/network";
 import type { ByteWriter } from "@synod/wire";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";

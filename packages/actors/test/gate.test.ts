@@ -1,5 +1,5 @@
 import { addressOf, leaderAccess } from "@synod/protocol";
-import { clientsOfProcess, endpointOfNode, type Hello, type Peer } from "@synod/transports/network";
+import { clientsOfProcess, endpointOfNode, type Hello, type Peer } from "@synod/transports/internal/network";
 import { createHash, type X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

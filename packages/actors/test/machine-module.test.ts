@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { importMachine, keyValueModule } from "../src/index.ts";
+import { importMachine, keyValueModule } from "../src/internal.ts";
 
 /** A module named ledger.ts, in a folder that has only these files. Each exports its own name. */
 async function imported(...files: readonly string[]): Promise<unknown> {

@@ -1,7 +1,7 @@
-import { AppliedValues } from "@synod/driver";
+import { AppliedValues } from "@synod/driver/internal";
 import { encodeClose } from "@synod/machines";
-import { addressOf, everyReplica, leaderAccess } from "@synod/protocol";
-import { clientsOfProcess, endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/network";
+import { addressOf, everyReplica, leaderAccess } from "@synod/protocol/internal";
+import { clientsOfProcess, endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/internal/network";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";

@@ -2,7 +2,7 @@
  * Nodes whose data folder was put back from a copy, as the gates of two nodes see them.
  */
 import { leaderAccess } from "@synod/protocol";
-import { endpointOfNode } from "@synod/transports/network";
+import { endpointOfNode } from "@synod/transports/internal/network";
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 import { addressOf, type NodeRole } from "@synod/protocol";
 import { expect, test } from "vitest";
-import { clientsEndpoint, endpointOf, placements, planThreads, usualPlacement } from "../src/index.ts";
+import { clientsEndpoint, endpointOf, placements, planThreads, usualPlacement } from "../src/internal.ts";
 
 const roles: readonly NodeRole[] = ["proposer", "acceptor", "learner"];
 const nodes = [1, 2, 3].map((node) => ({ node, roles }));

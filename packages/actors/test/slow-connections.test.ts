@@ -1,6 +1,6 @@
-import { addressOf, roleOf, unchanged } from "@synod/protocol";
-import type { Heartbeat, Message } from "@synod/protocol/multi";
-import { endpointOfNode } from "@synod/transports/network";
+import { addressOf, roleOf, unchanged } from "@synod/protocol/internal";
+import type { Heartbeat, Message } from "@synod/protocol/internal/multi";
+import { endpointOfNode } from "@synod/transports/internal/network";
 import { performance } from "node:perf_hooks";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { LastHeartbeats } from "../src/network/slow/last-heartbeats.ts";

@@ -1,6 +1,6 @@
 /** The flags that describe a cluster in this process, for the commands that start one. */
-import { loadProtocol, placements, protocols, usualPlacement } from "@synod/actors";
-import { maxAcceptors } from "@synod/protocol";
+import { loadProtocol, placements, protocols, usualPlacement } from "@synod/actors/internal";
+import { maxAcceptors } from "@synod/protocol/internal";
 import * as Effect from "effect/Effect";
 import * as Flag from "effect/cli/Flag";
 import { wholeNumber } from "./command-line.ts";

@@ -12,7 +12,7 @@ import * as Flag from "effect/cli/Flag";
 import * as GlobalFlag from "effect/cli/GlobalFlag";
 import type * as CliError from "effect/cli/CliError";
 import type * as HelpDoc from "effect/cli/HelpDoc";
-import { showError } from "@synod/client/prompt";
+import { showError } from "@synod/client/internal/prompt";
 
 const plain = CliOutput.defaultFormatter({ colors: false });
 

@@ -6,7 +6,7 @@ import * as Data from "effect/Data";
 import * as Effect from "effect/Effect";
 import * as Runtime from "effect/Runtime";
 import * as CliError from "effect/cli/CliError";
-import { showError } from "@synod/client/prompt";
+import { showError } from "@synod/client/internal/prompt";
 
 export class ProgramError extends Data.TaggedError("ProgramError")<{ readonly message: string }> {
   override get [CliError.userMessage](): string {

@@ -3,7 +3,7 @@
  */
 import * as Effect from "effect/Effect";
 import { ProgramError, ReaderGone } from "./failure.ts";
-import { visibleData } from "@synod/client/prompt";
+import { visibleData } from "@synod/client/internal/prompt";
 
 /** Without a listener, an error of stdout would end the process. Errors are reported to the callers that print. */
 const ignoreError = (): void => undefined;

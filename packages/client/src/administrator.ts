@@ -3,13 +3,13 @@
  * the request until the change applies or is refused. Repeating is harmless: if the change has already been made, the
  * answer says so.
  */
-import { addressOf, changeRefusals, type Change, type ChangeRefusal } from "@synod/protocol";
+import { addressOf, changeRefusals, type Change, type ChangeRefusal } from "@synod/protocol/internal";
 import type {
   ChangeRefused as Refusal,
   NoQuorum as NoQuorumMessage,
   ReconfigurationMessage,
   Redirect,
-} from "@synod/protocol";
+} from "@synod/protocol/internal";
 import type { CallOptions } from "./base/admission.ts";
 import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";

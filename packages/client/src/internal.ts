@@ -1,9 +1,23 @@
-/** What only Synod's own packages use. It may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export { admit } from "./base/admission.ts";
+export * from "./effect/machine.ts";
+export * from "./base/client-base.ts";
+export { ClientBase } from "./base/client-base.ts";
+export { LocalClients } from "./local-clients.ts";
+export * from "./session/machine-client.ts";
+export { MachineClient } from "./session/machine-client.ts";
+export { MessageMemory } from "./messages/message-memory.ts";
+export * from "./messages/multicast.ts";
+export { CoordinationClient } from "./key-value/coordination.ts";
+export * from "./remote/errors.ts";
+export * from "./status.ts";
+export { StoreClient } from "./key-value/store.ts";
 export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./machines/types.ts";
 export { LeaseQueue, type QueueEntry } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export { sharedStart, type StoreStatus } from "@synod/store/internal";
-export type { RangePage } from "@synod/machines";
+export type { RangePage } from "@synod/machines/internal";
 export { continued, pushed } from "./key-value/changes.ts";
 export type { ReplicaChanges } from "./key-value/replica-history.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
@@ -22,4 +36,3 @@ export { membersIn } from "./status.ts";
 export { visible } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
 export { crc32c } from "@synod/wire";
-export type { Connection } from "./session/connection.ts";

@@ -5,7 +5,7 @@
  * of each client.
  */
 import { addressOf, type Address } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { performance } from "node:perf_hooks";
 import type { CallOptions } from "./base/admission.ts";
 import { queryOptions, requireKnown } from "./base/known-options.ts";

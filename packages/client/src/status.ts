@@ -1,7 +1,7 @@
 /**
  * The state of a cluster as its roles report it, wherever they run.
  */
-import { nodeRoles, type NodeRole, type RoleReport } from "@synod/protocol";
+import { nodeRoles, type NodeRole, type RoleReport } from "@synod/protocol/internal";
 
 export interface ClusterStatus {
   /** The leader's node, or 0 if there is no leader. */

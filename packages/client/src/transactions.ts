@@ -3,7 +3,7 @@
  * store them, and commits all writes or none.
  */
 import { addressOf, ballotOwner, limits, nodeOf, roleOf, type Address, type NodeRole } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { CallOptions } from "./base/admission.ts";
 import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls } from "./base/calls.ts";

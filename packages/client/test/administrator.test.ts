@@ -1,7 +1,7 @@
 /**
  * Tests an administrator. The test decides how the proposers answer.
  */
-import { addressOf, changeRefusals, nodeOf, type Reconfigure, type Transfer } from "@synod/protocol";
+import { addressOf, changeRefusals, nodeOf, type Reconfigure, type Transfer } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
 import { expect, test } from "vitest";
 import { AdministratorClient, Cancelled, ChangeRefused, Closed, NoQuorum, Timeout } from "../src/index.ts";

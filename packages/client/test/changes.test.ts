@@ -1,4 +1,5 @@
-import { encodeTransaction, newStore as newMachine, Replica, StoreError, type HistoryPage } from "@synod/machines";
+import { newStore as newMachine, Replica, StoreError, type HistoryPage } from "@synod/machines";
+import { encodeTransaction } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Changes } from "../src/key-value/changes.ts";

@@ -1,4 +1,4 @@
-import { complete, keysOf, withHelp, type ShellCommands } from "@synod/client/prompt";
+import { complete, keysOf, withHelp, type ShellCommands } from "@synod/client/internal/prompt";
 import { describe, expect, test } from "vitest";
 
 const command = (usage: string) => ({ usage, help: "", words: 1, run: async () => undefined });

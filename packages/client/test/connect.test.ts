@@ -2,7 +2,7 @@
  * Tests connections to a node in another process, which the test simulates.
  */
 import { leaderAccess } from "@synod/protocol";
-import { endpointOfNode, freePorts, NetworkTransport, parsePlace } from "@synod/transports/network";
+import { endpointOfNode, freePorts, NetworkTransport, parsePlace } from "@synod/transports/internal/network";
 import { once } from "node:events";
 import { createConnection, createServer, type AddressInfo } from "node:net";
 import { pipeline } from "node:stream";

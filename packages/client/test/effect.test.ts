@@ -11,8 +11,6 @@ import {
   jsonCodec,
   KeyValue,
   KeyValueClient,
-  MachineClient,
-  machineEffects,
   MachineHalted,
   NoQuorum,
   NotPermitted,
@@ -23,6 +21,7 @@ import {
   type CallOptions,
   type QueryOptions,
 } from "../src/index.ts";
+import { MachineClient, machineEffects } from "../src/internal.ts";
 import { scheduleOf } from "../src/effect/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 

@@ -2,18 +2,16 @@
  * The answers to all reads of one turn must fit into one message. The client repeats the reads that did not fit.
  */
 import { limits, type StaleRead } from "@synod/protocol";
+import { encodePut, jsonMachine, newStore } from "@synod/machines";
 import {
   encodeJson,
-  encodePut,
   encodeRange,
-  jsonMachine,
-  newStore,
+  encodeTransaction,
   readJson,
   readRangePage,
-  encodeTransaction,
   readTransactionReply,
-} from "@synod/machines";
-import { encodeHistory, readHistory } from "@synod/store";
+} from "@synod/machines/internal";
+import { encodeHistory, readHistory } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { CommandRefused, Timeout } from "../src/index.ts";

@@ -1,5 +1,5 @@
 /** Results above the size of an answer, and readers that a compaction overtakes. */
-import { encodeGrant, newStore } from "@synod/machines";
+import { encodeGrant, newStore } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { realTime } from "../src/base/time.ts";

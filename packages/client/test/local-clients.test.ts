@@ -6,7 +6,7 @@ import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
 import { expect, onTestFinished, test } from "vitest";
-import { Closed, Connection, KeyValueClient, LocalClients } from "../src/index.ts";
+import { Closed, Connection, KeyValueClient, LocalClients } from "../src/internal.ts";
 
 const proposer = addressOf("proposer", 1);
 const clients = addressOf("client", 0);

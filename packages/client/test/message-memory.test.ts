@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { addressOf, nodeOf } from "@synod/protocol";
-import type { Delivered } from "@synod/protocol/derecho";
+import type { Delivered } from "@synod/protocol/internal/derecho";
 import { setImmediate } from "node:timers/promises";
 import { Following } from "../src/messages/following.ts";
 import { MessageBatch } from "../src/messages/message-batch.ts";

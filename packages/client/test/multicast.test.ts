@@ -1,5 +1,5 @@
 import { addressOf } from "@synod/protocol";
-import { layout, messagesOf, type PlainMessage } from "@synod/protocol/derecho";
+import { layout, messagesOf, type PlainMessage } from "@synod/protocol/internal/derecho";
 import { expect, test } from "vitest";
 import { MulticastClient, Timeout } from "../src/index.ts";
 import { answerTo, failureOf } from "./client-time.ts";

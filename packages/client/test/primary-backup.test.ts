@@ -2,7 +2,7 @@
  * Tests a client of primary-backup. The test decides how the view server and the servers answer.
  */
 import { addressOf, nodeOf } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { expect, test } from "vitest";
 import { Cancelled, CommandRefused, PrimaryClient, UnreadableReply } from "../src/index.ts";
 import { answerTo, failureOf, pass } from "./client-time.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { messagesOf } from "@synod/protocol/derecho";
+import { messagesOf } from "@synod/protocol/internal/derecho";
 import { setImmediate } from "node:timers/promises";
 import type { CallOptions } from "../src/index.ts";
 import { MessageMemory } from "../src/messages/message-memory.ts";

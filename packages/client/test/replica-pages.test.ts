@@ -1,13 +1,6 @@
 /** A list beside a replica is read from that replica, page by page, but only if the replica is new enough. */
-import {
-  encodeCompact,
-  encodePut,
-  encodeRange,
-  newStore,
-  Replica,
-  StoreError,
-  type PageRequest,
-} from "@synod/machines";
+import { encodePut, newStore, Replica, StoreError } from "@synod/machines";
+import { encodeCompact, encodeRange, type PageRequest } from "@synod/machines/internal";
 import { readEncodedPage } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";

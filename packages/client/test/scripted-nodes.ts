@@ -6,7 +6,7 @@ import { Host } from "@synod/driver";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
-import type { AttachedClient, ClientPlace } from "../src/index.ts";
+import type { AttachedClient, ClientPlace } from "../src/internal.ts";
 import type { Time } from "../src/base/time.ts";
 import { heldTime } from "./client-time.ts";
 

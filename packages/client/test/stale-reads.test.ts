@@ -1,8 +1,8 @@
 /**
  * Tests reads that accept older answers: which replica is asked, and what happens if it is silent.
  */
-import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol";
-import { encodeGet, queriesOf, readValue } from "@synod/machines";
+import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol/internal";
+import { encodeGet, queriesOf, readValue } from "@synod/machines/internal";
 import { describe, expect, test } from "vitest";
 import { forwarded } from "../src/base/forwarded.ts";
 import type { Connection, QueryOptions } from "../src/index.ts";

@@ -1,6 +1,6 @@
 import type { RoleState } from "@synod/client";
 import { expect, test } from "vitest";
-import { showBytes, showStatus } from "@synod/client/prompt";
+import { showBytes, showStatus } from "@synod/client/internal/prompt";
 
 function state(role: RoleState["role"], status: Record<string, string | number> | undefined, thread = 1): RoleState {
   const report = status === undefined ? undefined : { node: 1, role, thread, status };

@@ -2,7 +2,7 @@
  * Tests a client of transactions. The test decides how the coordinators and participants answer.
  */
 import { addressOf, limits, nodeOf, roleOf } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { expect, test } from "vitest";
 import {
   Cancelled,

@@ -1,4 +1,4 @@
-import { StoreError, type PageRequest, type RangePage, type RangeRequest } from "@synod/machines";
+import { StoreError, type PageRequest, type RangePage, type RangeRequest } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { promiseOf } from "../src/base/routine.ts";
 import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";

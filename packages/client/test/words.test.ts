@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { quoteWord, splitWords, WordsError } from "@synod/client/prompt";
+import { quoteWord, splitWords, WordsError } from "@synod/client/internal/prompt";
 
 const raw = String.raw;
 

@@ -3,7 +3,7 @@
  * one without revisions. The name of the cluster tells which, because all its nodes have it, also those that join later.
  * It is a UUID of version 8 (RFC 9562 §5.8), and those of earlier releases are of version 4.
  */
-import { keyValueModule, type MachineModule, type Plan } from "@synod/actors";
+import { keyValueModule, type MachineModule, type Plan } from "@synod/actors/internal";
 import { randomUUID } from "node:crypto";
 
 const versionAt = 14;

@@ -4,9 +4,9 @@
  * `Cluster.start` is for programs that use promises, `Cluster.scoped` and `Cluster.layer` for those that use Effect;
  * both are the same cluster.
  */
-import type { Access, Change, NodeRole } from "@synod/protocol";
-import { clientsEndpoint, routes, runPromise, Supervisor, UnknownActor, type ActorError } from "@synod/actors";
-import type { Plan, RoleRecovery, Service } from "@synod/actors";
+import type { Access, Change, NodeRole, Service } from "@synod/protocol/internal";
+import { runPromise, Supervisor, UnknownActor, type ActorError, type RoleRecovery } from "@synod/actors";
+import { clientsEndpoint, routes, type Plan } from "@synod/actors/internal";
 import {
   AdministratorClient,
   Closed,
@@ -19,11 +19,18 @@ import {
   MachineClient,
   MessageMemory,
   MulticastClient,
-  requireMember,
   PrimaryClient,
+  requireMember,
   TransactionClient,
-} from "@synod/client";
-import type { CallOptions, ChangeMade, AttachedClient, ClusterStatus, ClientPlace, MachineCodec } from "@synod/client";
+} from "@synod/client/internal";
+import type {
+  AttachedClient,
+  CallOptions,
+  ChangeMade,
+  ClientPlace,
+  ClusterStatus,
+  MachineCodec,
+} from "@synod/client/internal";
 import type { ClientOf, Queue, QueueOptions, Schedule, ScheduledRun, ScheduleOptions } from "@synod/client";
 import { JobClients, MachineClients } from "@synod/client/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";

@@ -1,5 +1,5 @@
 /** Finds the modules of defined machines, which worker threads import. */
-import type { DefinitionsModule } from "@synod/actors";
+import type { DefinitionsModule } from "@synod/actors/internal";
 import { builtInMachines, variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";

@@ -1,8 +1,9 @@
 /**
  * The data folder of a cluster. Only one process can use it at a time, and a marker file says which cluster it holds.
  */
-import { generationFile, newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "@synod/actors";
-import { FileLog, isThere, lockFolder, nodeFiles, readIfThere, StorageError, writeWholeFile } from "@synod/storage";
+import { generationFile, newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "@synod/actors/internal";
+import { FileLog, lockFolder, nodeFiles, StorageError } from "@synod/storage";
+import { isThere, readIfThere, writeWholeFile } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";

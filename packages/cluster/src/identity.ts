@@ -9,7 +9,7 @@ import {
   type KnownKeys,
   type NodeKeys,
   type Plan,
-} from "@synod/actors";
+} from "@synod/actors/internal";
 import { newClusterName } from "./cluster-name.ts";
 
 export interface Identity {

@@ -1,6 +1,7 @@
 /**
  * A whole cluster in one process.
  */
-export * from "./cluster.ts";
-export * from "./errors.ts";
-export * from "./options.ts";
+export { Cluster, ClusterService, keyValueLayer } from "./cluster.ts";
+export type { StartError, ClusterStatus, RoleState, Recovered } from "./cluster.ts";
+export { WrongService, ConfigurationError } from "./errors.ts";
+export type { MachineSource, ClusterOptions } from "./options.ts";

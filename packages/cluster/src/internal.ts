@@ -1,4 +1,6 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./options.ts";
 export { newClusterName, storeModuleOf } from "./cluster-name.ts";
 export { quotaOf } from "./quota.ts";
 export { modulesOf } from "./defined-machines.ts";

@@ -1,5 +1,5 @@
 /** Before a cluster with a user's code stops, it writes snapshots. The next start then runs no command with changed code. */
-import { pause, type RoleReport, type Supervisor } from "@synod/actors";
+import { pause, type RoleReport, type Supervisor } from "@synod/actors/internal";
 import * as Effect from "effect/Effect";
 
 /**

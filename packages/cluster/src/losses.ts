@@ -2,7 +2,7 @@
  * Finds out what was lost when a cluster starts from its folder: the disk of a node, a log, or a key. A node that lacks
  * its promises must not take part under its old number. The others continue if they can still decide.
  */
-import type { ActorState, NodePlan, Plan, RoleRecovery } from "@synod/actors";
+import type { ActorState, NodePlan, Plan, RoleRecovery } from "@synod/actors/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import { StorageError } from "@synod/storage";
 import * as Effect from "effect/Effect";

@@ -1,7 +1,7 @@
 /**
  * Reads the marker file `cluster.json` in the data folder of a cluster.
  */
-import { isThere, StorageError } from "@synod/storage";
+import { isThere, StorageError } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { ConfigurationError } from "./errors.ts";

@@ -2,9 +2,9 @@
  * Changes the members of a running cluster. The threads of a new node start before it becomes a member, and those
  * of a removed node run until the others no longer need it.
  */
-import { runPromise, type Joiners, type Supervisor } from "@synod/actors";
-import { admit, ChangeRefused, type AdministratorClient, type CallOptions, type ChangeMade } from "@synod/client";
-import { standingOf } from "@synod/client/internal";
+import { runPromise, type Joiners, type Supervisor } from "@synod/actors/internal";
+import { ChangeRefused, type AdministratorClient, type CallOptions, type ChangeMade } from "@synod/client";
+import { admit, standingOf } from "@synod/client/internal";
 import type { Change, NodeRole } from "@synod/protocol";
 import { inspect } from "node:util";
 import type { Roster } from "./roster.ts";

@@ -1,11 +1,17 @@
 /**
  * The options of a cluster, and their validation.
  */
-import { maxAcceptors, tickMilliseconds } from "@synod/protocol";
-import { electionTimeouts } from "@synod/protocol/internal";
-import { loadProtocol, placements, usualPlacement, type MachineModule, type Placement, type Plan } from "@synod/actors";
-import type { PathKind, QuorumSizes, SigningPlace } from "@synod/actors";
-import { guardedLogger, toStderr } from "@synod/actors/internal";
+import { electionTimeouts, maxAcceptors, tickMilliseconds } from "@synod/protocol/internal";
+import {
+  loadProtocol,
+  placements,
+  type MachineModule,
+  type PathKind,
+  type Placement,
+  type QuorumSizes,
+  type SigningPlace,
+} from "@synod/actors";
+import { guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
 import type { MachineDefinition } from "@synod/machines";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";

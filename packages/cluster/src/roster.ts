@@ -1,4 +1,4 @@
-import type { Plan } from "@synod/actors";
+import type { Plan } from "@synod/actors/internal";
 
 /**
  * The nodes of a cluster: the first ones and those that joined, without those that left. Numbers are never reused: a

@@ -1,5 +1,5 @@
 /** Makes copied files durable. Neither `cp` nor Node's copying does that, so a power failure could empty them. */
-import { errorCode, nodeFiles } from "@synod/storage";
+import { errorCode, nodeFiles } from "@synod/storage/internal";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 

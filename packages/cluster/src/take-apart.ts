@@ -2,7 +2,7 @@
  * Splits the folder of a cluster in one process into a folder for each node, with which the nodes continue on separate
  * machines. It remains the same cluster, with all promises of its nodes.
  */
-import { isThere, lockFolder, nodeFiles, StorageError } from "@synod/storage";
+import { isThere, lockFolder, nodeFiles, StorageError } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { cp, rm } from "node:fs/promises";

@@ -2,7 +2,7 @@
  * After SYNOD_TRUST_NODE, the first replica that answers is the trusted one. Its state lasts only when the others have taken it, and
  * all have a snapshot. A program has no other sign of that than the end of its start.
  */
-import { pause, type RoleReport, type Supervisor } from "@synod/actors";
+import { pause, type RoleReport, type Supervisor } from "@synod/actors/internal";
 import * as Effect from "effect/Effect";
 import { performance } from "node:perf_hooks";
 

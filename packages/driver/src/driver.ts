@@ -6,7 +6,6 @@
  * the host. A sync may complete at once or later; meanwhile only the messages that depend on it wait.
  */
 import {
-  empty,
   limits,
   newOutput,
   tickMilliseconds,
@@ -15,9 +14,9 @@ import {
   type Output,
   type RoleMachine,
 } from "@synod/protocol";
-import { stalledSyncMs } from "@synod/protocol/internal";
+import { empty, stalledSyncMs } from "@synod/protocol/internal";
 import type { Log, Recovery, StorageError } from "@synod/storage";
-import { ByteReader, ByteWriter, referredBytes, type Codec } from "@synod/wire";
+import { ByteReader, ByteWriter, referredBytes, type Codec } from "@synod/wire/internal";
 
 /** Converts the entries of a role to records of the log. */
 export interface EntryCodec<Entry> {

@@ -2,9 +2,9 @@
  * Runs the drivers of one thread, browser page or simulated process. A host opens the frames that arrive, lets each
  * driver take a turn, and sends the messages of a turn as one frame for each destination.
  */
-import { empty, roleOf, type Address } from "@synod/protocol";
+import { empty, roleOf, type Address } from "@synod/protocol/internal";
 import type { Endpoint, Transport } from "@synod/transports";
-import { DecodeError, FrameReader, FrameWriter, type Codec, type Slab } from "@synod/wire";
+import { DecodeError, FrameReader, FrameWriter, type Codec, type Slab } from "@synod/wire/internal";
 
 /** An actor that a host runs: a driver with its role, or a client. */
 export interface HostedActor<Message> {

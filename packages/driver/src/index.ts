@@ -1,11 +1,7 @@
 /** The loop that runs each role, in every environment. */
-export * from "./applied-values.ts";
-export * from "./driver.ts";
-export * from "./host.ts";
-export * from "./leaving.ts";
-export * from "./membership-snapshot.ts";
-export * from "./due-proposals.ts";
-export * from "./replication.ts";
-export * from "./role-actor.ts";
-export * from "./sealing.ts";
-export * from "./sleep.ts";
+export { Driver, type DriverOptions, type DriverCounters } from "./driver.ts";
+export { Host, type HostedActor, type HostOptions, type HostCounters } from "./host.ts";
+export { Replication, type ReplicationOptions } from "./replication.ts";
+export type { Backing } from "./role-actor.ts";
+export { Sealing, type SealingOptions, type SealingCounters } from "./sealing.ts";
+export { Sleep, type SleepingRoles, type Patience } from "./sleep.ts";

@@ -4,7 +4,7 @@
  *
  *     length u32 | history of memberships | the replica's snapshot
  */
-import { areMemberships } from "@synod/protocol";
+import { areMemberships } from "@synod/protocol/internal";
 import { ByteWriter, DecodeError } from "@synod/wire";
 
 /** The limit for the length of a history. The longest one has two memberships with the most members. */

@@ -3,20 +3,15 @@
  * the learner delivers, and answers clients. It writes snapshots, so that logs can be trimmed, and sends them to
  * learners that are behind.
  */
+import { limits, nodeOf, type Address, type ReplicaDelivery, type Response, type RoleStatus } from "@synod/protocol";
 import {
-  limits,
-  nodeOf,
   noOp,
   unchanged,
-  type Address,
   type Memberships,
   type PartDelivery,
-  type ReplicaDelivery,
-  type Response,
-  type RoleStatus,
   type ServeDelivery,
   type SnapshotPart,
-} from "@synod/protocol";
+} from "@synod/protocol/internal";
 import {
   encodeHalted,
   failedMigrationSlot,

@@ -1,20 +1,9 @@
 /** The time of a lease of 10 s, as a replica counts it through outages and elections. */
-import {
-  encodeGrant,
-  encodeLease,
-  encodeLeases,
-  encodeOpen,
-  encodeRenew,
-  jsonMachine,
-  newStore,
-  readLease,
-  readLeases,
-  Replica,
-  RequestWriter,
-} from "@synod/machines";
+import { encodeOpen, jsonMachine, newStore, Replica, RequestWriter } from "@synod/machines";
+import { encodeGrant, encodeLease, encodeLeases, encodeRenew, readLease, readLeases } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
-import { DueProposals } from "../src/index.ts";
+import { DueProposals } from "../src/internal.ts";
 
 function leased(count = 1n) {
   const machine = newStore();

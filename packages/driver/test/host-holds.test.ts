@@ -1,6 +1,6 @@
 import { addressOf } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { newTransportCounters } from "@synod/transports";
+import { newTransportCounters } from "@synod/transports/internal";
 import { newCodec, readFrame } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Host } from "../src/index.ts";

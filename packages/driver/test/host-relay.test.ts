@@ -1,6 +1,6 @@
 import { addressOf, nodeOf } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { newTransportCounters } from "@synod/transports";
+import { newTransportCounters } from "@synod/transports/internal";
 import { FrameWriter, newCodec, readFrame } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Host } from "../src/index.ts";

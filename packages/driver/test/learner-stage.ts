@@ -2,7 +2,7 @@
  * A learner with its replica and snapshots, whose messages and later jobs the test passes on one by one.
  */
 import { addressOf, nodeOf, type Address } from "@synod/protocol";
-import * as multi from "@synod/protocol/multi";
+import * as multi from "@synod/protocol/internal/multi";
 import {
   type MachineError,
   encodeGet,
@@ -26,7 +26,7 @@ import {
 } from "@synod/storage";
 import { ByteReader, ByteWriter, newCodec } from "@synod/wire";
 import type { Comparing } from "../src/comparison/comparisons.ts";
-import { Driver, Replication, type SnapshotRefusal } from "../src/index.ts";
+import { Driver, Replication, type SnapshotRefusal } from "../src/internal.ts";
 
 const codec = newCodec<multi.Message>(multi.layout);
 const client = addressOf("client", 1);

@@ -1,6 +1,6 @@
 /** Clients in a replica's thread may query it after each slot, but only while its state can be trusted. */
 import { encodeCheck, encodeGet, newStore, Replica } from "@synod/machines/internal";
-import { configurationOf, firstMemberships, Learner } from "@synod/protocol/multi";
+import { configurationOf, firstMemberships, Learner } from "@synod/protocol/internal/multi";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
 import { ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";

@@ -1,4 +1,4 @@
-import { addressOf, noOp } from "@synod/protocol";
+import { addressOf, noOp } from "@synod/protocol/internal";
 import { encodeCheck } from "@synod/machines/internal";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
 import { crc32c } from "@synod/wire";

@@ -1,14 +1,7 @@
-import { addressOf, encodeMembership, majority, membershipOf, limits, noOp, unchanged } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import {
-  encodeBegin,
-  encodeHistory,
-  encodeState,
-  jsonMachine,
-  QueryWriter,
-  RequestWriter,
-  type StateMachine,
-} from "@synod/machines";
+import { addressOf, encodeMembership, limits, majority, membershipOf, noOp, unchanged } from "@synod/protocol/internal";
+import type * as multi from "@synod/protocol/internal/multi";
+import { jsonMachine, QueryWriter, RequestWriter, type StateMachine } from "@synod/machines";
+import { encodeBegin, encodeHistory, encodeState } from "@synod/machines/internal";
 import {
   FileSnapshots,
   MemorySnapshots,

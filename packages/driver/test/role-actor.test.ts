@@ -1,7 +1,7 @@
 import { addressOf } from "@synod/protocol";
 import { MemoryLog, newMemoryLogArea, StorageError } from "@synod/storage";
 import { expect, test, vi } from "vitest";
-import { RoleActor, type Front } from "../src/index.ts";
+import { RoleActor, type Front } from "../src/internal.ts";
 import { codec, failure, ScriptedRole, vote, type Delivery, type Entry, type Message } from "./stage.ts";
 
 const ofSnapshot = new StorageError("io", "a snapshot", "made to fail");

@@ -1,14 +1,6 @@
 /** Slow queries leave time for the other work of their thread. */
-import {
-  encodeCompact,
-  encodeHistory,
-  newStore,
-  QueryWriter,
-  readHistory,
-  ReplyReader,
-  RequestWriter,
-  type StateMachine,
-} from "@synod/machines";
+import { newStore, QueryWriter, readHistory, ReplyReader, RequestWriter, type StateMachine } from "@synod/machines";
+import { encodeCompact, encodeHistory } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { LearnerStage, opened, putValue } from "./learner-stage.ts";

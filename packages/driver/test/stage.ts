@@ -4,7 +4,7 @@
  */
 import type { Output, RoleMachine } from "@synod/protocol";
 import { StorageError, type Log } from "@synod/storage";
-import { Driver, type EntryCodec } from "../src/index.ts";
+import { Driver, type EntryCodec } from "../src/internal.ts";
 
 export interface Entry {
   readonly kind: "entry";

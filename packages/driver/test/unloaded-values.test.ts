@@ -1,12 +1,12 @@
 /** The acceptor of a separate node keeps the chosen values of full segments only on its disk. */
-import { addressOf, encodeMembership } from "@synod/protocol";
-import * as multi from "@synod/protocol/multi";
+import { addressOf, encodeMembership } from "@synod/protocol/internal";
+import * as multi from "@synod/protocol/internal/multi";
 import { FileLog, type StorageError } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
 import { newCodec } from "@synod/wire";
 import { basename, join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { Driver, entryCodec } from "../src/index.ts";
+import { Driver, entryCodec } from "../src/internal.ts";
 
 const [leader, learner] = [addressOf("proposer", 1), addressOf("learner", 3)];
 const firstSegment = join("log", "0000000000000001.log");

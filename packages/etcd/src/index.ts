@@ -28,12 +28,10 @@ import { stateOf, type MemberState } from "./services/member-state.ts";
 import { watchMethods } from "./services/watch.ts";
 import type { EtcdStore } from "./store.ts";
 
-export { exportToEtcd, storedAccounts, type Exported } from "./copy/export-to-etcd.ts";
+export { exportToEtcd, type Exported } from "./copy/export-to-etcd.ts";
 export { downloadSnapshot, importFromEtcd } from "./copy/import-from-etcd.ts";
 export type { Imported, ImportOptions } from "./copy/importer.ts";
-export { GrpcError } from "./errors.ts";
-export { EtcdConnection, EtcdUnreachable, type EtcdAddress } from "./remote/connection.ts";
-export { NoBoltFile } from "./snapshot/bolt-reader.ts";
+export { EtcdConnection, type EtcdAddress } from "./remote/connection.ts";
 export { takeSnapshot, type Snapshot } from "./snapshot/take-snapshot.ts";
 export { clusterSource, type SeenCluster, type SeenMember } from "./cluster-source.ts";
 export type {

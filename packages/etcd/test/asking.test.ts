@@ -10,7 +10,7 @@ import {
   StoreError,
   Timeout,
   UnreadableReply,
-} from "@synod/client";
+} from "@synod/client/internal";
 import { expect, test } from "vitest";
 import { codes } from "../src/errors.ts";
 import { grpcErrorOf } from "../src/services/asking.ts";

@@ -1,6 +1,5 @@
 /** A client in the thread of a replica, as on a separate node. A second replica stands for the leader's, and answers the session. */
-import { StoreClient } from "@synod/client";
-import { internalsOf } from "@synod/client/internal";
+import { internalsOf, StoreClient } from "@synod/client/internal";
 import { newStore, Replica } from "@synod/machines";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { onTestFinished } from "vitest";

@@ -1,5 +1,5 @@
 /** All members must arrive at the same term, whichever candidates they have seen. */
-import { clusterStatusOf, type RoleState } from "@synod/client";
+import { clusterStatusOf, type RoleState } from "@synod/client/internal";
 import type { RoleStatus } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { clusterSource } from "../src/index.ts";

@@ -1,14 +1,16 @@
 /** Machines with JSON commands, together with the names of the replica and of the key-value store. */
-export * from "@synod/replica";
-export * from "@synod/store";
+export { NotText, LimitError, addressRequest, encodeClose, encodeOpen, numberRead, QueryWriter } from "@synod/replica";
+export { RequestWriter, ReplyReader, Replica, SnapshotMismatch, RefusalError, ReplyError } from "@synod/replica";
+export { MachineError } from "@synod/replica";
+export type { RequestHeader, Sender, Refusal, Reply, ReplyVisitor, ReplicaCounters, Respond } from "@synod/replica";
+export type { ReplicaOptions, StateMachine, Recent, Touch } from "@synod/replica";
+export { KeyValueMachine, newKeyValueMachine, newStore, encodeAppend, encodeCas, encodeCount } from "@synod/store";
+export { encodeDelete, encodeGet, encodeKeys, encodePut, readBytes, readInteger, readKeys, readOk } from "@synod/store";
+export { readValue, StoreError, readHistory } from "@synod/store";
+export type { Entry, Listing, Data, StoreErrorReason, HistoryPage, KeyRange, KeyRecord } from "@synod/store";
+export type { RangeRequest, RangeReply, Comparison, PutOperation, DeleteOperation, Transaction } from "@synod/store";
+export type { OperationReply, TransactionReply, RevisionChanges, Retention, LeaseRecord } from "@synod/store";
 export { jsonMachine, type JsonMachineOptions } from "./json.ts";
-export { encodeJson, readJson } from "./json-text.ts";
-export { decodeState, encodeState } from "./state.ts";
-export { withoutSessions } from "./backup.ts";
-export {
-  defineMachine,
-  type CommandContext,
-  type MachineDefinition,
-  type MachineOptions,
-} from "./defined/definition.ts";
+export { defineMachine } from "./defined/definition.ts";
+export type { CommandContext, MachineDefinition, MachineOptions } from "./defined/definition.ts";
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";

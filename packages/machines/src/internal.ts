@@ -1,5 +1,10 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
+export * from "@synod/replica/internal";
+export * from "@synod/store/internal";
+export { encodeJson, readJson } from "./json-text.ts";
+export { decodeState, encodeState } from "./state.ts";
+export { withoutSessions } from "./backup.ts";
 export { backupRecord, maxEpochs, type BackupPlace, type BackupRecord, type BackupReport } from "./backup-record.ts";
 export { builtInMachines, firstBuiltInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
@@ -14,13 +19,9 @@ export { Versions } from "./defined/versions.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./revision-times.ts";
 export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./revoked-keys.ts";
-export { encodeCheck, encodeHalted, isOfClient, ReadQueue, utf8Text, type Check } from "@synod/replica/internal";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";
 export type { DeadLetterPage, JobSettings, TakenJob, WorkerReport } from "./jobs/queues.ts";
 export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
 export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
-export { commandsOf, headersOf, LogTail, recordsOf, type LogPoint, type LogRecords } from "@synod/replica/internal";
-export { restoreSteps, runSteps, unnamedWrites, unnamedWritesOf, type Steps } from "@synod/replica/internal";
-export { failedMigrationSlot, type MigratingMachine } from "@synod/replica/internal";

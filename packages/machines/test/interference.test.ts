@@ -15,15 +15,13 @@ import {
   encodeKeys,
   encodeOpen,
   encodePut,
-  encodeRead,
   jsonMachine,
-  encodeJson,
-  newInterference,
   newKeyValueMachine,
   QueryWriter,
   Replica,
   RequestWriter,
 } from "../src/index.ts";
+import { encodeJson, encodeRead, newInterference } from "../src/internal.ts";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 
 type Write = (writer: ByteWriter) => void;

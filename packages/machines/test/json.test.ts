@@ -3,16 +3,8 @@
  */
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { describe, expect, test } from "vitest";
-import {
-  encodeJson,
-  encodeOpen,
-  jsonMachine,
-  readJson,
-  Replica,
-  ReplyReader,
-  RequestWriter,
-  type StateMachine,
-} from "../src/index.ts";
+import { encodeOpen, jsonMachine, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import { encodeJson, readJson } from "../src/internal.ts";
 
 type Command = { readonly add: string } | "take";
 

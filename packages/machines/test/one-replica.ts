@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 import { encodeActivate, encodeMachineCommand, encodeMachineQuery, encodeTime } from "../src/defined/calls.ts";
 import { readOutcome, readQueryReply, type Outcome } from "../src/defined/calls.ts";
 import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
-import { encodeBegin, type MachineDefinition } from "../src/index.ts";
+import { encodeBegin, type MachineDefinition } from "../src/internal.ts";
 
 type Write = (writer: ByteWriter) => void;
 

@@ -5,17 +5,8 @@
 import { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  encodeJson,
-  encodeOpen,
-  encodeState,
-  jsonMachine,
-  readJson,
-  Replica,
-  ReplyReader,
-  RequestWriter,
-  type StateMachine,
-} from "../src/index.ts";
+import { encodeOpen, jsonMachine, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import { encodeJson, encodeState, readJson } from "../src/internal.ts";
 import { thrownUnchanged } from "../src/rehearsal.ts";
 
 interface Item {

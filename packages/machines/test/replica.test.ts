@@ -1,21 +1,17 @@
-import { addressOf, everyReplica, limits } from "@synod/protocol";
+import { addressOf, everyReplica, limits } from "@synod/protocol/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import {
+  addressRequest,
   encodeAppend,
   encodeGet,
-  encodeJson,
-  addressRequest,
   encodeOpen,
-  encodeRead,
-  isRead,
   encodePut,
   KeyValueMachine,
   numberRead,
   QueryWriter,
   readInteger,
-  readJson,
   readOk,
   readValue,
   Replica,
@@ -24,6 +20,7 @@ import {
   SnapshotMismatch,
   type Reply,
 } from "../src/index.ts";
+import { encodeJson, encodeRead, isRead, readJson } from "../src/internal.ts";
 import { newBank } from "./subjects.ts";
 
 const client = addressOf("client", 7);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeState, encodeState } from "../src/index.ts";
+import { decodeState, encodeState } from "../src/internal.ts";
 
 const copyOf = <State>(state: State): State => decodeState(encodeState(state));
 

@@ -19,7 +19,7 @@ import {
   jsonMachine,
   KeyValueMachine,
   type StateMachine,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 export function written(write: (writer: ByteWriter) => void): Uint8Array {
   const writer = new ByteWriter();

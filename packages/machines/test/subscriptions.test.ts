@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { encodeActivate, encodeMachineCommand, encodeMachineQuery, readQueryReply } from "../src/defined/calls.ts";
 import type { SeenAnswer } from "../src/defined/calls.ts";
 import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
-import { defineMachine, encodeBegin, encodeOpen, numberRead, QueryWriter } from "../src/index.ts";
+import { defineMachine, encodeBegin, encodeOpen, numberRead, QueryWriter } from "../src/internal.ts";
 import { Replica, ReplyReader, RequestWriter } from "../src/index.ts";
 
 const client = addressOf("client", 7);

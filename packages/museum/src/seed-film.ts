@@ -3,16 +3,9 @@
  * when the rule is broken, or the last messages. They are shown in the order of sending. The time between two of them
  * may be a microsecond or a second.
  */
-import {
-  inOrderOfFlow,
-  stepsOf,
-  twoFacedIn,
-  type Film,
-  type Moment,
-  type Shown,
-  type TracedMessage,
-} from "@synod/stage";
-import { Ending, showSeconds, watchMessages, type Run } from "@synod/world";
+import type { Film, TracedMessage } from "@synod/stage";
+import { inOrderOfFlow, stepsOf, twoFacedIn, type Moment, type Shown } from "@synod/stage/internal";
+import { Ending, showSeconds, watchMessages, type Run } from "@synod/world/internal";
 import { SeenStates } from "./seen-states.ts";
 import { executorOf, protocolOf, type SeedRun } from "./seeds.ts";
 

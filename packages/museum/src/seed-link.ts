@@ -3,7 +3,7 @@
  *
  *     seed/4/exhibit-lowest-value/only-5.6.7/people-2
  */
-import { LinkError } from "@synod/stage";
+import { LinkError } from "@synod/stage/internal";
 import { usualProtocol, type SeedRun, type Target } from "./seeds.ts";
 
 export const isSeedLink = (text: string): boolean => /^([^#]*#)?seed\//.test(text.trim());

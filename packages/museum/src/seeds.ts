@@ -1,7 +1,7 @@
 /**
  * Names of runs: the seed of a protocol, or of a known bug in it, with the options that differ from the defaults.
  */
-import { resolveFaults, simulations, type FaultKind, type Run, type RunOptions } from "@synod/world";
+import { resolveFaults, simulations, type FaultKind, type Run, type RunOptions } from "@synod/world/internal";
 import { exhibits } from "./exhibits.ts";
 
 export const usualProtocol = "multi";

@@ -1,6 +1,6 @@
 /** Reconstructs the states of roles during a run from their messages and the ends of their processes. */
-import { voteKindOf, type Seen, type Shown, type TracedMessage } from "@synod/stage";
-import type { Lived } from "@synod/world";
+import { voteKindOf, type Seen, type Shown, type TracedMessage } from "@synod/stage/internal";
+import type { Lived } from "@synod/world/internal";
 
 interface Snapshot {
   readonly at: number;

@@ -1,4 +1,4 @@
-import { addressOf, encodeMembership, majority, membershipOf } from "@synod/protocol";
+import { addressOf, encodeMembership, majority, membershipOf } from "@synod/protocol/internal";
 import { expect, test } from "vitest";
 import {
   bugsFound,
@@ -10,7 +10,7 @@ import {
   smallMembers,
   writeStepLink,
   type Explored,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import { smallCommit } from "../src/explored/commit.ts";
 import { smallTwoPhase } from "../src/explored/two-phase.ts";
 

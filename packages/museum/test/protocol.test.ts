@@ -1,5 +1,5 @@
 import { newKeyValueMachine, type StateMachine } from "@synod/machines";
-import { addressOf, newOutput, unchanged } from "@synod/protocol";
+import { addressOf, newOutput, unchanged } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
 import { describe, expect, test } from "vitest";
 import { PatchedRole } from "@synod/stage";

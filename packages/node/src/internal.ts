@@ -1,4 +1,12 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export type * from "./config/node-config.ts";
+export type { Variable } from "./config/settings.ts";
+export { clientVariables, nodeVariables } from "./config/variables.ts";
+export { readTextFile } from "./config/text-file.ts";
+export { watchKeys } from "./keys.ts";
+export { etcdUrlOf, makeNodeFolder } from "./node.ts";
+export * from "./observe/log-line.ts";
 export { checkCertificateFiles } from "./certificates/certificate-files.ts";
 export { followEtcdKeys, keysOf } from "./etcd/certificates.ts";
 export { permissionsOf } from "./etcd/permissions.ts";

@@ -2,9 +2,9 @@
  * Reads the keys of a node from their files, and reads them again when they change, so that certificates can be renewed
  * without a restart.
  */
-import { errorMessage, StorageError } from "@synod/storage";
+import { errorMessage, StorageError } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/network";
-import { secureContextOf, type RenewableKeys } from "@synod/transports/network/internal";
+import { secureContextOf, type RenewableKeys } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { checkCertificateFiles, checkNodeFiles, keysIn } from "./certificates/certificate-files.ts";

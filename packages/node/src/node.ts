@@ -3,9 +3,9 @@
  * cluster in one process. All roles share one thread, which also has the sockets.
  */
 import type { Meter } from "@opentelemetry/api";
-import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors";
-import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors";
-import { guardedLogger, toStderr, startService, type RunningService } from "@synod/actors/internal";
+import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors/internal";
+import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors/internal";
+import { guardedLogger, startService, toStderr, type RunningService } from "@synod/actors/internal";
 import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
   checkOptions,
@@ -15,13 +15,12 @@ import {
   openFolder,
   planOf,
   rolesOf,
-} from "@synod/cluster/parts";
+} from "@synod/cluster/internal/parts";
 import { ConfigurationError, type ClusterOptions, type RoleState } from "@synod/cluster";
 import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
-import { errorMessage, nodeFiles, StorageError } from "@synod/storage";
-import { nameSaid, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
-import { RenewableKeys } from "@synod/transports/network/internal";
+import { errorMessage, nodeFiles, StorageError } from "@synod/storage/internal";
+import { nameSaid, RenewableKeys, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";

@@ -1,4 +1,4 @@
-import { parsePlace, showPlace } from "@synod/transports/network";
+import { parsePlace, showPlace } from "@synod/transports/internal/network";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

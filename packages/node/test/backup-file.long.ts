@@ -3,7 +3,7 @@ import { initCluster, type NewCluster } from "@synod/node/init";
 import * as Effect from "effect/Effect";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { FileSnapshots, nodeFiles, SnapshotFile } from "@synod/storage";
+import { FileSnapshots, nodeFiles, SnapshotFile } from "@synod/storage/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeBackup, type About } from "../src/backup/backup-file.ts";
 import { Backups } from "../src/backup/backups.ts";

@@ -1,8 +1,7 @@
 /**
  * Certificates as ends of a connection see them: over TLS on loopback.
  */
-import { identityOf, type Identity } from "@synod/transports/network";
-import { leadsTo } from "@synod/transports/network/internal";
+import { identityOf, leadsTo, type Identity } from "@synod/transports/internal/network";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";

@@ -9,7 +9,7 @@ import {
   type NewCluster,
 } from "@synod/node/init";
 import { connect, type RemoteCluster } from "@synod/client";
-import { freePorts, identityOf } from "@synod/transports/network";
+import { freePorts, identityOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { X509Certificate } from "node:crypto";

@@ -1,4 +1,4 @@
-import { importDefinitions } from "@synod/actors";
+import { importDefinitions } from "@synod/actors/internal";
 import { freePorts } from "@synod/transports/network";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { joinCluster } from "../src/peers/join.ts";

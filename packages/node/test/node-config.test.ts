@@ -1,5 +1,5 @@
 import { ConfigurationError } from "@synod/cluster";
-import { loadNodeConfigPromise, nodeVariables, type NodeConfig } from "@synod/node";
+import { loadNodeConfigPromise, nodeVariables, type NodeConfig } from "@synod/node/internal";
 import { mkdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";

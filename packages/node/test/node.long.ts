@@ -1,5 +1,5 @@
 import { connect, Unreachable } from "@synod/client";
-import { makeNodeFolder } from "@synod/node";
+import { makeNodeFolder } from "@synod/node/internal";
 import { limits } from "@synod/protocol";
 import { NetworkTransport } from "@synod/transports/network";
 import * as Effect from "effect/Effect";

@@ -1,4 +1,4 @@
-import { freePorts, showPlace } from "@synod/transports/network";
+import { freePorts, showPlace } from "@synod/transports/internal/network";
 import { expect, test } from "vitest";
 import { Peer } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";

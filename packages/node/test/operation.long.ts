@@ -1,5 +1,5 @@
-import { membersOf } from "@synod/client/prompt";
-import { joinCluster, makeNodeFolder, Node } from "@synod/node";
+import { membersOf } from "@synod/client/internal/prompt";
+import { joinCluster, makeNodeFolder, Node } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";

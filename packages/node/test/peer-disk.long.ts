@@ -1,7 +1,7 @@
 /** A peer whose disk or files fail while it joins. */
 import { connect } from "@synod/client";
 import { freePorts, NetworkTransport } from "@synod/transports/network";
-import { isThere, lockFolder } from "@synod/storage";
+import { isThere, lockFolder } from "@synod/storage/internal";
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";

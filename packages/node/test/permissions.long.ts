@@ -3,7 +3,7 @@ import { internalsOf } from "@synod/client/internal";
 import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/node";
 import { addClient, initCluster } from "@synod/node/init";
 import { encodeAccounts, encodeWriteAccounts } from "@synod/store/internal";
-import { freePorts, parsePlace } from "@synod/transports/network";
+import { freePorts, parsePlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";

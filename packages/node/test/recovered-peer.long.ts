@@ -1,8 +1,8 @@
 /** The first start of a recovered peer, beside another peer that only answers its questions. */
-import { keyValueModule } from "@synod/actors";
+import { keyValueModule } from "@synod/actors/internal";
 import { Replica } from "@synod/machines";
 import type { Majority } from "@synod/protocol/internal";
-import { freePorts, showPlace } from "@synod/transports/network";
+import { freePorts, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Peer, writeNewCluster, type NewClusterOptions } from "../src/internal.ts";

@@ -1,14 +1,13 @@
-import { readGeneration } from "@synod/actors";
+import { readGeneration } from "@synod/actors/internal";
 import { jsonCodec } from "@synod/client";
-import { freePorts, showPlace } from "@synod/transports/network";
+import { freePorts, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import fs, { cpSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { createConnection, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { makeNodeFolder, Node, type NodeConfig } from "../src/index.ts";
-import { planRecovery, writeNewCluster, type Target } from "../src/internal.ts";
+import { makeNodeFolder, Node, planRecovery, writeNewCluster, type NodeConfig, type Target } from "../src/internal.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { PeerHost } from "../src/peers/peer-host.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";

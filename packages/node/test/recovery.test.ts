@@ -1,19 +1,18 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { keyValueModule, readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors";
+import { keyValueModule, readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors/internal";
 import { encodeActivate, encodeTime, queues, Replica } from "@synod/machines/internal";
-import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol";
+import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
 import { FileLog, FileSnapshots, lockFolder, nodeFiles } from "@synod/storage";
 import { encodePut } from "@synod/store";
-import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/network";
+import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/internal/network";
 import { ByteWriter, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import fs, { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { makeNodeFolder, type NodeConfig } from "../src/index.ts";
-import { planRecovery, writeNewCluster } from "../src/internal.ts";
+import { makeNodeFolder, planRecovery, writeNewCluster, type NodeConfig } from "../src/internal.ts";
 import { isLater } from "../src/peers/generations.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { withCluster } from "../src/peers/peer-node.ts";

@@ -1,5 +1,5 @@
 /** A certificate that is renewed while the thread of a node starts, which takes as long as its log is. */
-import { makeNodeFolder, Node } from "@synod/node";
+import { makeNodeFolder, Node } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { EventEmitter, once } from "node:events";

@@ -1,6 +1,6 @@
 /** Three nodes on loopback, each with its own thread, port and folder. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { makeNodeFolder, Node, type NodeConfig, type NodeOptions } from "@synod/node";
+import { makeNodeFolder, Node, type NodeConfig, type NodeOptions } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,5 +1,5 @@
 /** A server must not leave the issuers of its callers to Node, which would never free them. */
-import { chainOf, keepChain } from "@synod/transports/network/internal";
+import { chainOf, keepChain } from "@synod/transports/internal/network";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";

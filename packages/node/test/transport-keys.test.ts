@@ -1,8 +1,7 @@
 /** A `NetworkTransport` with invalid keys. These tests are here because this package makes certificates. */
 import { AsnConvert } from "@peculiar/asn1-schema";
 import * as asn1 from "@peculiar/asn1-x509";
-import { endpointOfNode, NetworkTransport, type TlsKeys } from "@synod/transports/network";
-import { keyIdOf, Trust } from "@synod/transports/network/internal";
+import { endpointOfNode, keyIdOf, NetworkTransport, Trust, type TlsKeys } from "@synod/transports/internal/network";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";

@@ -1,6 +1,6 @@
 /** A program with a cluster or a peer. It causes the trouble that its first argument names, and then writes. */
 import { Cluster } from "@synod/cluster";
-import { errorCode } from "@synod/storage";
+import { errorCode } from "@synod/storage/internal";
 import assert from "node:assert";
 import processes from "node:cluster";
 import { once } from "node:events";

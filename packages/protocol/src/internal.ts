@@ -1,4 +1,23 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./address.ts";
+export * from "./ballot.ts";
+export * from "./commands.ts";
+export * from "./decrees.ts";
+export * from "./definition.ts";
+export * from "./digest.ts";
+export * from "./layout.ts";
+export * from "./output.ts";
+export * from "./quorum.ts";
+export * from "./value.ts";
+export * from "./kept-bytes.ts";
+export type { Bounds } from "./limits.ts";
+export * from "./named-values.ts";
+export * from "./replication/index.ts";
+export * from "./reconfiguration/index.ts";
+export * from "./service.ts";
+export * from "./signature.ts";
+export * from "./signed-text.ts";
 export { electionTimeouts, endlessWithProgress, stalledSyncMs } from "./limits.ts";
 export type * from "./peers/messages.ts";
 export { PeerRole, type PeerRules } from "./peers/peer-role.ts";

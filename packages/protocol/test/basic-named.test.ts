@@ -1,7 +1,7 @@
 /** Many decrees at the same time. Each is chosen independently, and all are stored. */
 import { expect, test } from "vitest";
 import { addressOf, nodeOf, roleOf, type Address } from "../src/address.ts";
-import { NamedRole, type NamedEntry, type NamedMessage, type NamedOptions } from "../src/basic/index.ts";
+import { NamedRole, type NamedEntry, type NamedMessage, type NamedOptions } from "../src/basic/internal.ts";
 import { definition } from "../src/basic/definition.ts";
 import { limits, tickMilliseconds } from "../src/limits.ts";
 import { newOutput } from "../src/output.ts";

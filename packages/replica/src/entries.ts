@@ -16,8 +16,9 @@
  *
  * Each command or query is a length of 4 bytes and the bytes, which only the state machine reads.
  */
-import { addressOf, isAddress, limits, nodeOf, type Address, type Value } from "@synod/protocol";
-import { ByteReader, DecodeError, integerAt, PieceWriter, setIntegerAt, u32, type ByteWriter } from "@synod/wire";
+import { addressOf, isAddress, limits, nodeOf, type Address, type Value } from "@synod/protocol/internal";
+import { ByteReader, DecodeError, u32, type ByteWriter } from "@synod/wire";
+import { integerAt, PieceWriter, setIntegerAt } from "@synod/wire/internal";
 import { LimitError } from "./limit-error.ts";
 
 const entryKind = { open: 0, request: 1, read: 2, close: 3, due: 4, check: 5 } as const;

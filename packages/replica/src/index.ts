@@ -1,21 +1,9 @@
 /** The interface of state machines, and the replica that runs one with the sessions of its clients. */
-export * from "./machine.ts";
-export { illFormed, IllFormedText, NotText } from "./utf8.ts";
+export { RefusalError, ReplyError, MachineError, type StateMachine, type Recent, type Touch } from "./machine.ts";
+export { NotText } from "./utf8.ts";
 export { LimitError } from "./limit-error.ts";
-export { newInterference } from "./interference.ts";
-export {
-  addressRequest,
-  encodeClose,
-  encodeOpen,
-  encodeRead,
-  isRead,
-  numberRead,
-  queriesOf,
-  QueryWriter,
-  RequestWriter,
-  type RequestHeader,
-  type Sender,
-} from "./entries.ts";
+export { addressRequest, encodeClose, encodeOpen, numberRead, QueryWriter, RequestWriter } from "./entries.ts";
+export type { RequestHeader, Sender } from "./entries.ts";
 export { ReplyReader, type Refusal, type Reply, type ReplyVisitor } from "./replies.ts";
 export type { ReplicaCounters } from "./replica-counters.ts";
 export type { Respond } from "./reads.ts";

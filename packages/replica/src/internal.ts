@@ -1,5 +1,9 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
+export * from "./machine.ts";
+export { illFormed, IllFormedText } from "./utf8.ts";
+export { newInterference } from "./interference.ts";
+export { encodeRead, isRead, queriesOf } from "./entries.ts";
 export type { DueCommand, DueHost, NodeFacts } from "./due-commands.ts";
 export { encodeCheck, encodeDue, firstCommandKind, hasCall, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
 export { encodeHalted } from "./replies.ts";

@@ -1,6 +1,6 @@
 /** The error for a key, value or command that is too large. Clients check the size before they send anything. */
 import { limits } from "@synod/protocol";
-import { knownByName } from "@synod/wire";
+import { knownByName } from "@synod/wire/internal";
 
 const limited = { keyBytes: "a key", storedBytes: "a value", valueBytes: "a command or query" } as const;
 

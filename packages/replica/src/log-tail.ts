@@ -4,7 +4,7 @@
  *
  *     time in milliseconds integer | revision after the slot integer | value bytes
  */
-import { ByteReader, ByteWriter, setIntegerAt } from "@synod/wire";
+import { ByteReader, ByteWriter, setIntegerAt } from "@synod/wire/internal";
 
 /** A state of a replica. */
 export interface LogPoint {

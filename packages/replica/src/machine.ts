@@ -3,7 +3,7 @@
  * their slots.
  */
 import type { DueCommand, DueHost } from "./due-commands.ts";
-import { DecodeError, knownByName, type ByteReader, type ByteWriter } from "@synod/wire";
+import { DecodeError, knownByName, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { messageOf } from "./error-message.ts";
 
 export interface StateMachine {

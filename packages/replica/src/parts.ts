@@ -1,7 +1,7 @@
 /**
  * Writes and reads the bytes of a snapshot in parts. The machine, the storage and the network may divide them differently.
  */
-import { byteString, ByteWriter, DecodeError, joined, u32 } from "@synod/wire";
+import { byteString, ByteWriter, DecodeError, joined, u32 } from "@synod/wire/internal";
 
 /** A part of a snapshot ends when it has at least this many bytes. */
 export const partBytes = 128 * 1024;

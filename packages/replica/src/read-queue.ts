@@ -4,7 +4,7 @@
  * which is still correct.
  */
 import { limits, type Address } from "@synod/protocol";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { readNumberBytes } from "./entries.ts";
 import { sliceMs } from "./read-slice.ts";
 

@@ -1,6 +1,6 @@
 /** The most recently applied values, up to a limit in bytes. Queries use them to report changes. */
-import { keptBytes, type Value } from "@synod/protocol";
-import { ByteReader, DecodeError, isShared, referredBytes } from "@synod/wire";
+import { keptBytes, type Value } from "@synod/protocol/internal";
+import { ByteReader, DecodeError, isShared, referredBytes } from "@synod/wire/internal";
 import { DueCommands } from "./due-commands.ts";
 import { EntryHeader, entryEnd } from "./entries.ts";
 import type { Recent, StateMachine, VisitCommand } from "./machine.ts";

@@ -2,7 +2,7 @@
  * A replica: the state machine together with the sessions of the clients. Replicas that have applied the same slots
  * have exactly the same state. They differ only in the requests that they answer.
  */
-import { addressOf, everyReplica, limits, type Address, type Value } from "@synod/protocol";
+import { addressOf, everyReplica, limits, type Address, type Value } from "@synod/protocol/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { DueHost } from "./due-commands.ts";
 import { encodeDue, EntryHeader, entryEnd, queryStartBytes, type Check } from "./entries.ts";

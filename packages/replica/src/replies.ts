@@ -12,7 +12,7 @@
  * A reply to a command is its outcome in one byte, a length of 4 bytes, and then the machine's reply, or the reason why
  * there is none.
  */
-import { ByteReader, ByteWriter, DecodeError, setIntegerAt } from "@synod/wire";
+import { ByteReader, ByteWriter, DecodeError, setIntegerAt } from "@synod/wire/internal";
 import { utf8Bytes, utf8Text } from "./utf8.ts";
 
 const kinds = ["opened", "done", "outOfOrder", "expired", "read", "closed", "halted"] as const;

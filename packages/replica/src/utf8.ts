@@ -2,7 +2,7 @@
  * Converts text to the byte strings that machines store, and back. ASCII text is its own byte string, so most texts
  * need no conversion.
  */
-import { byteString, DecodeError, knownByName, type ByteWriter } from "@synod/wire";
+import { byteString, DecodeError, knownByName, type ByteWriter } from "@synod/wire/internal";
 
 declare class TextEncoder {
   encode(text: string): Uint8Array;

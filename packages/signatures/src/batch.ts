@@ -5,7 +5,7 @@
  *     request    kind u8 · items, each: signer u32 · text bytes u32 · text · signature bytes u32 · signature
  *     answer     signatures: 64 bytes each; verified statements: one byte each, 1 when the signature is valid
  */
-import { signatureBytes, type Statement } from "@synod/protocol";
+import { signatureBytes, type Statement } from "@synod/protocol/internal";
 
 export type Asked =
   | { readonly what: "sign"; readonly texts: readonly Uint8Array[] }

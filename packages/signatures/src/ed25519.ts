@@ -1,5 +1,5 @@
 /** Signs and verifies a batch immediately. */
-import { signatureBytes, type Statement } from "@synod/protocol";
+import { signatureBytes, type Statement } from "@synod/protocol/internal";
 import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from "node:crypto";
 import { requireBytes } from "./batch.ts";
 import type { SigningKeys } from "./keys.ts";

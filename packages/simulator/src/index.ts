@@ -2,108 +2,16 @@
  * All that simulates: the world with its faults, the checkers, the museum of bugs and the stage. Each is a package of its
  * own, and this is their front door.
  */
-export {
-  checkHistory,
-  HistoryError,
-  keyValueModel,
-  readHistory,
-  refused,
-  UnknownOperation,
-  writeHistory,
-  type Answered,
-  type Asked,
-  type CheckOptions,
-  type Effect,
-  type HistoryEvent,
-  type Model,
-  type Stored,
-  type Verdict,
-} from "@synod/linearizability";
-export {
-  defineMachine,
-  encodeJson,
-  jsonMachine,
-  readJson,
-  type JsonMachineOptions,
-  type StateMachine,
-} from "@synod/machines";
-export { acquit, exhibits, mostSeeds, visit, type Acquittal, type Exhibit, type Visit } from "@synod/museum";
-export {
-  Actor,
-  costOf,
-  Disk,
-  drawSequence,
-  scenarios,
-  seededRandom,
-  showBytes,
-  showCost,
-  showFields,
-  showMembers,
-  showPlain,
-  showValue,
-  Stage,
-  type Act,
-  type Cast,
-  type Cost,
-  type Delay,
-  type DrawOptions,
-  type Loss,
-  type Note,
-  type Outcome,
-  type Scenario,
-  type Sent,
-  type ShowBytes,
-  type Shown,
-  type StagedProtocol,
-  type StageTimes,
-  type Surroundings,
-  type Trace,
-  type TracedMessage,
-} from "@synod/stage";
-export {
-  Ending,
-  faultGroups,
-  faultKinds,
-  jsonModel,
-  jsonWorkload,
-  keyValueWorkload,
-  LockChecker,
-  MachineTestError,
-  microsecondsPerSecond,
-  mostSeconds,
-  Randomness,
-  resolveFaults,
-  showFaults,
-  showSeconds,
-  shrink,
-  simulate,
-  simulationOf,
-  simulations,
-  testMachine,
-  UnrepeatableRun,
-  usualFaults,
-  variantAfter,
-  watchMessages,
-  WorkloadError,
-  type CallsOf,
-  type Execution,
-  type Fault,
-  type FaultGroup,
-  type HeldLock,
-  type JsonModelOptions,
-  type JsonOperation,
-  type JsonWorkloadOptions,
-  type Lived,
-  type MachineCall,
-  type MachineTest,
-  type Operation,
-  type Period,
-  type Run,
-  type RunOptions,
-  type ShrinkLimits,
-  type Shrunk,
-  type SimulateOptions,
-  type Simulation,
-  type Violation,
-  type Workload,
-} from "@synod/world";
+export { checkHistory, HistoryError, keyValueModel, readHistory, refused } from "@synod/linearizability";
+export { UnknownOperation, writeHistory } from "@synod/linearizability";
+export type { Answered, Asked, CheckOptions, Effect, HistoryEvent, Model, Stored } from "@synod/linearizability";
+export type { Verdict } from "@synod/linearizability";
+export { defineMachine, jsonMachine, type JsonMachineOptions, type StateMachine } from "@synod/machines";
+export { acquit, exhibits, visit, type Acquittal, type Exhibit, type Visit } from "@synod/museum";
+export { Disk, drawSequence, scenarios, seededRandom, Stage } from "@synod/stage";
+export type { Cast, Delay, DrawOptions, Note, Outcome, Scenario, Sent, StagedProtocol, StageTimes } from "@synod/stage";
+export type { Trace, TracedMessage } from "@synod/stage";
+export { jsonModel, jsonWorkload, LockChecker, MachineTestError, showFaults, shrink, simulate } from "@synod/world";
+export { simulationOf, simulations, testMachine, WorkloadError } from "@synod/world";
+export type { Execution, Fault, HeldLock, JsonModelOptions, JsonWorkloadOptions, MachineTest, Run } from "@synod/world";
+export type { RunOptions, ShrinkLimits, Shrunk, SimulateOptions, Simulation, Violation, Workload } from "@synod/world";

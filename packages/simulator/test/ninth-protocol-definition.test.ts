@@ -3,7 +3,7 @@
  */
 import { loadProtocol } from "@synod/actors";
 import type { ProtocolDefinition } from "@synod/protocol";
-import { protocols } from "@synod/protocol/protocols";
+import { protocols } from "@synod/protocol/internal/protocols";
 import { afterAll, expect, expectTypeOf, test } from "vitest";
 import { definition } from "./ninth-protocol/definition.ts";
 import type { Delivery, Entry, Message } from "./ninth-protocol/messages.ts";

@@ -1,7 +1,7 @@
 /**
  * A role on the stage: its driver, its disk, and whether it is up.
  */
-import { Driver, Sealing, type EntryCodec } from "@synod/driver";
+import { Driver, Sealing, type EntryCodec } from "@synod/driver/internal";
 import type { Address, Output, RoleMachine, Seals, Signatures } from "@synod/protocol";
 import { Disk } from "./simulated/disk.ts";
 

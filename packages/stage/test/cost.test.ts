@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { costOf, showCost, type TracedMessage } from "../src/index.ts";
+import { costOf, showCost, type TracedMessage } from "../src/internal.ts";
 
 const sent = (
   at: number,

@@ -2,21 +2,8 @@
  * Tests scenarios with changes of a user: the same changes give the same run.
  */
 import { describe, expect, test } from "vitest";
-import {
-  film,
-  LinkError,
-  readLink,
-  quorumsAt,
-  reasonsOf,
-  scenarios,
-  sentenceOf,
-  tell,
-  verdictAt,
-  chapters,
-  writeLink,
-  type Film,
-  type Move,
-} from "../src/index.ts";
+import { chapters, film, quorumsAt, readLink, scenarios, verdictAt, writeLink, type Film } from "../src/index.ts";
+import { LinkError, reasonsOf, sentenceOf, tell, type Move } from "../src/internal.ts";
 
 const play = (link: string): Film => film(readLink(link).play);
 

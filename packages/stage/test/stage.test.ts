@@ -1,7 +1,8 @@
 import { addressOf, majority } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
 import { describe, expect, test } from "vitest";
-import { drawSequence, seededRandom, showBytes, showFields, showValue, Stage, type StageTimes } from "../src/index.ts";
+import { drawSequence, seededRandom, Stage, type StageTimes } from "../src/index.ts";
+import { showBytes, showFields, showValue } from "../src/internal.ts";
 
 const client = addressOf("client", 1);
 const proposer = addressOf("proposer", 1);

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { chapters, film, newsIn, quorumsAt, readLink, tell, verdictAt, type Film, type Play } from "../src/index.ts";
+import { chapters, film, newsIn, quorumsAt, readLink, tell, verdictAt, type Film, type Play } from "../src/internal.ts";
 
 const folder = new URL("./told/", import.meta.url);
 const update = process.env["SYNOD_DRAWINGS"] === "update";

@@ -1,23 +1,17 @@
 /**
  * Stable storage.
  */
-export * from "./error.ts";
-export * from "./files.ts";
-export * from "./file-log.ts";
-export { writeWholeFile, writeWholeFileLater } from "./whole-file.ts";
-export * from "./file-snapshots.ts";
-export * from "./folder-lock.ts";
-export * from "./handle-files.ts";
-export * from "./log.ts";
-export { salvageLog } from "./log-salvage.ts";
-export { changeBuffers, type BufferChange } from "./kept-buffers.ts";
+export { StorageError } from "./error.ts";
+export type { OpenFile, FileLayer } from "./files.ts";
+export { FileLog, type FileLogOptions } from "./file-log.ts";
+export { FileSnapshots } from "./file-snapshots.ts";
+export { lockFolder, type FolderLock } from "./folder-lock.ts";
+export { HandleFiles, type AccessHandle } from "./handle-files.ts";
+export type { Recovery, AcceptsLoss, Log } from "./log.ts";
+export type { BufferChange } from "./kept-buffers.ts";
 export type { MemoryArea } from "./memory-area.ts";
-export * from "./memory-log.ts";
-export * from "./memory-snapshots.ts";
-export * from "./missing-log.ts";
+export { newMemoryLogArea, MemoryLog, type MemoryLogArea } from "./memory-log.ts";
+export { newMemorySnapshotArea, MemorySnapshots } from "./memory-snapshots.ts";
+export { requireLog } from "./missing-log.ts";
 export { nodeFiles, type NodeFilesOptions } from "./node-files.ts";
-export { openNewestSnapshot, SnapshotFile } from "./snapshot-file.ts";
-export { snapshotSlot } from "./snapshot-format.ts";
-export { isThere, readIfThere } from "./presence.ts";
-export * from "./snapshots.ts";
-export * from "./sync-times.ts";
+export type { SnapshotInfo, SnapshotWriter, SnapshotStore } from "./snapshots.ts";

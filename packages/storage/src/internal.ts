@@ -1,4 +1,16 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./error.ts";
+export * from "./files.ts";
+export { writeWholeFile, writeWholeFileLater } from "./whole-file.ts";
+export * from "./file-snapshots.ts";
+export { salvageLog } from "./log-salvage.ts";
+export { changeBuffers } from "./kept-buffers.ts";
+export * from "./missing-log.ts";
+export { openNewestSnapshot, SnapshotFile } from "./snapshot-file.ts";
+export { snapshotSlot } from "./snapshot-format.ts";
+export { isThere, readIfThere } from "./presence.ts";
+export * from "./sync-times.ts";
 export { syncFolderLater } from "./node-files.ts";
 export { readManifestOf } from "./presence.ts";
 export { trustThreadPool } from "./sync-threads.ts";

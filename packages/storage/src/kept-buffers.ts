@@ -5,7 +5,7 @@
  *
  *     references   count u32 | for each: place in the record u32 | number of the buffer u32 | place in the buffer u32 | length u32
  */
-import { isShared, referredBytes } from "@synod/wire";
+import { isShared, referredBytes } from "@synod/wire/internal";
 
 /** The buffers of a log, by number. */
 export type KeptBuffers = Map<number, SharedArrayBuffer>;

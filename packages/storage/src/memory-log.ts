@@ -7,7 +7,7 @@
  * A record of kind 1 has no body and begins a segment. One of kind 2 refers to buffers for a part of its body: see
  * `kept-buffers.ts`.
  */
-import { copyBytes, joinedParts } from "@synod/wire";
+import { copyBytes, joinedParts } from "@synod/wire/internal";
 import { StorageError } from "./error.ts";
 import { LogBuffers, type BufferChange, type KeptBuffers, type ReferringRecord } from "./kept-buffers.ts";
 import { notBytes, requireTrimPosition } from "./arguments.ts";

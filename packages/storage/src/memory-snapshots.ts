@@ -1,5 +1,5 @@
 /** Volatile snapshots in shared memory. The newest one survives the end of its thread, but not of its process. */
-import { copyBytes } from "@synod/wire";
+import { copyBytes } from "@synod/wire/internal";
 import { StorageError } from "./error.ts";
 import { notBytes } from "./arguments.ts";
 import { MemoryHalf, newMemoryArea, type MemoryArea } from "./memory-area.ts";

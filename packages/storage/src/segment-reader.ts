@@ -4,7 +4,7 @@
  */
 import { StorageError } from "./error.ts";
 import { readWhole, type OpenFile } from "./files.ts";
-import { crc32c, integer, lengthened, u32 } from "@synod/wire";
+import { crc32c, integer, lengthened, u32 } from "@synod/wire/internal";
 import {
   decodeHeader,
   headerBytes,

@@ -2,7 +2,7 @@
  * Appends records to a log segment. They are collected in one buffer, and `flush` writes them to the file with one
  * call.
  */
-import { copyBytes } from "@synod/wire";
+import { copyBytes } from "@synod/wire/internal";
 import { StorageError } from "./error.ts";
 import { writeWhole, type OpenFile } from "./files.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { FileLog, FileSnapshots, StorageError } from "@synod/storage";
-import { damagePlaces, FaultyFiles, standingDamage, type Place, type PlaceKind } from "@synod/storage/faults";
+import { damagePlaces, FaultyFiles, standingDamage, type Place, type PlaceKind } from "@synod/storage/internal/faults";
 
 const record = (number: number): Uint8Array => new TextEncoder().encode(`record ${number}`);
 

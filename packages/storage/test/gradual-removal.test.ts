@@ -3,7 +3,7 @@ import { closeSync, fstatSync, linkSync, mkdtempSync, openSync, readdirSync, rmS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { FileSnapshots, openNewestSnapshot } from "../src/index.ts";
+import { FileSnapshots, openNewestSnapshot } from "../src/internal.ts";
 import { snapshotName } from "../src/snapshot-format.ts";
 
 const content = Buffer.alloc(20 * 2 ** 20, "snapshot");

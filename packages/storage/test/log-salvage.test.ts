@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { FileLog, salvageLog } from "@synod/storage";
+import { FileLog, salvageLog } from "@synod/storage/internal";
 
 test("an older segment that is cut off between two records is reported, and the later records are read", () => {
   const folder = mkdtempSync(join(tmpdir(), "synod-salvage-"));

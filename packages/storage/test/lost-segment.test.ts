@@ -1,7 +1,7 @@
 /** An acceptor that has lost votes must not vote as if it had them, whichever file of its log they were in. */
 import { expect, test, vi } from "vitest";
 import { FileLog, StorageError } from "@synod/storage";
-import { FaultyFiles, losableSegments } from "@synod/storage/faults";
+import { FaultyFiles, losableSegments } from "@synod/storage/internal/faults";
 
 function open(files: FaultyFiles): { readonly log: FileLog; readonly records: readonly string[] } {
   const log = new FileLog("data", "acceptor 1", files);

@@ -1,7 +1,13 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { changeBuffers, MemoryLog, MemorySnapshots, newMemoryLogArea, newMemorySnapshotArea } from "@synod/storage";
+import {
+  changeBuffers,
+  MemoryLog,
+  MemorySnapshots,
+  newMemoryLogArea,
+  newMemorySnapshotArea,
+} from "@synod/storage/internal";
 import type { BufferChange, MemoryArea, MemoryLogArea } from "@synod/storage";
-import { joinedParts } from "@synod/wire";
+import { joinedParts } from "@synod/wire/internal";
 
 afterEach(() => void vi.restoreAllMocks());
 

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beginLog, FileLog, hasLog, requireLog } from "@synod/storage";
+import { beginLog, FileLog, hasLog, requireLog } from "@synod/storage/internal";
 import { FaultyFiles } from "@synod/storage/faults";
 import { afterEach, beforeEach, expect, test } from "vitest";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { runInNewContext } from "node:vm";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { errorCode, errorMessage, FileLog, lockFolder, nodeFiles } from "@synod/storage";
+import { errorCode, errorMessage, FileLog, lockFolder, nodeFiles } from "@synod/storage/internal";
 import { temporaryFolder } from "./places.ts";
 
 /** An error from another set of globals, as in a test in Jest. */

@@ -1,5 +1,4 @@
-import { isThere, readIfThere } from "@synod/storage";
-import { readManifestOf } from "@synod/storage/internal";
+import { isThere, readIfThere, readManifestOf } from "@synod/storage/internal";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

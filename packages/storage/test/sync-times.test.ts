@@ -1,4 +1,4 @@
-import { FileLog, nodeFiles, syncBounds, SyncTimes } from "@synod/storage";
+import { FileLog, nodeFiles, syncBounds, SyncTimes } from "@synod/storage/internal";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,12 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
+export { encodeEntries, readEntries, type ChangePlace } from "./format/key-value.ts";
+export { isBytes, keyData, largeValueData, valueData } from "./format/data.ts";
+export { withoutSessions } from "./backup.ts";
+export * from "./format/types.ts";
+export * from "./format/commands.ts";
+export { encodeHistory, type HistoryRequest } from "./watches/history.ts";
+export { mayWrite, requireSingleWrites } from "./revisions/transaction-writes.ts";
 export * from "./format/administration.ts";
 export { encodePagedTransaction, readPagedReply, type LeftOut, type PagedReply } from "./format/paged-transactions.ts";
 export { encodeUpgrade, migrate, type Write } from "./migrations/commands.ts";

@@ -1,7 +1,7 @@
 /**
  * Tests the report of a check that has found nothing.
  */
-import { situationsOf } from "@synod/museum";
+import { situationsOf } from "@synod/museum/internal";
 import { simulate } from "@synod/simulator";
 import { expect, test } from "vitest";
 import type { CheckReport } from "../src/check/report.ts";

@@ -1,5 +1,5 @@
 /** The cases of peers that take only seconds. `synod explore peers` runs all of them. */
-import type { Target } from "@synod/museum";
+import type { Target } from "@synod/museum/internal";
 import { expect, test } from "vitest";
 import { explorePeers } from "../src/explore/peers/search.ts";
 

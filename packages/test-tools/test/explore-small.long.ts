@@ -1,7 +1,7 @@
 /**
  * Tests `synod explore` with small bounds: it visits all states, and finds a mistake with the fewest steps.
  */
-import { exhibits, filmSteps, smallBasic, SmallRun, type Target } from "@synod/museum";
+import { exhibits, filmSteps, smallBasic, SmallRun, type Target } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import type { Pool } from "../src/check/pool.ts";

@@ -1,5 +1,5 @@
 /** Explores small clusters with the default limits. */
-import { casesOf, exploredProtocols, limitsOf } from "@synod/museum";
+import { casesOf, exploredProtocols, limitsOf } from "@synod/museum/internal";
 import { expect, test } from "vitest";
 import { explore } from "../src/explore/task.ts";
 

@@ -1,5 +1,5 @@
 /** The known bugs that the long tests look for in small clusters. */
-import { bugsFound, casesOf, exhibits, limitsOf, type Exploration } from "@synod/museum";
+import { bugsFound, casesOf, exhibits, limitsOf, type Exploration } from "@synod/museum/internal";
 import { expect, test } from "vitest";
 import type { Violation } from "../src/explore/steps.ts";
 import { explore } from "../src/explore/task.ts";

@@ -2,7 +2,7 @@
  * Visits all states of a very small cluster, step by step, without any reduction. The tests compare the results of
  * `synod explore` with this search.
  */
-import { chosenBy, isAmong, rulingOn, type Learned, type SmallCluster } from "@synod/museum";
+import { chosenBy, isAmong, rulingOn, type Learned, type SmallCluster } from "@synod/museum/internal";
 import type { Positions } from "../src/explore/positions.ts";
 import type { StateSpace } from "../src/explore/state-space.ts";
 

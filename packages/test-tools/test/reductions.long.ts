@@ -2,8 +2,15 @@
  * `synod explore` leaves out most of the states that a cluster can reach. These tests check each argument for that in clusters that
  * are small enough to visit every state: see docs/exploration.md.
  */
-import { smallBasic, smallCommit, smallFast, smallMulti, smallTwoPhase, type SmallCluster } from "@synod/museum";
-import { limitsOf, withSmallCluster } from "@synod/museum";
+import {
+  smallBasic,
+  smallCommit,
+  smallFast,
+  smallMulti,
+  smallTwoPhase,
+  type SmallCluster,
+} from "@synod/museum/internal";
+import { limitsOf, withSmallCluster } from "@synod/museum/internal";
 import { addressOf, nodeOf } from "@synod/protocol";
 import { expect, onTestFinished, test } from "vitest";
 import type { AnyMessages } from "../src/explore/messages.ts";

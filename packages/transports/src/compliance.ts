@@ -8,7 +8,7 @@
 import { check, pattern, same, transportCase, type TransportCase } from "./compliance-world.ts";
 import type { Endpoint } from "./transport.ts";
 
-export * from "./row-compliance.ts";
+export { rowCompliance, writeRows, type RowCase, type RowHarness, type Rows } from "./row-compliance.ts";
 export { ComplianceError, type TransportCase, type TransportHarness } from "./compliance-world.ts";
 
 export const transportCompliance: readonly TransportCase[] = [

@@ -1,7 +1,8 @@
 /**
  * Ways to move frames.
  */
-export * from "./memory.ts";
-export * from "./message-port.ts";
-export * from "./transport.ts";
-export * from "./web-port.ts";
+export { MemoryNetwork, type MemoryNetworkOptions, type MemoryTransport } from "./memory.ts";
+export { newPath, MessagePortTransport } from "./message-port.ts";
+export type { PathEnd, PathKind, PathOptions, MessagePortOptions } from "./message-port.ts";
+export type { Endpoint, TransportCounters, TakeFrame, Transport } from "./transport.ts";
+export { WebPortTransport, type WebPort, type WebPortOptions } from "./web-port.ts";

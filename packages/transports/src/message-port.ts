@@ -7,7 +7,7 @@
  * the bytes that it has taken. A sender compares this with what it has sent, and drops what exceeds the limit.
  */
 import { limits } from "@synod/protocol";
-import { joinedParts, referredBytes, type Reference } from "@synod/wire";
+import { joinedParts, referredBytes, type Reference } from "@synod/wire/internal";
 import { setImmediate } from "node:timers";
 import { MessageChannel, receiveMessageOnPort, type MessagePort } from "node:worker_threads";
 import { Bell } from "./bell.ts";

@@ -3,7 +3,7 @@
  * ends in the middle of a frame, the reader does not see that frame.
  */
 
-import { copyBytes, joinedParts, Slab } from "@synod/wire";
+import { copyBytes, joinedParts, Slab } from "@synod/wire/internal";
 
 /**
  * The positions of the two counters (bytes read and bytes written) and of the data. Each counter has its own cache

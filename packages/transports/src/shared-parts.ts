@@ -4,7 +4,7 @@
  *
  *     reference   place in the frame u32 | number of the buffer u32 | place in the buffer u32 | length u32
  */
-import { countShared, isShared, referredBytes as leastBytes, SharedSlab, type Reference } from "@synod/wire";
+import { countShared, isShared, referredBytes as leastBytes, SharedSlab, type Reference } from "@synod/wire/internal";
 
 /** Both ends remember this many of the latest buffers. An older buffer is sent again, with a new number. */
 const rememberedBuffers = 4;

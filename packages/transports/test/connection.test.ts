@@ -1,6 +1,6 @@
 /** The greeting, the flow control and the silence of a single connection. */
 import { addressOf } from "@synod/protocol";
-import { endpointOfNode } from "@synod/transports/network";
+import { endpointOfNode } from "@synod/transports/internal/network";
 import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,7 +1,7 @@
 import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { endpointOfNode } from "@synod/transports/network";
+import { endpointOfNode } from "@synod/transports/internal/network";
 import { loopback, newNetworkEnd } from "./network-harness.ts";
 
 test("a lower limit shortens a pause that has already begun", async () => {

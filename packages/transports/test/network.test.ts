@@ -1,6 +1,6 @@
 import { addressOf } from "@synod/protocol";
 import { transportCompliance } from "@synod/transports/compliance";
-import { endpointOfNode, freePorts } from "@synod/transports/network";
+import { endpointOfNode, freePorts } from "@synod/transports/internal/network";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";

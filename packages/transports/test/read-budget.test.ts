@@ -1,6 +1,6 @@
 /** A node reads the large frames of many clients over several turns of the event loop. */
 import { addressOf, limits } from "@synod/protocol";
-import { endpointOfNode } from "@synod/transports/network";
+import { endpointOfNode } from "@synod/transports/internal/network";
 import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,4 +1,4 @@
-import { Bell } from "@synod/transports/bell";
+import { Bell } from "@synod/transports/internal/bell";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";

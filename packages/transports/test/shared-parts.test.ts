@@ -1,4 +1,4 @@
-import { referredBytes } from "@synod/wire";
+import { referredBytes } from "@synod/wire/internal";
 import { expect, test } from "vitest";
 import { SharedPartsReceiver, SharedPartsSender } from "../src/shared-parts.ts";
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { wireVersions, type NetworkTransport } from "@synod/transports/network";
+import { wireVersions, type NetworkTransport } from "@synod/transports/internal/network";
 import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 import { OtherRelease, said } from "./other-release.ts";
 

@@ -6,7 +6,7 @@
  * Most fields have a fixed size. So the space for them is reserved or checked only once for each row. Byte arrays and
  * lists need a further check.
  */
-import type { Fields, Layout, Shape } from "@synod/protocol";
+import type { Fields, Layout, Shape } from "@synod/protocol/internal";
 import { referredBytes, twoTo32, type ByteReader, type ByteWriter } from "./bytes.ts";
 import { copyBytes } from "./copying.ts";
 import { DecodeError } from "./decode-error.ts";

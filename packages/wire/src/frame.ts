@@ -9,7 +9,7 @@
  * The checksum is the CRC-32C of the preceding header fields and the body; it is 0 without the flag. Frames between
  * threads of one process have no checksum; all others do.
  */
-import { isAddress, limits, type Address } from "@synod/protocol";
+import { isAddress, limits, type Address } from "@synod/protocol/internal";
 import { ByteReader, ByteWriter, referredBytes, type Reference } from "./bytes.ts";
 import type { Codec } from "./codec.ts";
 import { joinedParts, type Slab } from "./copying.ts";

@@ -1,10 +1,7 @@
 /** Converts messages to bytes and back. */
-export * from "./byte-string.ts";
-export * from "./bytes.ts";
-export * from "./codec.ts";
-export * from "./copies.ts";
-export * from "./copying.ts";
-export * from "./crc32c.ts";
-export * from "./decode-error.ts";
-export * from "./frame.ts";
-export * from "./shared-memory.ts";
+export { u32, integer, setU32, setInteger, ByteWriter, ByteReader, type Reference } from "./bytes.ts";
+export { newCodec, type Codec } from "./codec.ts";
+export { Slab } from "./copying.ts";
+export { crc32c } from "./crc32c.ts";
+export { DecodeError } from "./decode-error.ts";
+export { readFrame, FrameWriter, type FrameOptions, type ReadFrameOptions } from "./frame.ts";

@@ -1,4 +1,4 @@
-import { addressOf, limits, maxAcceptors, signatureBytes } from "@synod/protocol";
+import { addressOf, limits, maxAcceptors, signatureBytes } from "@synod/protocol/internal";
 import * as byzantine from "@synod/protocol/byzantine";
 import * as fastByzantine from "@synod/protocol/fast-byzantine";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-import { type Layout, type Shape } from "@synod/protocol";
+import type { Layout, Shape } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { crc32c, lengthened } from "@synod/wire";
+import { crc32c, lengthened } from "@synod/wire/internal";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, i) => i);
 

@@ -2,7 +2,7 @@ import { addressOf, limits, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { crc32c, DecodeError, FrameWriter, joinedParts, newCodec, readFrame } from "@synod/wire";
+import { crc32c, DecodeError, FrameWriter, joinedParts, newCodec, readFrame } from "@synod/wire/internal";
 import type { ReadFrameOptions, Reference } from "@synod/wire";
 import { anyMessage, protocols, type AnyMessage } from "./protocols.ts";
 

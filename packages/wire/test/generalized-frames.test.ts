@@ -2,8 +2,8 @@
  * No message of Generalized Paxos is larger than a frame, whatever clients ask for and whatever is lost: a role that
  * wanted to send one would end.
  */
-import { addressOf, limits, newOutput, noOp, nodeOf, roleOf, type Address } from "@synod/protocol";
-import * as generalized from "@synod/protocol/generalized";
+import { addressOf, limits, newOutput, nodeOf, noOp, roleOf, type Address } from "@synod/protocol/internal";
+import * as generalized from "@synod/protocol/internal/generalized";
 import { describe, expect, test } from "vitest";
 import { FrameWriter, newCodec } from "../src/index.ts";
 

@@ -1,9 +1,9 @@
 /**
  * The messages of every protocol, and messages made from nothing but their layout.
  */
-import { type Fields, type Layout, type Shape } from "@synod/protocol";
+import type { Fields, Layout, Shape } from "@synod/protocol/internal";
 import * as basic from "@synod/protocol/basic";
-import { protocols as definitions } from "@synod/protocol/protocols";
+import { protocols as definitions } from "@synod/protocol/internal/protocols";
 import fc from "fast-check";
 
 export interface AnyMessage {

@@ -4,7 +4,7 @@
  */
 import { addressOf } from "@synod/protocol";
 import type { Address, Clock, Layout, NodeRole, Random, RoleMachine, Seals, Timing } from "@synod/protocol";
-import type { Backing, Front, HostedActor, RoleRecovered } from "@synod/driver";
+import type { Backing, Front, HostedActor, RoleRecovered } from "@synod/driver/internal";
 import type { StateMachine } from "@synod/machines";
 import type { FileLayer, Log, StorageError } from "@synod/storage";
 import type { History, Model } from "@synod/linearizability";

@@ -3,7 +3,7 @@
  * Time, the network and the disks are simulated.
  */
 import { addressOf, nodeOf, roleOf, showAddress, timing, type Address } from "@synod/protocol";
-import { attentive, sparing } from "@synod/driver";
+import { attentive, sparing } from "@synod/driver/internal";
 import type { StorageError } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
 import { ByteReader, newCodec, Slab, type Codec } from "@synod/wire";

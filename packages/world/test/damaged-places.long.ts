@@ -1,5 +1,6 @@
 import { FileLog, type FileLayer } from "@synod/storage";
-import { damagePlaces, losableSegments, standingDamage, type Place, type PlaceKind } from "@synod/storage/faults";
+import type { Place, PlaceKind } from "@synod/storage/faults";
+import { damagePlaces, losableSegments, standingDamage } from "@synod/storage/internal/faults";
 import { describe, expect, test } from "vitest";
 import type { MultiParts } from "../src/protocols/multi/multi.ts";
 import { faultOf } from "./faulty-network.ts";

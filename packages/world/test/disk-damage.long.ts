@@ -3,7 +3,7 @@
  */
 import { FileLog, StorageError, type FileLayer, type Log, type Recovery } from "@synod/storage";
 import { describe, expect, test } from "vitest";
-import { faultKinds, simulate } from "../src/index.ts";
+import { faultKinds, simulate } from "../src/internal.ts";
 import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
 import { simulationOf } from "../src/simulate.ts";
 

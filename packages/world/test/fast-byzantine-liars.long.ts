@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { faultKinds, simulate } from "../src/index.ts";
+import { faultKinds, simulate } from "../src/internal.ts";
 
 const lies = faultKinds.filter(({ group }) => group === "liars").map(({ name }) => name);
 const seeds = [1, 2, 3, 4, 5];

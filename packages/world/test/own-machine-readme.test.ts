@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { faultKinds, keyValueWorkload, simulations } from "../src/index.ts";
+import { faultKinds, keyValueWorkload, simulations } from "../src/internal.ts";
 import { optionNames } from "../src/run/options.ts";
 
 const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");

@@ -12,7 +12,7 @@ import {
   type SimulateOptions,
   type StateMachine,
   type Workload,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 /** In the order in which they are registered. */
 const names =

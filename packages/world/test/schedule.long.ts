@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { simulate, usualFaults } from "../src/index.ts";
+import { simulate, usualFaults } from "../src/internal.ts";
 
 test("every usual kind of fault occurs within 150 seeds", () => {
   const missing = new Set(usualFaults);

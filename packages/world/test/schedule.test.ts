@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { faultKinds, resolveFaults, simulate, usualFaults } from "../src/index.ts";
+import { faultKinds, resolveFaults, simulate, usualFaults } from "../src/internal.ts";
 import { drawFaults, type Setting } from "../src/faults/schedule.ts";
 import { Randomness } from "../src/base/randomness.ts";
 

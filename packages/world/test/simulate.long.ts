@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { checkHistory, keyValueModel, readHistory, writeHistory } from "@synod/linearizability";
-import { faultKinds, simulate } from "../src/index.ts";
+import { faultKinds, simulate } from "../src/internal.ts";
 
 test("clients hold locks and watch keys, and some lose a lock before its last write arrives", () => {
   const reached = new Set<string>();

@@ -1,7 +1,7 @@
 /** Random commands go to the store and to its model, which must give the same answers. */
 import * as calls from "@synod/store/internal";
 import type { Comparison, KeyRange, Operation, PageRequest, Transaction } from "@synod/store/internal";
-import { ByteReader, byteString, ByteWriter } from "@synod/wire";
+import { ByteReader, byteString, ByteWriter } from "@synod/wire/internal";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { readCommand } from "../src/check/model/commands.ts";

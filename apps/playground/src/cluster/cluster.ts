@@ -3,7 +3,8 @@
  * page.
  */
 import { multi, type Plan } from "@synod/actors/multi";
-import { clusterStatusOf, Connection, KeyValueClient, type ClusterStatus, type RoleState } from "@synod/client";
+import { Connection, KeyValueClient, type ClusterStatus, type RoleState } from "@synod/client";
+import { clusterStatusOf } from "@synod/client/internal";
 import { Host } from "@synod/driver";
 import { addressOf, type Address, type NodeRole } from "@synod/protocol";
 import { WebPortTransport } from "@synod/transports/web-port";

@@ -10,7 +10,7 @@ import {
   visibleData,
   withHelp,
   type ShellCommands,
-} from "@synod/client/prompt";
+} from "@synod/client/internal/prompt";
 import { TabCluster } from "./cluster.ts";
 
 export const cluster = signal<TabCluster | undefined>(undefined);

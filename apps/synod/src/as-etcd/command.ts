@@ -1,9 +1,8 @@
 /** `synod etcd`: runs a peer with the flags, variables or configuration file of etcd. */
-import { visibleLines } from "@synod/client/prompt";
+import { visibleLines } from "@synod/client/internal/prompt";
 import { etcdVersion } from "@synod/etcd/internal";
-import { formatNotice } from "@synod/node";
-import { errorMessage } from "@synod/storage";
-import { loadBackupConfig } from "@synod/node/internal";
+import { formatNotice, loadBackupConfig } from "@synod/node/internal";
+import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";

@@ -2,9 +2,9 @@
  * Recognises the data of etcd. Synod does not take it over by itself: the database of a member that crashed or lagged lacks
  * acknowledged writes, and only the operator knows which member has all of them.
  */
-import type { PeerConfig } from "@synod/node";
-import { isThere } from "@synod/storage";
-import { showPlace } from "@synod/transports/network";
+import type { PeerConfig } from "@synod/node/internal";
+import { isThere } from "@synod/storage/internal";
+import { showPlace } from "@synod/transports/internal/network";
 import { join } from "node:path";
 
 /** The steps that import the data; undefined if the folder has no data of etcd. */

@@ -2,9 +2,8 @@
  * `--force-new-cluster`: recovers the cluster from this member's data. The flag is often left in a manifest, where it would
  * throw out the other members at each restart. So it works once, and again only after a start without it.
  */
-import type { PeerConfig } from "@synod/node";
-import { planRecovery, writeNewCluster } from "@synod/node/internal";
-import { errorMessage, isThere, nodeFiles, writeWholeFile } from "@synod/storage";
+import { planRecovery, writeNewCluster, type PeerConfig } from "@synod/node/internal";
+import { errorMessage, isThere, nodeFiles, writeWholeFile } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { rmSync } from "node:fs";
 import { join } from "node:path";

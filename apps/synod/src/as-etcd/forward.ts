@@ -1,5 +1,5 @@
 /** A node listens at one address, so connections to its other addresses are passed on to that one. */
-import { showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { connect, createServer, type Socket } from "node:net";

@@ -1,12 +1,11 @@
 /** Turns the settings of etcd into those of a peer and of its server for clients. */
 import { requestBytesLimit } from "@synod/etcd/internal";
-import type { LogFormat, PeerConfig } from "@synod/node";
+import type { LogFormat, PeerConfig } from "@synod/node/internal";
 import { checkCertificateFiles, keysOf, maxQuotaBytes, minQuotaBytes } from "@synod/node/internal";
 import type { EtcdAddress, EtcdSettings, PeerOptions } from "@synod/node/internal";
-import { maxAcceptors } from "@synod/protocol";
-import { electionTimeouts } from "@synod/protocol/internal";
-import { isThere } from "@synod/storage";
-import { showPlace, type Place } from "@synod/transports/network";
+import { electionTimeouts, maxAcceptors } from "@synod/protocol/internal";
+import { isThere } from "@synod/storage/internal";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import { join, resolve } from "node:path";
 import { DEFAULT_CIPHERS } from "node:tls";
 import { ignored, refusals, type Circumstances, type SupportedFlag } from "./flags.ts";

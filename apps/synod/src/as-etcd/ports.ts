@@ -1,6 +1,6 @@
 /** Takes the ports of a member. */
 import { refusalOf } from "@synod/node/internal";
-import { listeningOptions, type Place } from "@synod/transports/network";
+import { listeningOptions, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
 /** The forms of etcd's values. Each is read from a text, and is undefined if the text has another form. */
-import { readPlace, type Place } from "@synod/transports/network";
+import { readPlace, type Place } from "@synod/transports/internal/network";
 import { getCiphers } from "node:tls";
 import { readBoolean } from "./flags.ts";
 

@@ -6,7 +6,7 @@ import * as Flag from "effect/cli/Flag";
 import { json } from "@synod/cli/command-line";
 import { ProgramError } from "@synod/cli/failure";
 import { openLine } from "@synod/cli/progress-line";
-import { ShellError } from "@synod/client/prompt";
+import { ShellError } from "@synod/client/internal/prompt";
 import type { NodeFlag } from "@synod/node";
 import { configFile, flagsOf, typedFlags } from "../node/flags.ts";
 import { showTime } from "../time-flag.ts";

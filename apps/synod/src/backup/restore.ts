@@ -14,7 +14,7 @@ import {
   writeNewCluster,
 } from "@synod/node/internal";
 import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
-import { errorMessage, lockFolder, nodeFiles, StorageError } from "@synod/storage";
+import { errorMessage, lockFolder, nodeFiles, StorageError } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

@@ -1,5 +1,5 @@
 /** Commands that read and then rewrite the files of an authority run one after the other. Otherwise one would undo the other. */
-import { errorCode, errorMessage, lockFolder, StorageError, type FolderLock } from "@synod/storage";
+import { errorCode, errorMessage, lockFolder, StorageError, type FolderLock } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { accessSync, constants, lchownSync, statSync } from "node:fs";
 import { join } from "node:path";

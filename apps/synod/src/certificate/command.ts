@@ -1,6 +1,6 @@
 /** `synod certificate`: creates certificates for more clients and nodes, and renews and revokes existing ones. */
-import { maxNode } from "@synod/protocol";
-import { permissions, showPlace } from "@synod/transports/network";
+import { maxNode } from "@synod/protocol/internal";
+import { permissions, showPlace } from "@synod/transports/internal/network";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";

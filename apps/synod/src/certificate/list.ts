@@ -1,5 +1,5 @@
 /** `synod certificate list`: the certificates of the running nodes, and the revoked keys. */
-import { keyIdOf } from "@synod/transports/network/internal";
+import { keyIdOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import type { X509Certificate } from "node:crypto";

@@ -1,12 +1,11 @@
 /** Asks the nodes of a running cluster which certificates they show, trust and refuse. */
-import type { NodeCertificates } from "@synod/actors";
+import type { NodeCertificates } from "@synod/actors/internal";
 import type { RemoteCluster } from "@synod/client";
 import { membersIn } from "@synod/client/internal";
-import { expectedMembers } from "@synod/client/prompt";
+import { expectedMembers } from "@synod/client/internal/prompt";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
-import { errorMessage, isThere } from "@synod/storage";
-import { certificatesIn } from "@synod/transports/network/internal";
-import { identityOf, nameSaid, showPlace } from "@synod/transports/network";
+import { errorMessage, isThere } from "@synod/storage/internal";
+import { certificatesIn, identityOf, nameSaid, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";

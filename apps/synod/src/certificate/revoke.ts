@@ -1,9 +1,8 @@
 /** `synod certificate revoke`: makes all nodes refuse a key, with every certificate that it has or will get. */
 import type { RevokedKey } from "@synod/machines/internal";
-import { readTextFile } from "@synod/node";
-import { errorMessage, isThere } from "@synod/storage";
-import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
-import { identityOf } from "@synod/transports/network";
+import { readTextFile } from "@synod/node/internal";
+import { errorMessage, isThere } from "@synod/storage/internal";
+import { certificatesIn, identityOf, keyIdOf } from "@synod/transports/internal/network";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
@@ -46,7 +45,7 @@ export const revokeCommand = Command.make(
       yield* lockAuthority(dir);
       const asked = yield* askNodes(dir, flags);
       const named = given.map((each) => withHolder(each, asked));
-      const { keepRevoked, readRevoked } = yield* Effect.promise(() => import("@synod/node/init"));
+      const { keepRevoked, readRevoked } = yield* Effect.promise(() => import("@synod/node/internal/init"));
       const hasAuthority = yield* readInput(dir, () => isAuthorityOf(asked, dir));
       const all = unionOf([asked.revoked, hasAuthority ? yield* readRevoked(dir) : [], named.map(entryOf)]);
       const refusal = named.flatMap((each) => whyWrong(each, asked) ?? []).at(0) ?? whyHarmful(all, asked);

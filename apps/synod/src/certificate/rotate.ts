@@ -1,5 +1,5 @@
 /** `synod certificate rotate`: changes the authority. Each step first checks that the files of the one before have arrived. */
-import { keyIdOf } from "@synod/transports/network/internal";
+import { keyIdOf } from "@synod/transports/internal/network";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
@@ -39,7 +39,7 @@ export const rotateCommand = Command.make(
   },
   Effect.fnUntraced(
     function* ({ step, force, dir, ...flags }) {
-      const init = yield* Effect.promise(() => import("@synod/node/init"));
+      const init = yield* Effect.promise(() => import("@synod/node/internal/init"));
       yield* lockAuthority(dir);
       const next = yield* init.rotationOf(dir);
       if (next !== undefined && !force) {

@@ -1,9 +1,8 @@
 /** `synod doctor` tries to commit, asks all nodes for their status, and prints the problems that follow. */
-import { NotAnswered, Timeout, type ConnectOptions, type RemoteCluster } from "@synod/client";
-import { commitNothing } from "@synod/client/internal";
-import { showJson, visible } from "@synod/client/prompt";
+import { commitNothing, NotAnswered, Timeout, type ConnectOptions, type RemoteCluster } from "@synod/client/internal";
+import { showJson, visible } from "@synod/client/internal/prompt";
 import type { NodeStatus } from "@synod/node";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";

@@ -1,5 +1,5 @@
 /** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
-import { showBytes } from "@synod/client/prompt";
+import { showBytes } from "@synod/client/internal/prompt";
 import { named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";

@@ -1,6 +1,6 @@
 /** The problems of a cluster as a whole: its members, their connections, and how many of them may still fail. */
 import { witnessesOf } from "@synod/client/internal";
-import { expectedMembers, membersOf, reportsViews } from "@synod/client/prompt";
+import { expectedMembers, membersOf, reportsViews } from "@synod/client/internal/prompt";
 import { limits } from "@synod/protocol";
 import { stalledSyncMs } from "@synod/protocol/internal";
 import { highestOf, isAboutCertificate, named, nodesIn, roleOf, valuesOf } from "./findings.ts";

@@ -1,14 +1,7 @@
 /** `synod import` and `synod export`: copy data between a cluster and an etcd, or a snapshot of an etcd. */
 import { CommandRefused, LimitError } from "@synod/client";
-import { visibleData } from "@synod/client/prompt";
-import {
-  EtcdConnection,
-  exportToEtcd,
-  NoBoltFile,
-  storedAccounts,
-  type EtcdAddress,
-  type EtcdStore,
-} from "@synod/etcd";
+import { visibleData } from "@synod/client/internal/prompt";
+import { EtcdConnection, exportToEtcd, type EtcdAddress, type EtcdStore } from "@synod/etcd";
 import {
   awaitNewestWrites,
   exportSnapshot,
@@ -16,13 +9,15 @@ import {
   ImportRefused,
   importSnapshot,
   isTemporary,
+  NoBoltFile,
+  storedAccounts,
   temporarySnapshot,
   withMajorityFirst,
   type Followed,
   type FollowProgress,
 } from "@synod/etcd/internal";
-import { readTextFile } from "@synod/node";
-import { errorCode, errorMessage } from "@synod/storage";
+import { readTextFile } from "@synod/node/internal";
+import { errorCode, errorMessage } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

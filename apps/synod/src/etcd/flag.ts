@@ -1,5 +1,5 @@
 /** The flags of `synod up` for clients of etcd. */
-import { readPlace } from "@synod/transports/network";
+import { readPlace } from "@synod/transports/internal/network";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
 import { wholeNumber } from "@synod/cli/command-line";

@@ -1,6 +1,6 @@
 /** `synod reset-accounts`: replaces the users and roles of etcd's clients. */
 import { resetAccounts } from "@synod/etcd/internal";
-import { readTextFile } from "@synod/node";
+import { readTextFile } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";

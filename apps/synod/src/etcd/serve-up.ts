@@ -2,7 +2,7 @@
 import type { Cluster } from "@synod/cluster";
 import { clusterSource, EtcdServer, type EtcdHistory } from "@synod/etcd";
 import { refusalOf } from "@synod/node/internal";
-import { showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

@@ -3,7 +3,7 @@
  * it is. A step that has taken effect changes nothing the second time, so a plan can be applied again after an interruption.
  */
 import type { KeyValueClient } from "@synod/client";
-import { StoreError, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/machines";
+import { StoreError, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/machines/internal";
 import { changesUntilNow, patiently } from "./past.ts";
 import { isSame, nameOf, type RestorePlan, type Skipped, type Step } from "./restore-plan.ts";
 

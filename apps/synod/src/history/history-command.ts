@@ -1,8 +1,7 @@
 /** `synod history KEY` prints the changes of a key that the store still has, with their times. */
 import type { KeyValueClient } from "@synod/client";
-import { showJson, textOrBase64 } from "@synod/client/prompt";
-import { StoreError, type KeyChange, type KeyRecord } from "@synod/machines";
-import { markOf, type TimeMark } from "@synod/machines/internal";
+import { showJson, textOrBase64 } from "@synod/client/internal/prompt";
+import { markOf, StoreError, type KeyChange, type KeyRecord, type TimeMark } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";

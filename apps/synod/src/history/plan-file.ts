@@ -4,7 +4,7 @@
  *
  * Each line is JSON: first what was asked, then each step, and last the SHA-256 of the lines before.
  */
-import { errorCode, errorMessage } from "@synod/storage";
+import { errorCode, errorMessage } from "@synod/storage/internal";
 import * as Schema from "effect/Schema";
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";

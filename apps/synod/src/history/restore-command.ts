@@ -1,9 +1,9 @@
 /** `synod restore-prefix` gives the keys of a prefix their earlier values, in the running cluster. */
 import { NotPermitted, type KeyValueClient, type RemoteCluster } from "@synod/client";
 import { keyRangeOf } from "@synod/client/internal";
-import { showJson } from "@synod/client/prompt";
+import { showJson } from "@synod/client/internal/prompt";
 import { StoreError, type KeyRecord } from "@synod/machines";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";

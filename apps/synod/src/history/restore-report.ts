@@ -1,5 +1,5 @@
 /** The plan and the outcome of a restore, for people and for programs. */
-import { textOrBase64 } from "@synod/client/prompt";
+import { textOrBase64 } from "@synod/client/internal/prompt";
 import type { Outcome } from "./apply-plan.ts";
 import { actionOf, type RestorePlan, type Skipped } from "./restore-plan.ts";
 import { counted, shortKey } from "./typed-key.ts";

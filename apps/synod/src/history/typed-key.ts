@@ -1,5 +1,5 @@
 /** Keys as words of the command line, and keys and values in lists for people. */
-import { showBytes, showKey, visible, visibleBytes } from "@synod/client/prompt";
+import { showBytes, showKey, visible, visibleBytes } from "@synod/client/internal/prompt";
 import * as Flag from "effect/cli/Flag";
 import { plainFlag } from "@synod/cli/command-line";
 

@@ -1,6 +1,6 @@
 /** The lock that a command of `synod lock` or `synod elect` runs under, as these pass it on in the environment. */
 import type { LockToken } from "@synod/client";
-import { ShellError } from "@synod/client/prompt";
+import { ShellError } from "@synod/client/internal/prompt";
 import * as Flag from "effect/cli/Flag";
 import { plainFlag } from "@synod/cli/command-line";
 

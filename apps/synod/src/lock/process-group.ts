@@ -2,7 +2,7 @@
  * The processes of a command: the command and all programs that it has started. They share its session, but a program such as
  * `timeout` makes a process group of its own. Only Linux shows these groups.
  */
-import { errorCode } from "@synod/storage";
+import { errorCode } from "@synod/storage/internal";
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Returns false if the group has no process left that this program may signal. */

@@ -1,6 +1,6 @@
 /** Runs a command of the system while a lock is held. */
 import type { Lock } from "@synod/client";
-import { errorCode, errorMessage } from "@synod/storage";
+import { errorCode, errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";

@@ -1,5 +1,5 @@
 /** The flags for the settings of a configuration file. */
-import type { Variable } from "@synod/node";
+import type { Variable } from "@synod/node/internal";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
 import { namedFlag, pathFlag } from "@synod/cli/path-flag";

@@ -1,7 +1,7 @@
 /** `synod init`: creates the folders of a cluster whose nodes run on separate machines. */
 import type { NewCluster } from "@synod/node/init";
-import { maxAcceptors } from "@synod/protocol";
-import { showPlace } from "@synod/transports/network";
+import { maxAcceptors } from "@synod/protocol/internal";
+import { showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";

@@ -1,6 +1,6 @@
 /** `synod node --peers`: runs a peer until it is stopped. */
 import { ConfigurationError } from "@synod/cluster";
-import { formatNotice, type LogFormat, type Node, type Notice, type PeerConfig } from "@synod/node";
+import { formatNotice, type LogFormat, type Node, type Notice, type PeerConfig } from "@synod/node/internal";
 import {
   loadEtcdServer,
   Peer,
@@ -9,7 +9,7 @@ import {
   type PeerOfNode,
   type PeerOptions,
 } from "@synod/node/internal";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import { ProgramError } from "@synod/cli/failure";

@@ -1,8 +1,8 @@
 /** `synod node`: runs one node of a cluster until it is stopped. */
-import { formatNotice, loadNodeConfig, logFormats, Node, nodeVariables } from "@synod/node";
-import type { LogFormat, Notice, NodeFlag } from "@synod/node";
+import { formatNotice, loadNodeConfig, logFormats, Node, nodeVariables } from "@synod/node/internal";
+import type { LogFormat, NodeFlag, Notice } from "@synod/node/internal";
 import { hasPeers, loadEtcdServer, loadPeerConfig, setAwaitsEtcd } from "@synod/node/internal";
-import { showPlace } from "@synod/transports/network";
+import { showPlace } from "@synod/transports/internal/network";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

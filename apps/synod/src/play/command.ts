@@ -1,5 +1,5 @@
 /** `synod play`: serves the playground to this machine until the program is stopped. */
-import { linkIn } from "@synod/stage";
+import { linkIn } from "@synod/stage/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";

@@ -1,7 +1,7 @@
 /**
  * `synod play --export FOLDER`: the playground as files, for any web server.
  */
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";

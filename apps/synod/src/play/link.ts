@@ -1,5 +1,5 @@
 /** Reads links of the playground from the command line. */
-import { executorOf, filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum";
+import { executorOf, filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum/internal";
 import { readLink } from "@synod/stage";
 import type * as Effect from "effect/Effect";
 import { readInput, type ProgramError } from "@synod/cli/failure";

@@ -1,7 +1,7 @@
 /** Keeps the folders of a killed restore or recovery from starting as an empty cluster. */
 import { attempt, begunFile } from "@synod/cluster/internal";
 import { foldersOf, type Target } from "@synod/node/internal";
-import { isThere, nodeFiles } from "@synod/storage";
+import { isThere, nodeFiles } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";

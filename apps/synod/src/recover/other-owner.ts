@@ -1,7 +1,7 @@
 /** After `sudo`, the new files of a restore or recovery belong to root, and a node of another user cannot open them. */
 import { shellWord } from "@synod/cli/output";
 import { foldersOf, type Target } from "@synod/node/internal";
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

@@ -1,7 +1,7 @@
 /** Tells an operator what a recovery takes, what may be lost, and what to do next. */
-import { visibleData } from "@synod/client/prompt";
+import { visibleData } from "@synod/client/internal/prompt";
 import type { Findings, NewGeneration, Target } from "@synod/node/internal";
-import { showPlace } from "@synod/transports/network";
+import { showPlace } from "@synod/transports/internal/network";
 import { shown } from "../node/cluster-folder.ts";
 import { showTime } from "../time-flag.ts";
 

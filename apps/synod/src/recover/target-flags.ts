@@ -1,6 +1,5 @@
 /** The flags that name the nodes or the peer in which a new cluster begins. */
-import { nodeVariables, type NodeFlag } from "@synod/node";
-import { loadTarget } from "@synod/node/internal";
+import { loadTarget, nodeVariables, type NodeFlag } from "@synod/node/internal";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
 import { pathFlag } from "@synod/cli/path-flag";

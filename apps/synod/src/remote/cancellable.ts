@@ -1,4 +1,4 @@
-import { showError, type Reply } from "@synod/client/prompt";
+import { showError, type Reply } from "@synod/client/internal/prompt";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 

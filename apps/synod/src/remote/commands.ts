@@ -27,7 +27,7 @@ import {
   withMessages,
   type ShellCommand,
   type Verb,
-} from "@synod/client/prompt";
+} from "@synod/client/internal/prompt";
 import type { PromptCommands } from "../shell/services.ts";
 import { openTerminal } from "../shell/terminal.ts";
 import { cancellable } from "./cancellable.ts";

@@ -1,8 +1,8 @@
 /**
  * `synod messages` prints each plain message when a member delivers it, until the reader ends.
  */
-import { firstRunning, showMessage, textOrBase64 } from "@synod/client/prompt";
-import { maxNode } from "@synod/protocol";
+import { firstRunning, showMessage, textOrBase64 } from "@synod/client/internal/prompt";
+import { maxNode } from "@synod/protocol/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";

@@ -1,8 +1,8 @@
 /** Connects to a cluster whose nodes run elsewhere, as given by flags, the environment or a file. */
 import { CommandRefused, connect, Unreachable, UnreadableReply } from "@synod/client";
 import type { ConnectOptions, RemoteCluster } from "@synod/client";
-import { clientVariables, loadClientConfig, type ClientFlag } from "@synod/node/client";
-import { ShellError, showJson } from "@synod/client/prompt";
+import { clientVariables, loadClientConfig, type ClientFlag } from "@synod/node/internal/client";
+import { ShellError, showJson } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";

@@ -1,6 +1,6 @@
 /** Reads a value from a file or another program, as in `synod put KEY < FILE`. All bytes stay unchanged. */
-import { ShellError, type Verb } from "@synod/client/prompt";
-import { errorMessage } from "@synod/storage";
+import { ShellError, type Verb } from "@synod/client/internal/prompt";
+import { errorMessage } from "@synod/storage/internal";
 import { fstatSync, type Stats } from "node:fs";
 
 /** `process.stdin`, or its replacement in a test. */

@@ -7,7 +7,15 @@ import { standingOf, witnessesOf } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
 import { openLine } from "@synod/cli/progress-line";
 import { resolve } from "node:path";
-import { membersOf, parseNode, ShellError, showBytes, statusVerbs, type Report, type Verb } from "@synod/client/prompt";
+import {
+  membersOf,
+  parseNode,
+  ShellError,
+  showBytes,
+  statusVerbs,
+  type Report,
+  type Verb,
+} from "@synod/client/internal/prompt";
 import { writeBackup } from "./write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {

@@ -2,7 +2,7 @@
  * `synod watch` prints the keys with a prefix and then each change, until the reader ends.
  */
 import type { Change } from "@synod/client";
-import { showKey, textOrBase64, visible, visibleBytes } from "@synod/client/prompt";
+import { showKey, textOrBase64, visible, visibleBytes } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";

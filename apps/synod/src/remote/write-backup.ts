@@ -1,12 +1,12 @@
 /**
  * Writes a backup file completely or not at all; an earlier file stays until the new one is complete.
  */
-import { errorCode, errorMessage, nodeFiles } from "@synod/storage";
+import { errorCode, errorMessage, nodeFiles } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
 import { fstatSync, lstatSync, rmSync, type Stats } from "node:fs";
 import { open, readdir, rename, rm, stat, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { ShellError } from "@synod/client/prompt";
+import { ShellError } from "@synod/client/internal/prompt";
 
 /** An unfinished file that has not changed for this long has no writer any more. */
 const abandonedMs = 3_600_000;

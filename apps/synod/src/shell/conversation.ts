@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import { ProgramError, ReaderGone, Refused } from "@synod/cli/failure";
 import { LineError } from "./lines.ts";
-import { complete, runLine, showJson, showStatus, showText, type Reply } from "@synod/client/prompt";
+import { complete, runLine, showJson, showStatus, showText, type Reply } from "@synod/client/internal/prompt";
 import type { PromptCommands } from "./services.ts";
 import type { Terminal } from "./terminal.ts";
 

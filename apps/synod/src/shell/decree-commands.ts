@@ -1,6 +1,6 @@
 /** The prompt's commands for named decrees. */
 import type { DecreeClient } from "@synod/client";
-import type { ShellCommands } from "@synod/client/prompt";
+import type { ShellCommands } from "@synod/client/internal/prompt";
 
 export function decreeCommands(client: Pick<DecreeClient, "proposeBytes">): ShellCommands {
   return {

@@ -11,7 +11,7 @@ import {
   withMessages,
   type KeysFrom,
   type ShellCommands,
-} from "@synod/client/prompt";
+} from "@synod/client/internal/prompt";
 import { decreeCommands } from "./decree-commands.ts";
 import { transactionCommands } from "./transaction-commands.ts";
 import { valueCommands } from "./value-commands.ts";

@@ -6,7 +6,7 @@ import { fstatSync } from "node:fs";
 import { createInterface, type Interface } from "node:readline";
 import { Readable } from "node:stream";
 import { outputError } from "@synod/cli/output";
-import { visibleData, visibleLines, type Completion } from "@synod/client/prompt";
+import { visibleData, visibleLines, type Completion } from "@synod/client/internal/prompt";
 import { EnteredLines } from "./entered-lines.ts";
 import { readLines, LineError } from "./lines.ts";
 

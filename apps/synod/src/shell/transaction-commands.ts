@@ -1,6 +1,6 @@
 /** The prompt's commands for transactions. */
 import type { TransactionClient } from "@synod/client";
-import { ShellError, type ShellCommands } from "@synod/client/prompt";
+import { ShellError, type ShellCommands } from "@synod/client/internal/prompt";
 
 export function transactionCommands(
   client: Pick<TransactionClient, "begin" | "put" | "getBytes" | "commit" | "abort">,

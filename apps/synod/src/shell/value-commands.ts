@@ -1,6 +1,6 @@
 /** The prompt's commands for values that a primary stores. */
 import type { PrimaryClient } from "@synod/client";
-import type { ShellCommands } from "@synod/client/prompt";
+import type { ShellCommands } from "@synod/client/internal/prompt";
 
 export function valueCommands(client: Pick<PrimaryClient, "put" | "getBytes" | "delete">): ShellCommands {
   return {

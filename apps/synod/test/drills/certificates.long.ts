@@ -1,6 +1,7 @@
 import { connect, type RemoteCluster } from "@synod/client";
 import { keysFromSecret } from "@synod/node";
-import { endpointOfNode, identityOf, NetworkTransport, showPlace, type TlsKeys } from "@synod/transports/network";
+import { NetworkTransport, type TlsKeys } from "@synod/transports/network";
+import { endpointOfNode, identityOf, showPlace } from "@synod/transports/internal/network";
 import { X509Certificate } from "node:crypto";
 import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,6 +1,6 @@
 /** Three real processes, on which a test runs the commands of docs/drills.md. They are counted from 0. */
 import { connect, type RemoteCluster } from "@synod/client";
-import { loadClientConfigPromise } from "@synod/node/client";
+import { loadClientConfigPromise } from "@synod/node/internal/client";
 import { freePorts } from "@synod/transports/network";
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { onTestFinished } from "vitest";
-import { parsePlace, type TlsKeys } from "@synod/transports/network";
+import { parsePlace, type TlsKeys } from "@synod/transports/internal/network";
 
 export function keysIn(folder: string) {
   const read = (name: string): string => readFileSync(join(folder, `${name}.pem`), "utf8");

@@ -2,7 +2,7 @@
  * The addresses of the nodes. The address that a node itself reports takes precedence, then the configuration, then
  * reports of other nodes.
  */
-import { readPlace, type Place } from "@synod/transports/network";
+import { readPlace, type Place } from "@synod/transports/internal/network";
 
 /** The largest number of addresses: more than any cluster has nodes. */
 const manyNodes = 1024;

@@ -2,7 +2,7 @@
  * Compares the commands that the nodes have applied. Each node regularly sends the others a digest of them. If two
  * nodes differ, the one that does not agree with a majority of the members stops, and must be replaced.
  */
-import type { AppliedBlock, AppliedValues } from "@synod/driver";
+import type { AppliedBlock, AppliedValues } from "@synod/driver/internal";
 
 /**
  * The result for another node: it has applied the same commands, or different ones in these slots. `rounds` counts how

@@ -1,7 +1,7 @@
 /** Answers the questions of `synod certificate`. The thread of the roles does so itself, because it has the connections. */
 import type { RevokedKey } from "@synod/machines/internal";
 import type { Endpoint } from "@synod/transports";
-import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
+import { certificatesIn, keyIdOf } from "@synod/transports/internal/network";
 import type { NetworkTransport } from "@synod/transports/network";
 import type { NodeGate } from "./gate.ts";
 import type { Revocations } from "./revocations.ts";

@@ -10,8 +10,8 @@ import {
   backupRecord,
 } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
-import { isCommand } from "@synod/protocol";
-import { permissions, type Permission } from "@synod/transports/network";
+import { isCommand } from "@synod/protocol/internal";
+import { permissions, type Permission } from "@synod/transports/internal/network";
 
 /** Only clients that may administer can send commands to these machines. */
 const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name, backupRecord.name];

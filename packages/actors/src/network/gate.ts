@@ -2,17 +2,16 @@
  * Decides which connections a node accepts. A certificate identifies a node; a certificate or a token gives a client
  * its permissions. The greeting of the other end must agree with them.
  */
-import { homeOf, limits, nodeOf, roleOf } from "@synod/protocol";
-import type { Majority } from "@synod/protocol/internal";
+import { homeOf, limits, nodeOf, roleOf, type Majority } from "@synod/protocol/internal";
 import type { Endpoint } from "@synod/transports";
 import {
-  EndpointTaken,
   endpointOfNode,
+  EndpointTaken,
   identityOf,
   nameSaid,
   networkEndpointOf,
   Refused,
-} from "@synod/transports/network";
+} from "@synod/transports/internal/network";
 import type { Admission, Gate, Hello, Peer, Permission, Welcome } from "@synod/transports/network";
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { StorageError } from "@synod/storage";

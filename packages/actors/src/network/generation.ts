@@ -3,7 +3,7 @@
  * about the slot at which it began, or 0 if it was never recovered. Nodes of different generations refuse each other. An old
  * node stops for good only when the new cluster calls it for that, after it has found no working majority of old nodes.
  */
-import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";
+import { readIfThere, StorageError, writeWholeFile } from "@synod/storage/internal";
 import { Refused } from "@synod/transports/network";
 import { join } from "node:path";
 

@@ -1,5 +1,5 @@
 /** The leader's node makes another member the leader, so that no client waits for an election. */
-import { addressOf, tickMilliseconds, type RoleStatus, type Transfer } from "@synod/protocol";
+import { addressOf, tickMilliseconds, type RoleStatus, type Transfer } from "@synod/protocol/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { RoleHost } from "./slow/slow-connections.ts";

@@ -3,7 +3,7 @@
  * take part under its old number. The exception is a node that declares the loss, in a protocol that then treats it as
  * a new member.
  */
-import { readIfThere, StorageError, writeWholeFile } from "@synod/storage";
+import { readIfThere, StorageError, writeWholeFile } from "@synod/storage/internal";
 import { Refused } from "@synod/transports/network";
 import { createHash, randomUUID } from "node:crypto";
 import { join } from "node:path";

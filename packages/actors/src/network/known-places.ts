@@ -2,7 +2,7 @@
  * Remembers the last known addresses of the other nodes. The configuration contains only the nodes with which the
  * cluster began. If all of them were replaced and all nodes start at once, they find each other through this file.
  */
-import { readIfThere, writeWholeFile } from "@synod/storage";
+import { readIfThere, writeWholeFile } from "@synod/storage/internal";
 import { join } from "node:path";
 
 export class KnownPlaces {

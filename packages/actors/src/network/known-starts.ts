@@ -1,7 +1,7 @@
 /**
  * Remembers the latest start that each other node has reported. Nodes send each other these starts: see `NodeStarts`.
  */
-import { errorCode, readIfThere, StorageError, writeWholeFile, writeWholeFileLater } from "@synod/storage";
+import { errorCode, readIfThere, StorageError, writeWholeFile, writeWholeFileLater } from "@synod/storage/internal";
 import { join } from "node:path";
 import { isSameStart, isStartMark, type StartMark } from "../node-starts.ts";
 

@@ -4,11 +4,11 @@
  * can call all others even if they do not know it yet.
  */
 import { nodeOf, roleOf, type Address, type NodeRole, type RoleStatus } from "@synod/protocol";
-import type { AppliedValues } from "@synod/driver";
-import { errorCode, StorageError } from "@synod/storage";
+import type { AppliedValues } from "@synod/driver/internal";
+import { errorCode, StorageError } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
-import { endpointOfNode, networkEndpointOf, NetworkTransport, Refused, showPlace } from "@synod/transports/network";
-import type { Place, TlsKeys } from "@synod/transports/network";
+import { NetworkTransport, Refused, type Place, type TlsKeys } from "@synod/transports/network";
+import { endpointOfNode, networkEndpointOf, showPlace } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";

@@ -4,7 +4,7 @@
  */
 import { maxRevokedKeys, readRevokedKeys, type RevokedKey, type StoreWithMachines } from "@synod/machines/internal";
 import { roleOf } from "@synod/protocol";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import type { NetworkTransport } from "@synod/transports/network";
 import type { NetworkNotice, RevokedKeys } from "../control.ts";

@@ -1,6 +1,6 @@
 /** The file in a node's data folder with the keys that it refuses. */
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
-import { readIfThere, writeWholeFile } from "@synod/storage";
+import { readIfThere, writeWholeFile } from "@synod/storage/internal";
 import { join } from "node:path";
 
 export const revokedFile = "revoked.json";

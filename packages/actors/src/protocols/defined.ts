@@ -1,20 +1,20 @@
 /**
  * Makes a protocol run in threads, as its definition says: combines each role with the part that receives its results.
  */
-import type {
-  AnyMessage,
-  Digest,
-  NodeRole,
-  ProtocolDefinition,
-  ReplicaDelivery,
-  ReplicatedLearner,
-  Request,
-  Response,
-  RoleMachine,
-  SnapshotPart,
-} from "@synod/protocol";
-import { addressOf } from "@synod/protocol";
-import { leavingBacking, type Front } from "@synod/driver";
+import {
+  addressOf,
+  type AnyMessage,
+  type Digest,
+  type NodeRole,
+  type ProtocolDefinition,
+  type ReplicaDelivery,
+  type ReplicatedLearner,
+  type Request,
+  type Response,
+  type RoleMachine,
+  type SnapshotPart,
+} from "@synod/protocol/internal";
+import { leavingBacking, type Front } from "@synod/driver/internal";
 import { newInterference, timeEntryFor } from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";

@@ -6,20 +6,18 @@ import type {
   Access,
   AnyMessage,
   Clock,
-  Joiners,
   Layout,
   NodeRole,
   ProtocolDefinition,
-  ProtocolOptions,
   QuorumSizes,
   Random,
   RoleMachine,
   Seals,
-  Service,
   Signatures,
 } from "@synod/protocol";
-import { entryCodec, RoleActor, type Backing, type Front, type Host } from "@synod/driver";
-import type { SnapshotRefusal } from "@synod/driver";
+import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
+import type { Backing, Host } from "@synod/driver";
+import { entryCodec, RoleActor, type Front, type SnapshotRefusal } from "@synod/driver/internal";
 import type { MachineError, StateMachine, TimeSource } from "@synod/machines/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";

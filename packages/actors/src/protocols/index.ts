@@ -1,6 +1,6 @@
 /** The protocols that threads can run. A thread loads only the protocol that it needs. */
-import type { AnyProtocol } from "@synod/protocol";
-import { protocols as definitions } from "@synod/protocol/protocols";
+import type { AnyProtocol } from "@synod/protocol/internal";
+import { protocols as definitions } from "@synod/protocol/internal/protocols";
 import { hosted } from "./defined.ts";
 import { runnable, type RunnableProtocol } from "./hosted.ts";
 

@@ -1,14 +1,14 @@
 /** The replica that applies the chosen values, for every protocol that replicates a state machine. */
-import { addressOf, tickMilliseconds } from "@synod/protocol";
-import type {
-  ReplicaDelivery,
-  ReplicatedLearner,
-  ReplicaTraits,
-  Request,
-  Response,
-  SnapshotPart,
+import {
+  addressOf,
+  tickMilliseconds,
+  type ReplicaDelivery,
+  type ReplicatedLearner,
+  type Request,
+  type Response,
 } from "@synod/protocol";
-import { DueProposals, Replication, type Front } from "@synod/driver";
+import type { ReplicaTraits, SnapshotPart } from "@synod/protocol/internal";
+import { DueProposals, Replication, type Front } from "@synod/driver/internal";
 import { Replica } from "@synod/machines";
 import type { ActorContext } from "./hosted.ts";
 

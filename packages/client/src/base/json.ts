@@ -1,6 +1,6 @@
 /** The form of answers in JSON, which has neither bytes nor bigints. */
-import { isBytes } from "@synod/machines";
-import { byteString } from "@synod/wire";
+import { isBytes } from "@synod/machines/internal";
+import { byteString } from "@synod/wire/internal";
 import { exactText } from "./texts.ts";
 
 const method = { value: toJSON, writable: true, configurable: true };

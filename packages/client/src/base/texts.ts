@@ -1,7 +1,8 @@
 /**
  * Callers use keys and values as text or bytes; messages contain bytes.
  */
-import { illFormed, keyData, largeValueData, LimitError, NotText, readValue, valueData } from "@synod/machines";
+import { LimitError, NotText, readValue } from "@synod/machines";
+import { illFormed, keyData, largeValueData, valueData } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import type { ByteReader } from "@synod/wire";
 import { CommandRefused, UnreadableReply } from "../errors.ts";

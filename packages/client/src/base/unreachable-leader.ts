@@ -1,4 +1,4 @@
-import type { Redirect } from "@synod/protocol";
+import type { Redirect } from "@synod/protocol/internal";
 import { Timeout } from "../errors.ts";
 
 /** The error of a call that was redirected to a node to which the client has no connection. Nodes do not forward requests. */

@@ -3,7 +3,6 @@
  */
 export { KeyValue, type ElectionEffects } from "./key-value.ts";
 export type { CollectionEffects } from "./collection.ts";
-export * from "./machine.ts";
-export * from "./multicast.ts";
+export { Multicast, type FollowRange } from "./multicast.ts";
 export { effectsOf, type EffectsOf } from "./defined-machine.ts";
 export { queueOf, scheduleOf, type QueueEffects } from "./jobs.ts";

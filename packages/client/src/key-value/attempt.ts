@@ -2,9 +2,9 @@
  * A transaction as a function that reads, decides and writes. Its writes are stored only if nothing that it has read
  * was changed meanwhile; otherwise the function runs again.
  */
-import { largeValueData, StoreError, type Comparison, type KeyRange, type KeyRecord } from "@synod/machines";
-import type { Operation, RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines";
-import { byteString } from "@synod/wire";
+import { largeValueData, StoreError, type Comparison, type KeyRange, type KeyRecord } from "@synod/machines/internal";
+import type { Operation, RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines/internal";
+import { byteString } from "@synod/wire/internal";
 import { encodeKey, sound } from "../base/texts.ts";
 import { requireKnown } from "../base/known-options.ts";
 import type { WriteOptions } from "./write-options.ts";

@@ -5,16 +5,8 @@
  * the last answer ended, whatever has happened to the others. Changes that the reader has not requested yet wait in the
  * store, not here. Each answer holds the next changes for a while, so a compaction does not end a watch that keeps up.
  */
-import {
-  encodeHistory,
-  readHistory,
-  StoreError,
-  type ChangePlace,
-  type HistoryPage,
-  type KeyChange,
-  type KeyRange,
-  type RevisionChanges,
-} from "@synod/machines";
+import { readHistory, StoreError, type HistoryPage, type KeyRange, type RevisionChanges } from "@synod/machines";
+import { encodeHistory, type ChangePlace, type KeyChange } from "@synod/machines/internal";
 import { readHistoryTogether } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
 import { showValue } from "../base/numbers.ts";

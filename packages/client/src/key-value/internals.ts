@@ -1,5 +1,5 @@
 /** The calls of the store that only Synod's own packages use, such as the server for clients of etcd. */
-import { type HistoryRequest, type RangePage, type RangeRequest } from "@synod/machines";
+import type { HistoryRequest, RangePage, RangeRequest } from "@synod/machines/internal";
 import { encodeAccounts, encodeImport, encodeKeepHistory, encodeWriteAccounts } from "@synod/store/internal";
 import { readAccounts, readAccountsWritten, readImported, readStoreRevision } from "@synod/store/internal";
 import { encodeStatus, readStatus } from "@synod/store/internal";

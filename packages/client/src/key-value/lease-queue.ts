@@ -4,8 +4,8 @@
  *
  * Semaphores, barriers and registries are such queues, and so are etcd's locks and elections.
  */
-import { StoreError, type KeyRange, type KeyRecord, type Operation, type RevisionChanges } from "@synod/machines";
-import type { Transaction } from "@synod/machines";
+import { StoreError, type KeyRange, type KeyRecord, type RevisionChanges, type Transaction } from "@synod/machines";
+import type { Operation } from "@synod/machines/internal";
 import { abortedBy } from "../base/abort-listeners.ts";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";

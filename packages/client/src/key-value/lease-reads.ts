@@ -1,5 +1,5 @@
 /** Queries about leases. Each asks for one answer first, which shows one moment, and for pages only if that answer is too large. */
-import { encodeLease, encodeLeases, readKeys, readLease, readLeases, type LeaseRecord } from "@synod/machines";
+import { encodeLease, encodeLeases, readKeys, readLease, readLeases, type LeaseRecord } from "@synod/machines/internal";
 import { encodeLaterLeases, encodeLeaseKeys } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { CommandRefused } from "../errors.ts";

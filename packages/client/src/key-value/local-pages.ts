@@ -1,5 +1,5 @@
 /** Reads a range from a store in this process, such as one that was rebuilt from a backup. */
-import { encodeRange, readRangePage, type RangePage, type RangeRequest } from "@synod/machines";
+import { encodeRange, readRangePage, type RangePage, type RangeRequest } from "@synod/machines/internal";
 import type { KeyValueMachine } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { answerTo, eachOf } from "../base/routine.ts";

@@ -1,18 +1,9 @@
 /**
  * The keys of locks, in a session with the key-value machine.
  */
-import {
-  encodeCas,
-  encodeDelete,
-  encodeEntries,
-  encodeGet,
-  encodePut,
-  readEntries,
-  readInteger,
-  readOk,
-  type Entry,
-} from "@synod/machines";
-import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import { encodeCas, encodeDelete, encodeGet, encodePut, readInteger, readOk, type Entry } from "@synod/machines";
+import { encodeEntries, readEntries } from "@synod/machines/internal";
+import { byteString, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import type { CallOptions } from "../base/admission.ts";
 import { answerTo, type Routine, type Telling } from "../base/routine.ts";
 import { SessionExpired } from "../errors.ts";

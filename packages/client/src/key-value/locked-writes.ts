@@ -1,7 +1,7 @@
 /**
  * The plain writes as transactions, which can compare the token of a lock, or a revision in place of a large value.
  */
-import { keyData, largeValueData, type Comparison } from "@synod/machines";
+import { keyData, largeValueData, type Comparison } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";

@@ -1,5 +1,5 @@
 /** The calls that list keys page by page. */
-import { encodeEntries, encodeKeys } from "@synod/machines";
+import { encodeEntries, encodeKeys } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import { readEntriesAs, readKeysAs } from "@synod/store/internal";
 import type { QueryOptions } from "../base/admission.ts";

@@ -2,7 +2,7 @@
  * Gets the changes of a busy watch from the replica in the client's own thread, as soon as it has applied them. This saves the
  * messages of a long poll. The long poll remains for everything else: a quiet watch, and a replica that is behind or has failed.
  */
-import type { ChangePlace, HistoryPage, HistoryRequest, RevisionChanges } from "@synod/machines";
+import type { ChangePlace, HistoryPage, HistoryRequest, RevisionChanges } from "@synod/machines/internal";
 import { readHistoryTogether } from "@synod/store/internal";
 import { setTimeout } from "node:timers";
 import type { LocalReplica } from "../session/connection.ts";

@@ -1,5 +1,5 @@
 /** Reads changes straight from the replica in the client's own thread. */
-import { encodeHistory, type HistoryRequest } from "@synod/machines";
+import { encodeHistory, type HistoryRequest } from "@synod/machines/internal";
 import { readEncodedHistory, type EncodedChanges, type HistoryOf } from "@synod/store/internal";
 import type { ByteReader } from "@synod/wire";
 import type { LocalReplica } from "../session/connection.ts";

@@ -2,8 +2,8 @@
  * Reads keys and pages of ranges straight from the replica in the client's own thread. A reply through the session would be a copy, and
  * the garbage of a few long lists makes V8 collect the whole heap.
  */
-import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@synod/machines";
 import type { Transaction, TransactionReply } from "@synod/machines";
+import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@synod/machines/internal";
 import { encodePagedTransaction, examinesAll, readEncodedPage, readPagedReply } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";
 import { resultOf, type Routine } from "../base/routine.ts";

@@ -2,8 +2,8 @@
  * Ranges and transactions as callers write them: with text or bytes, with `prefix`, and without the parts that they do not
  * need. The functions here check them, and return the complete form that the store takes.
  */
-import { keyData, largeValueData, type Comparison, type DeleteOperation, type KeyRange } from "@synod/machines";
-import type { Operation, PutOperation, RangeRequest, Transaction } from "@synod/machines";
+import type { Comparison, DeleteOperation, KeyRange, PutOperation, RangeRequest, Transaction } from "@synod/machines";
+import { keyData, largeValueData, type Operation } from "@synod/machines/internal";
 import { behindAll } from "@synod/store/internal";
 import { requireKnown, type Known } from "../base/known-options.ts";
 import { showValue } from "../base/numbers.ts";

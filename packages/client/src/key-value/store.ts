@@ -10,8 +10,8 @@ import {
   encodeRetain,
   encodeRevoke,
   mayWrite,
-  readLease,
   readHistory,
+  readLease,
   readRangePage,
   readStoreRevision,
   requireSingleWrites,
@@ -21,7 +21,7 @@ import {
   type Retention,
   type Transaction,
   type TransactionReply,
-} from "@synod/machines";
+} from "@synod/machines/internal";
 import {
   encodePagedTransaction,
   readPagedReply,

@@ -5,7 +5,7 @@
  * Of n simultaneous attempts only one succeeds, so n callers would need n²/2 attempts. To avoid that, the updates of one
  * client wait in a queue for each key, and an update that lost against another client pauses.
  */
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { onAbort } from "../base/abort-listeners.ts";
 import { admit } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";

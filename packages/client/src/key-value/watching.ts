@@ -2,17 +2,11 @@
  * A watch: reports the keys with a prefix and their values, and then each change. It is a view of `changes` that begins
  * with a list. If the next changes are compacted, it lists the keys again, and finds out by itself which are gone.
  */
-import {
-  encodeRange,
-  readRangePage,
-  StoreError,
-  type KeyRange,
-  type PageRequest,
-  type RangePage,
-} from "@synod/machines";
+import { StoreError, type KeyRange } from "@synod/machines";
+import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import { behindAll } from "@synod/store/internal";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { lasting } from "../base/admission.ts";
 import { showValue } from "../base/numbers.ts";
 import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";

@@ -2,7 +2,7 @@
  * Reads a range of keys that may be too large for one answer. The client reads it page by page, all as of the revision
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
-import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines";
+import { StoreError, type PageRequest, type RangePage, type RangeReply } from "@synod/machines/internal";
 import { readerOrderOf, SortedRecords } from "@synod/store/internal";
 import type { CompareRecords, EncodedRecords, PageOf, PageQuery } from "@synod/store/internal";
 import type { PageTaker } from "../base/forwarded.ts";

@@ -1,6 +1,12 @@
 /** Completes the reply to a transaction: reads the large results that the store has left out from its history. */
-import { StoreError, type HistoryPage, type HistoryRequest, type KeyRecord } from "@synod/machines";
-import type { DeleteOperation, Operation, OperationReply, Transaction, TransactionReply } from "@synod/machines";
+import { StoreError, type HistoryPage, type HistoryRequest, type KeyRecord } from "@synod/machines/internal";
+import type {
+  DeleteOperation,
+  Operation,
+  OperationReply,
+  Transaction,
+  TransactionReply,
+} from "@synod/machines/internal";
 import type { LeftOut, PagedReply } from "@synod/store/internal";
 import type { Routine } from "../base/routine.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";

@@ -1,7 +1,7 @@
 /**
  * Waits for a write to one key.
  */
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { ChangesMissed } from "../errors.ts";
 import type { LockStore } from "./lock-store.ts";
 import { onAbort } from "../base/abort-listeners.ts";

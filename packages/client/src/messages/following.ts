@@ -2,7 +2,7 @@
  * The receiving half of a client for plain messages: it requests delivered messages from its member, piece by piece.
  */
 import { addressOf, nodeOf, type Address, type Value } from "@synod/protocol";
-import type { Delivered, PlainMessage } from "@synod/protocol/derecho";
+import type { Delivered, PlainMessage } from "@synod/protocol/internal/derecho";
 import { endlessWithProgress } from "@synod/protocol/internal";
 import { showValue } from "../base/numbers.ts";
 import { MessagesMissed } from "../errors.ts";

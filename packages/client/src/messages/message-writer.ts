@@ -4,7 +4,7 @@
  * `messagesOf` reads them.
  */
 import { limits } from "@synod/protocol";
-import { isBytes, LimitError } from "@synod/machines";
+import { isBytes, LimitError } from "@synod/machines/internal";
 import type { Chunk, MessageMemory, Parcel } from "./message-memory.ts";
 import { sound } from "../base/texts.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Sends and receives plain messages through a member. All members deliver all messages in the same order.
  */
-import { isBytes } from "@synod/machines";
+import { isBytes } from "@synod/machines/internal";
 import { addressOf, type Access } from "@synod/protocol";
 import type { PlainMessage } from "@synod/protocol/derecho";
 import type { Endpoint } from "@synod/transports";

@@ -3,8 +3,8 @@
  * send them in order.
  */
 import { addressOf, limits } from "@synod/protocol";
-import type { Delivered, Follow, PlainMessage, Publish } from "@synod/protocol/derecho";
-import { isBytes } from "@synod/machines";
+import type { Delivered, Follow, PlainMessage, Publish } from "@synod/protocol/internal/derecho";
+import { isBytes } from "@synod/machines/internal";
 import { setImmediate } from "node:timers";
 import { defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";

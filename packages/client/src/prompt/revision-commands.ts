@@ -1,7 +1,7 @@
 /**
  * The commands of a store that need revisions.
  */
-import type { Comparison, KeyRecord, Operation, Transaction } from "@synod/machines";
+import type { Comparison, KeyRecord, Operation, Transaction } from "@synod/machines/internal";
 import type { KeyValueClient } from "../key-value/key-value.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { Report } from "./reply.ts";

@@ -2,7 +2,7 @@
  * Prepares text for people: a terminal would obey control characters in stored or typed text.
  */
 
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { exactText } from "../base/texts.ts";
 
 /** One line, with each control character as `\x1b`. */

@@ -1,5 +1,5 @@
 /** Tells a client whether a late answer may still be arriving. If it repeated the call then, the copy would slow the connection further. */
-import { slowFrameMs } from "@synod/transports/network/internal";
+import { slowFrameMs } from "@synod/transports/internal/network";
 
 /** How long a congested connection still counts as one after the last bytes of a slow frame. */
 const congestedMs = 2 * slowFrameMs;

@@ -1,5 +1,6 @@
 /** The nodes of which a client knows: where they are, in which order to ask them, and when to call them again. */
-import { endpointOfNode, parsePlace, readPlace, showPlace, type NetworkTransport } from "@synod/transports/network";
+import type { NetworkTransport } from "@synod/transports/network";
+import { endpointOfNode, parsePlace, readPlace, showPlace } from "@synod/transports/internal/network";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
 

@@ -5,17 +5,15 @@
 import { addressOf, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
 import { readRevokedKeys } from "@synod/machines/internal";
 import { Host } from "@synod/driver";
+import { NetworkTransport, Refused, type TlsKeys } from "@synod/transports/network";
 import {
   clientsOfProcess,
   drawClientNumbers,
-  EndpointTaken,
   endpointOfNode,
+  EndpointTaken,
   networkEndpointOf,
-  NetworkTransport,
   parsePlace,
-  Refused,
-  type TlsKeys,
-} from "@synod/transports/network";
+} from "@synod/transports/internal/network";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
 import { randomUUID } from "node:crypto";

@@ -1,7 +1,7 @@
 /** Reads and checks the answer of a node to a client's greeting. */
 import { leaderAccess, type Access } from "@synod/protocol";
-import { endpointOfNode, identityOf, nameSaid, Refused } from "@synod/transports/network";
-import type { Peer, Permission, TlsKeys, Welcome } from "@synod/transports/network";
+import { Refused, type Peer, type Permission, type TlsKeys, type Welcome } from "@synod/transports/network";
+import { endpointOfNode, identityOf, nameSaid } from "@synod/transports/internal/network";
 import { X509Certificate } from "node:crypto";
 
 /** What a node reports about its cluster. */

@@ -1,7 +1,7 @@
 /**
  * Explains why a session could not get an answer before the deadline: the last refusal, if every attempt was refused.
  */
-import type { NoQuorum as NoQuorumMessage, Overloaded as OverloadedMessage, Redirect } from "@synod/protocol";
+import type { NoQuorum as NoQuorumMessage, Overloaded as OverloadedMessage, Redirect } from "@synod/protocol/internal";
 import type { Reply } from "@synod/machines";
 import { unreachableLeader } from "../base/unreachable-leader.ts";
 import { MachineHalted, NoQuorum, Overloaded, Timeout, type ClientError } from "../errors.ts";

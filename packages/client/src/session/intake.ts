@@ -3,15 +3,8 @@
  * objects as possible: the promise, the call, and its arguments.
  */
 import { limits } from "@synod/protocol";
-import {
-  IllFormedText,
-  queriesOf,
-  RequestWriter,
-  type QueryWriter,
-  type Refusal,
-  type ReplyVisitor,
-} from "@synod/machines";
-import { commandsOf } from "@synod/machines/internal";
+import { RequestWriter, type QueryWriter, type Refusal, type ReplyVisitor } from "@synod/machines";
+import { commandsOf, IllFormedText, queriesOf } from "@synod/machines/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { onAbort, type Signal } from "../base/abort-listeners.ts";
 import { admit, type CallOptions, type WithAnySignal } from "../base/admission.ts";

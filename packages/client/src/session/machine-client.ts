@@ -1,7 +1,7 @@
 /**
  * A client of any state machine, given the codec of its commands, queries and replies.
  */
-import { encodeJson, readJson } from "@synod/machines";
+import { encodeJson, readJson } from "@synod/machines/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, rejectUnknown } from "../base/known-options.ts";

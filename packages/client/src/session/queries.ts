@@ -3,7 +3,7 @@
  * must be recent enough for all its callers.
  */
 import { QueryWriter } from "@synod/machines";
-import { anyAgeMs } from "@synod/protocol";
+import { anyAgeMs } from "@synod/protocol/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { QueryOptions, WithAnySignal } from "../base/admission.ts";
 import { isForwarded } from "../base/forwarded.ts";

@@ -4,18 +4,21 @@
  *
  * Commands take effect in the order of the calls. By default, a query sees every command that was answered before it.
  */
-import { addressOf, anyAgeMs, limits, nodeOf, type Address, type NoQuorum as NoQuorumMessage } from "@synod/protocol";
-import type { Overloaded as OverloadedMessage, Random, Redirect, Request, ServiceMessage } from "@synod/protocol";
-import type { HostedActor } from "@synod/driver";
 import {
-  addressRequest,
-  encodeRead,
-  numberRead,
-  QueryWriter,
-  ReplyReader,
-  RequestWriter,
-  type Reply,
-} from "@synod/machines";
+  addressOf,
+  limits,
+  nodeOf,
+  type Address,
+  type NoQuorum as NoQuorumMessage,
+  type Overloaded as OverloadedMessage,
+  type Random,
+  type Request,
+  type ServiceMessage,
+} from "@synod/protocol";
+import { anyAgeMs, type Redirect } from "@synod/protocol/internal";
+import type { HostedActor } from "@synod/driver";
+import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter, type Reply } from "@synod/machines";
+import { encodeRead } from "@synod/machines/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { CallOptions, WithAnySignal } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";

@@ -2,7 +2,7 @@
  * Decides which nodes a client asks: the leading proposer as far as it knows, or every role that its protocol sends
  * requests to; and which learner answers.
  */
-import { addressOf, everyReplica, nodeOf, type Access, type Address, type Random } from "@synod/protocol";
+import { addressOf, everyReplica, nodeOf, type Access, type Address, type Random } from "@synod/protocol/internal";
 
 /**
  * How long a learner that did not answer is not asked again, in milliseconds; twice as long if it then does not answer

@@ -1,5 +1,5 @@
 /** Collects answers of learners that may lie. An answer is accepted when enough learners have given the same one. */
-import { sameValue } from "@synod/protocol";
+import { sameValue } from "@synod/protocol/internal";
 
 export class Witnesses {
   readonly #answers: number;

@@ -1,7 +1,7 @@
 /**
  * Serves gRPC and HTTP/1.1 on one port, with or without TLS. The first bytes of a connection show which one it uses.
  */
-import { listeningOptions } from "@synod/transports/network";
+import { listeningOptions } from "@synod/transports/internal/network";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer as createNetServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";

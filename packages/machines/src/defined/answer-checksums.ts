@@ -2,7 +2,7 @@
  * The checksums of the answers that subscribers have got since the machine last changed. Each subscriber repeats its query every
  * second. With the checksum, the replica knows that the answer is the same without running the query.
  */
-import { byteString, type ByteReader } from "@synod/wire";
+import { byteString, type ByteReader } from "@synod/wire/internal";
 
 const maxBytes = 4 * 1024 * 1024;
 /** An entry takes about this many bytes in addition to its key. */

@@ -13,7 +13,7 @@
  *     outcome                0 u8 | the answer; or 1 u8 | the error
  */
 import { hasCall, hasCallOfKind, utf8Bytes } from "@synod/replica/internal";
-import { byteString, u32, type ByteReader, type ByteWriter } from "@synod/wire";
+import { byteString, u32, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import type { ErrorClasses } from "./definition.ts";
 import { errorFrom } from "./errors.ts";
 import { readValue, writeValue } from "./value-bytes.ts";

@@ -1,6 +1,6 @@
 /** The time and the randomness that the leader has written to the log. */
 import { encodeDue, firstCommandKind, type PartsReader } from "@synod/replica/internal";
-import { twoTo32, type ByteWriter } from "@synod/wire";
+import { twoTo32, type ByteWriter } from "@synod/wire/internal";
 import { callKind, encodeTime } from "./calls.ts";
 
 /** The clock and the randomness of a node. They only decide what it proposes. */

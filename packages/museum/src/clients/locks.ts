@@ -1,7 +1,7 @@
 /**
  * Bugs of locks: writing to the key of a lock without permission, and failing to distinguish one holder from another.
  */
-import { takeLock, type LockStore } from "@synod/client/routines";
+import { takeLock, type LockStore } from "@synod/client/internal/routines";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 

@@ -1,9 +1,9 @@
 /** Bugs of stores with revisions: leases, reads of ranges, and watches that report every change. */
-import { encodeRevoke, Replica, StoreError, type ReplicaOptions } from "@synod/machines";
+import { encodeRevoke, Replica, StoreError, type ReplicaOptions } from "@synod/machines/internal";
 import { addressOf, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { NoQuorum, Timeout } from "@synod/client";
-import { readRange, tellChanges } from "@synod/client/routines";
+import { readRange, tellChanges } from "@synod/client/internal/routines";
 import { PatchedRole } from "@synod/stage";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Fault } from "@synod/world";

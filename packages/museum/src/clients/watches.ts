@@ -1,7 +1,7 @@
 /** Bugs of watches: where they begin, and what they miss when they begin again. */
 import { ChangesMissed } from "@synod/client";
-import { answerTo, encodeWhere, nextOf, readRevision, watch } from "@synod/client/routines";
-import { encodeRetain, type StateMachine } from "@synod/machines";
+import { answerTo, encodeWhere, nextOf, readRevision, watch } from "@synod/client/internal/routines";
+import { encodeRetain, type StateMachine } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";

@@ -3,7 +3,7 @@
  * soon full.
  */
 import { encodePut, readOk } from "@synod/machines";
-import { keyValueWorkload, type Workload } from "@synod/world";
+import { keyValueWorkload, type Workload } from "@synod/world/internal";
 
 const valueBytes = 2000;
 

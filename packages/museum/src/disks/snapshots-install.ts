@@ -1,11 +1,11 @@
 /**
  * Bugs of a replica that takes a snapshot from another node.
  */
-import { Replication, splitMemberships, type Backing } from "@synod/driver";
+import { Replication, splitMemberships, type Backing } from "@synod/driver/internal";
 import type { RoleStatus } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import { PatchedRole, rewrite } from "@synod/stage";
-import type { MultiReplicationOptions } from "@synod/world/protocols";
+import type * as multi from "@synod/protocol/internal/multi";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
+import type { MultiReplicationOptions } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithLearner } from "../parts/multi.ts";
 import { changed, joined } from "./snapshots-bytes.ts";

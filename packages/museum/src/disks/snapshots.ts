@@ -2,10 +2,10 @@
  * Bugs of snapshots: their contents, and the moment that they show.
  */
 import { Replication } from "@synod/driver";
-import { unchanged } from "@synod/protocol";
+import { unchanged } from "@synod/protocol/internal";
 import { Replica, type StateMachine } from "@synod/machines";
 import { FileSnapshots, type SnapshotStore } from "@synod/storage";
-import type { MultiReplicationOptions } from "@synod/world/protocols";
+import type { MultiReplicationOptions } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { filesWith } from "./log-files.ts";
 import { multiWith } from "../parts/multi.ts";

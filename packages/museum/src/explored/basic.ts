@@ -4,7 +4,7 @@
 import { addressOf, majority } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
 import type { BasicParts } from "@synod/world/protocols";
-import { showValue } from "@synod/stage";
+import { showValue } from "@synod/stage/internal";
 import type { HowFar, SmallCluster } from "./small-cluster.ts";
 
 const proposers = [1, 2];

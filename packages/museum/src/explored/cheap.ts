@@ -1,11 +1,11 @@
 /**
  * Cheap Paxos, small: two mains, which lead one after the other, and an auxiliary. The rest is as in Multi-Paxos.
  */
-import { addressOf, nodeOf, unchanged } from "@synod/protocol";
+import { addressOf, nodeOf, unchanged } from "@synod/protocol/internal";
 import * as cheap from "@synod/protocol/cheap";
 import type * as multi from "@synod/protocol/multi";
 import type { CheapParts } from "@synod/world/protocols";
-import { showValue } from "@synod/stage";
+import { showValue } from "@synod/stage/internal";
 import { smallMulti } from "./multi.ts";
 import { promise, take } from "./opening.ts";
 import type { Arrival, HowFar, SmallCluster } from "./small-cluster.ts";

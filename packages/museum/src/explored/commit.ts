@@ -2,7 +2,7 @@
  * Paxos Commit, small: a transaction of two participants, three acceptors, and two leaders.
  */
 import { addressOf, nodeOf } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { PaxosCommitParts } from "@synod/world/protocols";
 import { outcomeIn, transaction, transactionTiming, transactionUnused, writesOf } from "./transactions.ts";
 import type { HowFar, SmallCluster } from "./small-cluster.ts";

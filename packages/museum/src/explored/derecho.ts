@@ -5,7 +5,7 @@ import { addressOf, limits, type Address, type Output, type RoleMachine } from "
 import type { RoleStatus } from "@synod/protocol";
 import * as derecho from "@synod/protocol/derecho";
 import type { DerechoParts } from "@synod/world/protocols";
-import { showValue } from "@synod/stage";
+import { showValue } from "@synod/stage/internal";
 import type { Arrival, HowFar, SmallCluster, Vote } from "./small-cluster.ts";
 import { witness } from "./told-entries.ts";
 

@@ -2,8 +2,8 @@
  * Fast Paxos, small: three acceptors that vote for the requests of two clients, and two nodes that lead one after the other.
  */
 import { addressOf, limits, roleOf, timing } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
-import { showValue } from "@synod/stage";
+import * as fast from "@synod/protocol/internal/fast";
+import { showValue } from "@synod/stage/internal";
 import type { FastParts } from "@synod/world/protocols";
 import { promise, take } from "./opening.ts";
 import type { Arrival, HowFar, Posted, SmallCluster } from "./small-cluster.ts";

@@ -2,8 +2,8 @@
  * Steps of a small cluster as the playground shows plays. Each step takes a unit of time.
  */
 import { showAddress } from "@synod/protocol";
-import { castVotes, choicesOf, digestOf, inOrderOfFlow, showFields, stepsOf, twoFacedIn } from "@synod/stage";
-import type { Film, Moment, Note, TracedMessage } from "@synod/stage";
+import { castVotes, choicesOf, digestOf, inOrderOfFlow, showFields, stepsOf, twoFacedIn } from "@synod/stage/internal";
+import type { Film, Moment, Note, TracedMessage } from "@synod/stage/internal";
 import { withSmallCluster } from "./clusters.ts";
 import type { SmallCluster } from "./small-cluster.ts";
 import { SmallRun, type Step } from "./small-run.ts";

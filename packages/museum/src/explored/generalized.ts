@@ -3,8 +3,8 @@
  * after the other. The order of the commands matters, so each place of a history is like a slot.
  */
 import { addressOf, limits, roleOf, timing } from "@synod/protocol";
-import * as generalized from "@synod/protocol/generalized";
-import { showValue } from "@synod/stage";
+import * as generalized from "@synod/protocol/internal/generalized";
+import { showValue } from "@synod/stage/internal";
 import type { GeneralizedParts } from "@synod/world/protocols";
 import { promise, take } from "./opening.ts";
 import type { Arrival, HowFar, SmallCluster, Vote } from "./small-cluster.ts";

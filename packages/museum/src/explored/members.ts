@@ -2,9 +2,9 @@
  * Multi-Paxos, small, during a change of members: node 4 takes the place of node 3. The change is in slot 1, and the new members
  * choose the last slot.
  */
-import { addressOf, isMembershipValue, limits, roleOf, timing } from "@synod/protocol";
+import { addressOf, isMembershipValue, limits, roleOf, timing } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
-import { showValue } from "@synod/stage";
+import { showValue } from "@synod/stage/internal";
 import type { MultiParts } from "@synod/world/protocols";
 import { leadershipOf, leads } from "./multi.ts";
 import { promise, take } from "./opening.ts";

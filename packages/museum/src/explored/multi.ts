@@ -3,7 +3,7 @@
  */
 import { addressOf, ballotOwner, limits, roleOf, type Ballot } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { showValue } from "@synod/stage";
+import { showValue } from "@synod/stage/internal";
 import type { MultiParts } from "@synod/world/protocols";
 import { promise, take } from "./opening.ts";
 import type { Arrival, HowFar, Posted, SmallCluster } from "./small-cluster.ts";

@@ -2,9 +2,9 @@
  * The rules that every state of a small cluster must keep: in each slot at most one value is chosen, and learners learn
  * only chosen values, slot after slot.
  */
-import { countAcceptors, isPhase2Quorum, noAcceptors, nodeOf, withAcceptor } from "@synod/protocol";
-import type { AcceptorSet } from "@synod/protocol";
-import { isFast } from "@synod/protocol/fast";
+import { nodeOf } from "@synod/protocol";
+import { countAcceptors, isPhase2Quorum, noAcceptors, withAcceptor, type AcceptorSet } from "@synod/protocol/internal";
+import { isFast } from "@synod/protocol/internal/fast";
 import type { Learned, SmallCluster, SmallQuorums, Vote } from "./small-cluster.ts";
 
 export interface Choice extends Learned {

@@ -6,8 +6,8 @@
  *
  * Limits of the cluster come before the steps, such as `ballots-5`, because some of its first messages depend on them.
  */
-import { addressOf, nodeRoles, nodeOf, roleOf } from "@synod/protocol";
-import { LinkError } from "@synod/stage";
+import { addressOf, nodeOf, nodeRoles, roleOf } from "@synod/protocol/internal";
+import { LinkError } from "@synod/stage/internal";
 import type { Exploration } from "./clusters.ts";
 import type { HowFar } from "./small-cluster.ts";
 import type { Step } from "./small-run.ts";

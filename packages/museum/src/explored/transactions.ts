@@ -2,7 +2,7 @@
  * The transaction that small clusters with commit protocols have, and how its outcome becomes visible.
  */
 import { addressOf, type Address } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { Posted, Vote } from "./small-cluster.ts";
 
 /** Two participants, each with one write. */

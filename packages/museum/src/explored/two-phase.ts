@@ -2,7 +2,7 @@
  * Two-phase commit, small: a transaction of two participants, and its coordinator.
  */
 import { addressOf } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { TwoPhaseParts } from "@synod/world/protocols";
 import { outcomeIn, transaction, transactionTiming, transactionUnused, writesOf } from "./transactions.ts";
 import type { HowFar, Posted, SmallCluster } from "./small-cluster.ts";

@@ -2,7 +2,7 @@
  * How exhibits put a bug into Byzantine Paxos.
  */
 import * as byzantine from "@synod/protocol/byzantine";
-import { PatchedRole, type Patch } from "@synod/stage";
+import { PatchedRole, type Patch } from "@synod/stage/internal";
 import { newByzantineProtocol, type ByzantineParts } from "@synod/world/protocols";
 import { simulationOf, type Simulation } from "@synod/world";
 

@@ -3,7 +3,7 @@
  */
 import type { RoleStatus } from "@synod/protocol";
 import type * as derecho from "@synod/protocol/derecho";
-import { PatchedRole, type Patch } from "@synod/stage";
+import { PatchedRole, type Patch } from "@synod/stage/internal";
 import type { Simulation } from "@synod/world";
 import { newDerechoProtocol } from "@synod/world/protocols";
 import { changed } from "./changed.ts";

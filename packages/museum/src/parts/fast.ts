@@ -3,7 +3,7 @@
  */
 import { type RoleStatus } from "@synod/protocol";
 import * as fast from "@synod/protocol/fast";
-import { PatchedRole, type Patch } from "@synod/stage";
+import { PatchedRole, type Patch } from "@synod/stage/internal";
 import { newFastProtocol, type FastParts } from "@synod/world/protocols";
 import { simulationOf } from "@synod/world";
 import type { Changed } from "./changed.ts";

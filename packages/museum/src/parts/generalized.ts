@@ -3,7 +3,7 @@
  */
 import { type RoleStatus } from "@synod/protocol";
 import * as generalized from "@synod/protocol/generalized";
-import { PatchedRole, type Patch } from "@synod/stage";
+import { PatchedRole, type Patch } from "@synod/stage/internal";
 import { newGeneralizedProtocol, type GeneralizedParts } from "@synod/world/protocols";
 import type { Simulation } from "@synod/world";
 import { changed, type Changed } from "./changed.ts";

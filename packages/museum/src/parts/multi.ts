@@ -3,7 +3,7 @@
  */
 import { type RoleStatus } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { PatchedRole, type Patch } from "@synod/stage";
+import { PatchedRole, type Patch } from "@synod/stage/internal";
 import { newMultiProtocol, type MultiParts } from "@synod/world/protocols";
 import { changed, type Changed } from "./changed.ts";
 

@@ -1,6 +1,6 @@
 /** Exhibits: trusting a node that may lie. */
-import { addressOf, commandsOf } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import { addressOf, commandsOf } from "@synod/protocol/internal";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { quickDigest } from "@synod/stage";
 import { byzantineWith, byzantineWithAcceptor } from "../parts/byzantine.ts";
 import type { Exhibit } from "../exhibit.ts";

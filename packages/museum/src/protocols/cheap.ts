@@ -1,10 +1,10 @@
 /**
  * Exhibits: mistakes in Cheap Paxos, which saves messages only by knowing exactly when the auxiliaries are not needed.
  */
-import { addressOf, nodeOf, roleOf, unchanged, type Address, type RoleStatus } from "@synod/protocol";
+import { addressOf, nodeOf, roleOf, unchanged, type Address, type RoleStatus } from "@synod/protocol/internal";
 import * as cheap from "@synod/protocol/cheap";
 import * as multi from "@synod/protocol/multi";
-import { PatchedRole, rewrite } from "@synod/stage";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import { newCheapProtocol, type CheapParts } from "@synod/world/protocols";
 import type { Simulation } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";

@@ -2,8 +2,8 @@
  * Exhibits: mistakes in Paxos Commit, and one in two-phase commit (Gray and Lamport, *Consensus on Transaction Commit*
  * 2006).
  */
-import * as commit from "@synod/protocol/commit";
-import { PatchedRole, rewrite, type NewPatch } from "@synod/stage";
+import * as commit from "@synod/protocol/internal/commit";
+import { PatchedRole, rewrite, type NewPatch } from "@synod/stage/internal";
 import { newPaxosCommitProtocol, newTwoPhaseProtocol, type PaxosCommitParts } from "@synod/world/protocols";
 import type { Simulation } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";

@@ -1,7 +1,7 @@
 /** Exhibits: members that deliver too early, or end a view in different ways. */
 import { addressOf, nodeOf, type Address } from "@synod/protocol";
-import type * as derecho from "@synod/protocol/derecho";
-import { rewrite } from "@synod/stage";
+import type * as derecho from "@synod/protocol/internal/derecho";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { derechoWithMember } from "../parts/derecho.ts";
 

@@ -5,7 +5,8 @@
 import { addressOf } from "@synod/protocol";
 import * as fastByzantine from "@synod/protocol/fast-byzantine";
 import { PatchedRole, quickDigest } from "@synod/stage";
-import { newFastByzantineProtocol, type FastByzantineParts, type FastByzantineRole } from "@synod/world/protocols";
+import { newFastByzantineProtocol, type FastByzantineParts } from "@synod/world/protocols";
+import type { FastByzantineRole } from "@synod/world/internal/protocols";
 import { simulationOf, type Simulation } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Exhibits: Fast Paxos counted as if its ballots were classic ones.
  */
-import { sameValue, type Ballot, type Value } from "@synod/protocol";
+import { sameValue, type Ballot, type Value } from "@synod/protocol/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { fastWith, fastWithLearner } from "../parts/fast.ts";
 

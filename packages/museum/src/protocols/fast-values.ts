@@ -1,9 +1,9 @@
 /**
  * Exhibits: leaders and acceptors of Fast Paxos that put a value where another may have been chosen.
  */
-import { addressOf, sameValue, type Ballot, type Value } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
-import { rewrite } from "@synod/stage";
+import { addressOf, sameValue, type Ballot, type Value } from "@synod/protocol/internal";
+import * as fast from "@synod/protocol/internal/fast";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { fastWithAcceptor, fastWithProposer } from "../parts/fast.ts";
 import { SeenVotes } from "./fast-quorums.ts";

@@ -3,7 +3,7 @@
  */
 import { addressOf, nodeOf, type Envelope } from "@synod/protocol";
 import * as generalized from "@synod/protocol/generalized";
-import { PatchedRole, rewrite } from "@synod/stage";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import {
   generalizedWith,

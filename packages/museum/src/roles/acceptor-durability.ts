@@ -2,7 +2,7 @@
  * Exhibits: acceptors that forget. "An acceptor must remember" is the one thing that Paxos asks of stable storage
  * (*Paxos Made Simple* §2.5).
  */
-import { rewrite } from "@synod/stage";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithAcceptor } from "../parts/multi.ts";
 

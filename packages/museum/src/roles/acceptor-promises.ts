@@ -1,7 +1,7 @@
 /** Exhibits: acceptors that misunderstand the meaning of a promise. */
 import { addressOf, type Address, type Ballot, type RoleStatus } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import { rewrite } from "@synod/stage";
+import type * as multi from "@synod/protocol/internal/multi";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithAcceptor } from "../parts/multi.ts";
 

@@ -3,7 +3,7 @@
  */
 import { addressOf } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
-import { PatchedRole, rewrite } from "@synod/stage";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import { basicWith } from "../parts/basic.ts";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithAcceptor, multiWithProposer } from "../parts/multi.ts";

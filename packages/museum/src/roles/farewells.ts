@@ -1,8 +1,8 @@
 /**
  * Exhibits: members that leave, while others are cut off or far behind.
  */
-import { addressOf, nodeOf, roleOf, unchanged } from "@synod/protocol";
-import { rewrite } from "@synod/stage";
+import { addressOf, nodeOf, roleOf, unchanged } from "@synod/protocol/internal";
+import { rewrite } from "@synod/stage/internal";
 import type { Fault } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithLearner, multiWithProposer } from "../parts/multi.ts";

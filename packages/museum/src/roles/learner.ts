@@ -1,9 +1,9 @@
 /**
  * Exhibits: learners that learn values that are not chosen, or report wrong ones (*Paxos Made Simple* §2.3).
  */
-import { addressOf, type Ballot, type ChosenDelivery } from "@synod/protocol";
+import { addressOf, type Ballot, type ChosenDelivery } from "@synod/protocol/internal";
 import type * as multi from "@synod/protocol/multi";
-import { rewrite } from "@synod/stage";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithLearner } from "../parts/multi.ts";
 

@@ -1,9 +1,9 @@
 /**
  * Exhibits: proposers that are careless with their numbers.
  */
-import { addressOf, nextBallot, type Address, type Ballot, unchanged } from "@synod/protocol";
+import { addressOf, nextBallot, unchanged, type Address, type Ballot } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
-import { PatchedRole, rewrite } from "@synod/stage";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import { basicWithProposer } from "../parts/basic.ts";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithProposer } from "../parts/multi.ts";

@@ -1,9 +1,10 @@
 /**
  * Exhibits: proposers that miscount. All that Paxos proves rests on two quorums having an acceptor in common.
  */
-import { addressOf, nodeOf, roleOf, sameValue, type Address, type Ballot, type QuorumSystem } from "@synod/protocol";
+import { addressOf, nodeOf, roleOf, type Address, type Ballot, type QuorumSystem } from "@synod/protocol";
+import { sameValue } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
-import { PatchedRole, rewrite } from "@synod/stage";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithProposer } from "../parts/multi.ts";
 

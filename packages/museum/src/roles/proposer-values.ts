@@ -4,7 +4,7 @@
  */
 import { nodeOf, type Value } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
-import { rewrite } from "@synod/stage";
+import { rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithProposer, type NewMultiPatch } from "../parts/multi.ts";
 

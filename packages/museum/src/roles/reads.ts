@@ -2,8 +2,8 @@
  * Exhibits: reads that write no log, and are answered from the past.
  */
 import { addressOf, tickMilliseconds, type Address, type Ballot } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import { PatchedRole, rewrite } from "@synod/stage";
+import type * as multi from "@synod/protocol/internal/multi";
+import { PatchedRole, rewrite } from "@synod/stage/internal";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithAcceptor, multiWithLearner, multiWithProposer } from "../parts/multi.ts";
 

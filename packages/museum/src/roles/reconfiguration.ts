@@ -2,11 +2,11 @@
  * Exhibits: changes of members. All nodes must agree on the members that choose each slot; a mistake applies them too
  * early, asks them too late, or forgets them.
  */
-import { addressOf, Memberships, unchanged, type Address, type RoleStatus } from "@synod/protocol";
-import * as multi from "@synod/protocol/multi";
+import { addressOf, Memberships, unchanged, type Address, type RoleStatus } from "@synod/protocol/internal";
+import * as multi from "@synod/protocol/internal/multi";
 import { Replication } from "@synod/driver";
-import { rewrite } from "@synod/stage";
-import type { MultiReplicationOptions } from "@synod/world/protocols";
+import { rewrite } from "@synod/stage/internal";
+import type { MultiReplicationOptions } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith, multiWithAcceptor, multiWithProposer, type MultiPatch } from "../parts/multi.ts";
 

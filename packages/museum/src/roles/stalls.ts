@@ -1,5 +1,5 @@
 /** Exhibits: a leader whose disk stalls without reporting an error. */
-import { addressOf, unchanged } from "@synod/protocol";
+import { addressOf, unchanged } from "@synod/protocol/internal";
 import type { Fault } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWithProposer } from "../parts/multi.ts";

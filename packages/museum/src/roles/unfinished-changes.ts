@@ -1,7 +1,7 @@
 /**
  * Exhibits: the leader fails when a change of members is chosen and not yet in force.
  */
-import { isMembershipValue, type Ballot } from "@synod/protocol";
+import { isMembershipValue, type Ballot } from "@synod/protocol/internal";
 import type { Promised } from "@synod/protocol/multi";
 import type { Fault } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";

@@ -8,7 +8,7 @@
  * repeated or misplaced part is detected.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { nodeFiles, readWhole, StorageError, type OpenFile } from "@synod/storage";
+import { nodeFiles, readWhole, StorageError, type OpenFile } from "@synod/storage/internal";
 import { crc32c, setU32, u32 } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

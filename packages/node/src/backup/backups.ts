@@ -2,8 +2,8 @@
  * Serves backups to clients. The learner of this node writes a snapshot, and the client requests one part after the
  * other, at its own speed.
  */
-import { splitMemberships } from "@synod/driver";
-import { openNewestSnapshot, type SnapshotFile } from "@synod/storage";
+import { splitMemberships } from "@synod/driver/internal";
+import { openNewestSnapshot, type SnapshotFile } from "@synod/storage/internal";
 import { randomInt } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { encodeBackup, partBytes, type About } from "./backup-file.ts";

@@ -3,20 +3,14 @@
  * that the slots before it were dropped. So the cluster continues as if it had been stopped, and nodes that join later
  * receive the snapshot.
  */
-import {
-  keyValueModule,
-  loadProtocol,
-  roleFolder,
-  type AnyMessage,
-  type ClusterFolder,
-  type Plan,
-} from "@synod/actors";
+import { loadProtocol, type AnyMessage } from "@synod/actors";
+import { keyValueModule, roleFolder, type ClusterFolder, type Plan } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { storeModuleOf } from "@synod/cluster/internal";
-import { withMemberships } from "@synod/driver";
+import { withMemberships } from "@synod/driver/internal";
 import { SnapshotMismatch, withoutMachines, withoutSessions } from "@synod/machines/internal";
-import { unchanged, type NodeRole } from "@synod/protocol";
-import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage";
+import { unchanged, type NodeRole } from "@synod/protocol/internal";
+import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage/internal";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /** Whether a cluster chooses its members through its log. Then its snapshots contain the members, before the state. */
-import type { Plan } from "@synod/actors";
+import type { Plan } from "@synod/actors/internal";
 
 export function keepsMemberships({ layout }: Plan): boolean {
   const trim = layout.find(({ kind }) => kind === "Trim");

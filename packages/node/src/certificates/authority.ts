@@ -4,7 +4,7 @@
  */
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
 import * as asn1 from "@peculiar/asn1-x509";
-import { identityOf, identityUri, type Identity } from "@synod/transports/network";
+import { identityOf, identityUri, type Identity } from "@synod/transports/internal/network";
 import { createHash, createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { isIP } from "node:net";

@@ -2,8 +2,7 @@
  * Checks the files of a certificate: whether they belong together, whether they are valid now, and whose certificate it
  * is.
  */
-import { identityOf, type Identity, type TlsKeys } from "@synod/transports/network";
-import { certificatesIn, leadsTo } from "@synod/transports/network/internal";
+import { certificatesIn, identityOf, leadsTo, type Identity, type TlsKeys } from "@synod/transports/internal/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { CertificateFiles } from "../config/node-config.ts";
 import { showCause } from "../config/sources.ts";

@@ -1,5 +1,5 @@
 /** Reads a file with lists of revoked certificates (CRLs), in PEM or DER. */
-import { revocationListsIn } from "@synod/transports/network/internal";
+import { revocationListsIn } from "@synod/transports/internal/network";
 import { readFileSync } from "node:fs";
 import { showCause } from "../config/sources.ts";
 import { decodeText } from "../config/text-file.ts";

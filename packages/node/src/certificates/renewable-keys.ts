@@ -1,6 +1,6 @@
 /** Keys that follow their files. */
 import type { TlsKeys } from "@synod/transports/network";
-import { RenewableKeys, secureContextOf } from "@synod/transports/network/internal";
+import { RenewableKeys, secureContextOf } from "@synod/transports/internal/network";
 import { unwatchFile, watchFile } from "node:fs";
 import { clearTimeout, setTimeout } from "node:timers";
 import { showCause } from "../config/sources.ts";

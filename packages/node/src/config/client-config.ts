@@ -2,8 +2,8 @@
  * The configuration of a client, from a file, the environment and flags: how it finds the cluster, and how it
  * identifies itself.
  */
-import { ConfigurationError } from "@synod/cluster/errors";
-import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { ConfigurationError } from "@synod/cluster/internal/errors";
+import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { checkCertificateFiles, keysIn, type CheckedFiles } from "../certificates/certificate-files.ts";

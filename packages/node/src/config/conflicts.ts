@@ -1,7 +1,7 @@
 /** Finds settings that are valid by themselves but contradict each other. */
-import { checkOptions, type ClusterOptions } from "@synod/cluster";
-import { isThere } from "@synod/storage";
-import { showPlace } from "@synod/transports/network";
+import { checkOptions, type ClusterOptions } from "@synod/cluster/internal";
+import { isThere } from "@synod/storage/internal";
+import { showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { sep } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,7 +1,7 @@
 /** The configuration of a peer, from its file, the environment and flags. */
 import type { ConfigurationError } from "@synod/cluster";
-import { maxAcceptors } from "@synod/protocol";
-import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import { maxAcceptors } from "@synod/protocol/internal";
+import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { isIP } from "node:net";

@@ -1,9 +1,8 @@
 /**
  * The valid values of each setting of a node.
  */
-import { maxAcceptors, maxNode } from "@synod/protocol";
-import { electionTimeouts } from "@synod/protocol/internal";
-import { isClientName, permissions } from "@synod/transports/network";
+import { electionTimeouts, maxAcceptors, maxNode } from "@synod/protocol/internal";
+import { isClientName, permissions } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Schema from "effect/Schema";

@@ -1,6 +1,6 @@
 /** The protocols that nodes on separate machines can run. The others run only within one process. */
-import { protocols, type Plan } from "@synod/actors";
-import { checkOptions, type ConfigurationError } from "@synod/cluster";
+import { protocols, type Plan } from "@synod/actors/internal";
+import { checkOptions, type ConfigurationError } from "@synod/cluster/internal";
 import * as Effect from "effect/Effect";
 import { nearest } from "@synod/client/internal";
 

@@ -1,7 +1,7 @@
 /**
  * Reads settings from a file, the environment and flags. A flag replaces a variable, and a variable replaces the file.
  */
-import { errorCode, errorMessage } from "@synod/storage";
+import { errorCode, errorMessage } from "@synod/storage/internal";
 import { lstatSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { nearest } from "@synod/client/internal";

@@ -1,7 +1,7 @@
 /**
  * Schemas for settings written as text. Each describes in a sentence what it expects.
  */
-import { readPlace, type Place } from "@synod/transports/network";
+import { readPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import * as SchemaIssue from "effect/SchemaIssue";

@@ -1,6 +1,6 @@
 /** etcd's membership for peers. This announces and withdraws members in the log; their peers add and remove the nodes. */
 import type { ClientOf, ClusterStatus, RemoteCluster } from "@synod/client";
-import { membersOf } from "@synod/client/prompt";
+import { membersOf } from "@synod/client/internal/prompt";
 import type { Membership, MemberView, SeenMember } from "@synod/etcd";
 import { etcdError } from "@synod/etcd/internal";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";

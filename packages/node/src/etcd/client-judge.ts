@@ -1,6 +1,6 @@
 /** Decides which connections of etcd's clients stay open, as keys are revoked and certificates change. */
 import type { EtcdServer, ServedAddress } from "@synod/etcd";
-import { chainOf, keepChain, Trust } from "@synod/transports/network/internal";
+import { chainOf, keepChain, Trust } from "@synod/transports/internal/network";
 import type { TlsKeys } from "@synod/transports/network";
 
 type Judge = NonNullable<ServedAddress["judge"]>;

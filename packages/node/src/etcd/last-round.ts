@@ -3,8 +3,8 @@
  * questions, the answers of the others are used again. So the failure of another node is noticed late, and that of
  * the leader after the election timeout.
  */
-import { clusterStatusOf, type RoleState } from "@synod/client";
-import { membersOf } from "@synod/client/prompt";
+import { clusterStatusOf, type RoleState } from "@synod/client/internal";
+import { membersOf } from "@synod/client/internal/prompt";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
 import { performance } from "node:perf_hooks";
 import type { NodeStatus } from "../node.ts";

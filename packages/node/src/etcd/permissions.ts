@@ -1,6 +1,5 @@
 /** Finds the permission in the certificate of a client of etcd. */
-import { identityOf, type TlsKeys } from "@synod/transports/network";
-import { certificatesIn } from "@synod/transports/network/internal";
+import { certificatesIn, identityOf, type TlsKeys } from "@synod/transports/internal/network";
 import type { X509Certificate } from "node:crypto";
 
 type Permission = "read" | "write" | "administer";

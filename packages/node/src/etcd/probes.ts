@@ -1,7 +1,7 @@
 /** Asks the other members for their status whenever the metrics are read, to measure whether and how fast they answer. */
-import { NotAnswered, type RemoteCluster } from "@synod/client";
+import { NotAnswered, type RemoteCluster } from "@synod/client/internal";
 import type { ClusterSource, MemberView } from "@synod/etcd";
-import { syncBounds } from "@synod/storage";
+import { syncBounds } from "@synod/storage/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 

@@ -1,4 +1,4 @@
-import { showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 
 /** Explains why the address for clients of etcd cannot be used, and what to do. */
 export function refusalOf(place: Place, failure: unknown, flag = "--etcd"): string {

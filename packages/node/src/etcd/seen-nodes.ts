@@ -1,8 +1,8 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
 import type { LocalNode } from "@synod/actors/internal";
-import { witnessesOf } from "@synod/client/internal";
-import { clusterStatusOf, type ClusterStatus, type QueryOptions, type RemoteCluster } from "@synod/client";
-import { expectedMembers } from "@synod/client/prompt";
+import type { ClusterStatus, QueryOptions, RemoteCluster } from "@synod/client";
+import { clusterStatusOf, witnessesOf } from "@synod/client/internal";
+import { expectedMembers } from "@synod/client/internal/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
 import { performance } from "node:perf_hooks";

@@ -1,7 +1,7 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
 import { mayPass, type Remote } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

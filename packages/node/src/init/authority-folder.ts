@@ -3,7 +3,7 @@
  * client, and to renew certificates.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { createPrivateKey, X509Certificate } from "node:crypto";

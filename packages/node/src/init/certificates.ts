@@ -2,7 +2,7 @@
  * Certificates for a running cluster: for additional clients and nodes.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { isClientName, type Permission, type Place } from "@synod/transports/network";
+import { isClientName, type Permission, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join, resolve } from "node:path";
 import { loadNodeConfig } from "../config/load-node-config.ts";

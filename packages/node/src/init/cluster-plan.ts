@@ -3,7 +3,7 @@
  */
 import { ConfigurationError } from "@synod/cluster";
 import { newClusterName } from "@synod/cluster/internal";
-import { checkOptions, keyValueModule, loadMachineName, type WholeFolder } from "@synod/cluster/parts";
+import { checkOptions, keyValueModule, loadMachineName, type WholeFolder } from "@synod/cluster/internal/parts";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

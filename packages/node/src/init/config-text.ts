@@ -1,5 +1,5 @@
 /** Writes configuration files with an explanation of each setting. */
-import { showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import { stringify } from "yaml";
 
 /** The settings that all nodes of a cluster share. */

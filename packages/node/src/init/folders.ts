@@ -1,6 +1,6 @@
 /** Creates folders with files for operators to copy. Existing files are never overwritten. */
 import { ConfigurationError } from "@synod/cluster";
-import { errorCode, isThere, nodeFiles } from "@synod/storage";
+import { errorCode, isThere, nodeFiles } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { mkdir, open, readdir, rename, rm, stat, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";

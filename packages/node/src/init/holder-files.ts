@@ -1,7 +1,7 @@
 /**
  * Creates the files for a node or a client: its configuration, its certificate, and the certificate of the authority.
  */
-import type { ClientIdentity, Place } from "@synod/transports/network";
+import type { ClientIdentity, Place } from "@synod/transports/internal/network";
 import { newCertificate, type CertifiedKey } from "../certificates/authority.ts";
 import type { Signer } from "./authority-folder.ts";
 import { certificateNames, clientText, nodeText, type ClusterSettings } from "./config-text.ts";

@@ -1,8 +1,7 @@
 /** The folders of a cluster's nodes and clients, as far as the authority needs them. */
 import { ConfigurationError } from "@synod/cluster";
-import { isThere } from "@synod/storage";
-import { identityOf } from "@synod/transports/network";
-import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
+import { isThere } from "@synod/storage/internal";
+import { certificatesIn, identityOf, keyIdOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import { createPublicKey, X509Certificate } from "node:crypto";

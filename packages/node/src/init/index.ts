@@ -1,8 +1,6 @@
 /** Prepares nodes before they run: creates the folders of a cluster, and its certificates. */
-export * from "./certificates.ts";
-export * from "./init-cluster.ts";
+export { addClient, addNode } from "./certificates.ts";
+export { initCluster, type NewCluster } from "./init-cluster.ts";
 export type { InitOptions } from "./options.ts";
-export * from "./renewal.ts";
-export * from "./rotation.ts";
-export { keepRevoked, readRevoked } from "./revoked-file.ts";
-export type { Hosts } from "./places.ts";
+export { renewCertificates, type Renewed } from "./renewal.ts";
+export { trustNewAuthority, signWithNewAuthority, removeOldAuthority } from "./rotation.ts";

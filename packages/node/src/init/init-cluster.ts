@@ -3,7 +3,7 @@
  * their certificates. Its data may come from a cluster that ran in one process.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { checkOptions, openWhole } from "@synod/cluster/parts";
+import { checkOptions, openWhole } from "@synod/cluster/internal/parts";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

@@ -1,7 +1,6 @@
 /** Renews the certificates in the folders of nodes and clients. */
 import { ConfigurationError } from "@synod/cluster";
-import type { Identity } from "@synod/transports/network";
-import { keyIdOf } from "@synod/transports/network/internal";
+import { keyIdOf, type Identity } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";
 import { join, resolve } from "node:path";

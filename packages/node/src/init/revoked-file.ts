@@ -4,7 +4,7 @@
  */
 import { ConfigurationError } from "@synod/cluster";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
-import { isThere } from "@synod/storage";
+import { isThere } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { showCause } from "../config/sources.ts";

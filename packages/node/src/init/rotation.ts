@@ -3,7 +3,7 @@
  * certificates work side by side in between. Each step can be repeated after an interruption.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { certificatesIn, keyIdOf } from "@synod/transports/network/internal";
+import { certificatesIn, keyIdOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";
 import { join, resolve } from "node:path";

@@ -2,7 +2,7 @@
  * Serves a few pages over HTTP for health probes and metrics. Each request gets a short answer, and cannot delay or end
  * the node.
  */
-import { listeningOptions, showPlace, type Place } from "@synod/transports/network";
+import { listeningOptions, showPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";

@@ -5,9 +5,8 @@
  */
 import type { RemoteCluster } from "@synod/client";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
-import { maxAcceptors } from "@synod/protocol";
-import type { Founder } from "@synod/protocol/internal";
-import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import { maxAcceptors, type Founder } from "@synod/protocol/internal";
+import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import type { PeerFolder } from "./peer-folder.ts";
 import { clusterOf } from "./peer-state.ts";
 import type { Question } from "./questions.ts";

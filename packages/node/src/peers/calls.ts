@@ -3,7 +3,7 @@
  * A round of a peer is too slow for
  * that, because it waits for silent members and for a majority. So these calls run beside the rounds.
  */
-import { showPlace, type Place } from "@synod/transports/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import { clearInterval, setInterval } from "node:timers";
 
 const intervalMs = 1000;

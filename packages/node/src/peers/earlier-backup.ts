@@ -1,5 +1,5 @@
 /** Peers that have all lost their folders look like new ones. Only their backup shows that the cluster had data. */
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import { archivesIn } from "../backup/continuous/open.ts";
 import type { PeerConfig } from "../config/node-config.ts";
 

@@ -1,7 +1,6 @@
 /** The first start of a peer on a recovered folder. It begins the new cluster, unless it finds one that may have newer writes. */
 import type { Founder } from "@synod/protocol/internal";
-import { readPlace, showPlace, type Place } from "@synod/transports/network";
-import { hasOtherAuthority } from "@synod/transports/network/internal";
+import { hasOtherAuthority, readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import { givesWay, mayReturn } from "./generations.ts";
 import type { PeerFolder } from "./peer-folder.ts";
 import type { PeerAnswer } from "./peer-state.ts";

@@ -2,8 +2,8 @@
  * A peer stops its node as soon as the node's folder is gone. A copy may arrive only later, when the node can no longer compare it
  * with its log. So the peer keeps any folder but the original from starting.
  */
-import { NodeStarts } from "@synod/actors";
-import { errorCode, StorageError } from "@synod/storage";
+import { NodeStarts } from "@synod/actors/internal";
+import { errorCode, StorageError } from "@synod/storage/internal";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 

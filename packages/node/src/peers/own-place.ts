@@ -1,5 +1,5 @@
 /** The name and address of a peer. It learns them by finding itself at one of the listed addresses. */
-import { readPlace, showPlace, type Place } from "@synod/transports/network";
+import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import { isIP } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
 import type { PeerConfig } from "../config/node-config.ts";

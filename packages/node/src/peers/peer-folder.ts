@@ -6,11 +6,11 @@
  *     former/        that of the node before, until the present one is a member
  *     tls/           the certificates that it has made from the secret
  */
-import { readGeneration, writeGeneration } from "@synod/actors";
+import { readGeneration, writeGeneration } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { unfinishedRecovery } from "@synod/cluster/internal";
 import type { Founder, KeptNode, PeerRecord } from "@synod/protocol/internal";
-import { errorMessage, isThere, StorageError, nodeFiles, readIfThere, writeWholeFile } from "@synod/storage";
+import { errorMessage, isThere, nodeFiles, readIfThere, StorageError, writeWholeFile } from "@synod/storage/internal";
 import { randomInt, randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";

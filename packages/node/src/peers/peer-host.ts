@@ -1,8 +1,8 @@
 /** Starts and stops what has the port of a peer: its node, or a listener while it has none. */
-import { runPromise, writeGeneration, type NoticeEvent } from "@synod/actors";
+import { runPromise, writeGeneration, type NoticeEvent } from "@synod/actors/internal";
 import type { Founder } from "@synod/protocol/internal";
-import { errorMessage } from "@synod/storage";
-import { showPlace } from "@synod/transports/network";
+import { errorMessage } from "@synod/storage/internal";
+import { showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";

@@ -1,11 +1,11 @@
 /** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
-import { errorCode, isThere, nodeFiles } from "@synod/storage";
-import { secureContextOf } from "@synod/transports/network/internal";
+import { errorCode, isThere, nodeFiles } from "@synod/storage/internal";
+import { secureContextOf } from "@synod/transports/internal/network";
 import { chmodSync, renameSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
-import { RenewableKeys } from "@synod/transports/network/internal";
+import { RenewableKeys } from "@synod/transports/internal/network";
 import { renewKeys, watchFiles } from "../certificates/renewable-keys.ts";
 import { keysFromSecret } from "../certificates/secret.ts";
 import type { CertificateFiles, PeerConfig } from "../config/node-config.ts";

@@ -2,7 +2,7 @@
 import type { RemoteCluster } from "@synod/client";
 import { connectWith } from "@synod/client/internal";
 import type { Founder, NodeView } from "@synod/protocol/internal";
-import { showPlace, type Place, type TlsKeys } from "@synod/transports/network";
+import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import type { CertificateFiles, NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { observationOf, type Node } from "../node.ts";
 import { lineageOf } from "./peer-state.ts";

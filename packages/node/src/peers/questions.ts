@@ -3,18 +3,16 @@
  * question on like any other. While a peer has no node, it listens at the node's port itself.
  */
 import { addressOf } from "@synod/protocol";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
+import { NetworkTransport, Refused, type Peer, type Place, type TlsKeys } from "@synod/transports/network";
 import {
   drawClientNumbers,
   endpointOfNode,
   identityOf,
+  lookups,
   nameSaid,
-  NetworkTransport,
-  Refused,
   showPlace,
-} from "@synod/transports/network";
-import type { Peer, Place, TlsKeys } from "@synod/transports/network";
-import { lookups } from "@synod/transports/network/internal";
+} from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { answerOf, readJson, type Caller, type PeerAnswer } from "./peer-state.ts";

@@ -6,8 +6,8 @@
  *     recovery.ready/      the same when they are complete; from then on, the next start or recovery finishes the swap
  *     before-recovery-N/   the old contents
  */
-import { generationFile, revokedFile } from "@synod/actors";
-import { isThere, lockFolder, nodeFiles } from "@synod/storage";
+import { generationFile, revokedFile } from "@synod/actors/internal";
+import { isThere, lockFolder, nodeFiles } from "@synod/storage/internal";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 

@@ -2,12 +2,13 @@
  * Calls the addresses that nodes had before a recovery. Lost nodes may reappear and be a majority again, and they would not
  * call the new cluster by themselves. The call is that of a client, so nodes of all releases answer it.
  */
-import { readGeneration, writeGeneration, type Supervisor } from "@synod/actors";
+import { readGeneration, writeGeneration, type Supervisor } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { addressOf, nodeOf } from "@synod/protocol";
 import type { Majority } from "@synod/protocol/internal";
-import { drawClientNumbers, NetworkTransport, readPlace, Refused, type TlsKeys } from "@synod/transports/network";
+import { NetworkTransport, Refused, type TlsKeys } from "@synod/transports/network";
+import { drawClientNumbers, readPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";

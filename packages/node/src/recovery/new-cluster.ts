@@ -2,14 +2,14 @@
  * Turns a backup into the data folders of a new cluster that takes the place of the old one. Its name, configuration and
  * certificates stay, so clients need no change. It is a later generation, which the old nodes cannot join.
  */
-import { writeGeneration, writeRevokedFile, type Plan } from "@synod/actors";
+import { writeGeneration, writeRevokedFile, type Plan } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
-import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/parts";
-import { encodeMembership, majority, membershipOf, unchanged } from "@synod/protocol";
-import { firstMemberships, type Configuration } from "@synod/protocol/multi";
-import { lockFolder, writeWholeFile } from "@synod/storage";
-import { showPlace } from "@synod/transports/network";
+import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/internal/parts";
+import { encodeMembership, majority, membershipOf, unchanged } from "@synod/protocol/internal";
+import { firstMemberships, type Configuration } from "@synod/protocol/internal/multi";
+import { lockFolder, writeWholeFile } from "@synod/storage/internal";
+import { showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";

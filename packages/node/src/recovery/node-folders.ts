@@ -1,10 +1,9 @@
 /** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
-import { readGeneration, revokedFile } from "@synod/actors";
-import { mayPass } from "@synod/actors/internal";
+import { mayPass, readGeneration, revokedFile } from "@synod/actors/internal";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
-import { isThere, nodeFiles, readIfThere } from "@synod/storage";
-import { readPlace } from "@synod/transports/network";
+import { isThere, nodeFiles, readIfThere } from "@synod/storage/internal";
+import { readPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { readJson } from "../peers/peer-state.ts";

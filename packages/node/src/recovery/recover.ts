@@ -1,12 +1,11 @@
 /** Finds out what a new cluster can take from the folders of survivors, and what may be lost. */
-import { keyValueModule } from "@synod/actors";
-import { isDiskError } from "@synod/actors/internal";
+import { isDiskError, keyValueModule } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
-import { checkOptions, loadMachineIdentity } from "@synod/cluster/parts";
+import { checkOptions, loadMachineIdentity } from "@synod/cluster/internal/parts";
 import { encodeHistory, readHistory, StoreError, StoreWithMachines, type Replica } from "@synod/machines/internal";
-import { isPhase1Quorum, membersAmong } from "@synod/protocol";
-import { errorMessage } from "@synod/storage";
+import { isPhase1Quorum, membersAmong } from "@synod/protocol/internal";
+import { errorMessage } from "@synod/storage/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

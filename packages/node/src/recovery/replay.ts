@@ -1,13 +1,18 @@
 /** Computes the state that the survivors have together: their newest snapshot, and every value that they accepted after it. */
-import { importDefinitions, importMachine, keyValueModule, type MachineModule, type Plan } from "@synod/actors";
-import { reportRejectionsOf } from "@synod/actors/internal";
-import { splitMemberships } from "@synod/driver";
+import {
+  importDefinitions,
+  importMachine,
+  keyValueModule,
+  reportRejectionsOf,
+  type MachineModule,
+  type Plan,
+} from "@synod/actors/internal";
+import { splitMemberships } from "@synod/driver/internal";
 import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
 import type { KeyValueMachine, StateMachine } from "@synod/machines/internal";
-import { isMembershipValue, noOp, type Memberships } from "@synod/protocol";
-import { survivingValue } from "@synod/protocol/internal";
-import { firstMemberships, type Configuration } from "@synod/protocol/multi";
-import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/storage";
+import { isMembershipValue, noOp, survivingValue, type Memberships } from "@synod/protocol/internal";
+import { firstMemberships, type Configuration } from "@synod/protocol/internal/multi";
+import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/storage/internal";
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";

@@ -1,11 +1,10 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
-import { NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors";
-import { mayPass } from "@synod/actors/internal";
+import { mayPass, NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";
-import { isDamage, lockFolder, salvageLog, StorageError } from "@synod/storage";
+import { isDamage, lockFolder, salvageLog, StorageError } from "@synod/storage/internal";
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";

@@ -2,8 +2,8 @@
 import { mayPass } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import type { RevokedKey } from "@synod/machines/internal";
-import { isFormer, type Membership } from "@synod/protocol";
-import { isThere, nodeFiles } from "@synod/storage";
+import { isFormer, type Membership } from "@synod/protocol/internal";
+import { isThere, nodeFiles } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { join, resolve } from "node:path";

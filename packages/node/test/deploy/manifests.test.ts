@@ -1,7 +1,6 @@
 /** What is deployed fits the program: its settings, its ports and its memory. */
 import { runPromise } from "@synod/actors";
-import { nodeVariables } from "@synod/node";
-import { loadPeerConfig } from "@synod/node/internal";
+import { loadPeerConfig, nodeVariables } from "@synod/node/internal";
 import { createHash, X509Certificate } from "node:crypto";
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { levels } from "@synod/node";
+import { levels } from "@synod/node/internal";
 import { metrics } from "../../src/observe/metrics.ts";
 
 interface Rule {

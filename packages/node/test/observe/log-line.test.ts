@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatNotice } from "@synod/node";
+import { formatNotice } from "@synod/node/internal";
 
 const time = new Date("2031-05-06T07:08:09.012Z");
 const notice = { node: 2, event: "disconnected", message: 'node 3 is disconnected: "reset"\n by peer' } as const;

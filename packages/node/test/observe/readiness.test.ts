@@ -1,4 +1,4 @@
-import type { NetworkReport } from "@synod/actors";
+import type { NetworkReport } from "@synod/actors/internal";
 import { expect, test } from "vitest";
 import { whyNotReady } from "../../src/observe/readiness.ts";
 import { lagOf } from "../../src/observe/statuses.ts";

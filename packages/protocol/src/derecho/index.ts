@@ -1,8 +1,7 @@
-export * from "./configuration.ts";
-export * from "./delivery.ts";
-export * from "./entries.ts";
-export * from "./member.ts";
-export * from "./messages.ts";
-export * from "./plain-messages.ts";
-export * from "./turns.ts";
+export { configurationOf, type Timing, type Configuration } from "./configuration.ts";
+export type { Delivery, Output } from "./delivery.ts";
+export { asEntry, slotOf } from "./entries.ts";
+export { Member, type MemberOptions } from "./member.ts";
+export { layout } from "./messages.ts";
+export type { Place, Multicast, Held, PlainMessage, Message, Entry } from "./messages.ts";
 export { definition } from "./definition.ts";

@@ -1,9 +1,11 @@
-export * from "./acceptor.ts";
-export * from "./configuration.ts";
-export * from "./delivery.ts";
-export * from "./entries.ts";
-export * from "./learner.ts";
+export { Acceptor } from "./acceptor.ts";
+export { configurationOf, type Timing, type Configuration } from "./configuration.ts";
+export type { Delivery, Output } from "./delivery.ts";
+export { asEntry, slotOf } from "./entries.ts";
+export { Learner } from "./learner.ts";
 export { usualLease, type Lease } from "./leasing.ts";
-export * from "./messages.ts";
-export * from "./proposer.ts";
+export { layout } from "./messages.ts";
+export type { Prepare, SlotProposal, Chosen, Slot, ChangeRefused, NoQuorum, Overloaded, Read } from "./messages.ts";
+export type { Request, Response, StaleRead, Promised, Accepted, Message, Entry } from "./messages.ts";
+export { Proposer, type ProposerParts } from "./proposer.ts";
 export { definition } from "./definition.ts";

@@ -1,5 +1,5 @@
 import { addressOf, newOutput, type Address } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { beforeEach, describe, expect, test } from "vitest";
 
 const digest = (bytes: Uint8Array): Uint8Array => Uint8Array.of(bytes.length, ...bytes.subarray(0, 8));

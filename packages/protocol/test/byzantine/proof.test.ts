@@ -1,5 +1,5 @@
 import { keyOf } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { expect, test } from "vitest";
 
 const digest = (bytes: Uint8Array): Uint8Array => bytes;

@@ -1,5 +1,5 @@
 import { QuorumError } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { expect, test } from "vitest";
 
 const { byzantineQuorums, checkedQuorums } = byzantine;

@@ -1,6 +1,6 @@
 /** The messages of an acceptor that restarts within a ballot. */
 import { addressOf, newOutput } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { expect, test } from "vitest";
 
 const digest = (bytes: Uint8Array): Uint8Array => Uint8Array.of(bytes.length, ...bytes.subarray(0, 8));

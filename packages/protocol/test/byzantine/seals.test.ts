@@ -1,7 +1,7 @@
 /** Messages that are not worth verifying are refused because of a single statement without a valid signature. */
 import { type Statement } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import * as byzantine from "@synod/protocol/internal/byzantine";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 import { expect, test } from "vitest";
 
 const seals = byzantine.newSeals((bytes) => bytes);

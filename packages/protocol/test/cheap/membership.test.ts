@@ -1,20 +1,18 @@
 /** The quorums of mains and auxiliaries, for every set of them, and the memberships that can follow each other. */
 import { describe, expect, test } from "vitest";
+import { flexible, majority, QuorumError } from "../../src/index.ts";
 import {
   decodeMembership,
   encodeMembership,
-  flexible,
   isMade,
   isPhase1Quorum,
   isPhase2Quorum,
-  majority,
   maxAcceptors,
-  membershipOf,
   membersAmong,
-  QuorumError,
+  membershipOf,
   type Membership,
-} from "../../src/index.ts";
-import * as cheap from "../../src/cheap/index.ts";
+} from "../../src/internal.ts";
+import * as cheap from "../../src/cheap/internal.ts";
 
 /** The members 1 to `mains`, followed by the auxiliaries. */
 function membershipWith(mains: number, auxiliaries: number): Membership {

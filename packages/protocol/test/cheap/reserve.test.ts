@@ -3,8 +3,8 @@
  * forget.
  */
 import { describe, expect, test } from "vitest";
-import { addressOf, encodeMembership, limits, Memberships, membershipOf, type Address } from "../../src/index.ts";
-import * as cheap from "../../src/cheap/index.ts";
+import { addressOf, encodeMembership, limits, membershipOf, Memberships, type Address } from "../../src/internal.ts";
+import * as cheap from "../../src/cheap/internal.ts";
 import { LastingKnowledge } from "../../src/multi/lasting-knowledge.ts";
 
 const electionTicks = 20;

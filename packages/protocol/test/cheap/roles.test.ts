@@ -3,10 +3,10 @@
  * auxiliary.
  */
 import { describe, expect, test } from "vitest";
-import { addressOf, encodeMembership, Memberships, membershipOf, newOutput, unchanged } from "../../src/index.ts";
+import { addressOf, encodeMembership, membershipOf, Memberships, newOutput, unchanged } from "../../src/internal.ts";
 import { definition } from "../../src/cheap/definition.ts";
-import * as cheap from "../../src/cheap/index.ts";
-import * as multi from "../../src/multi/index.ts";
+import * as cheap from "../../src/cheap/internal.ts";
+import * as multi from "../../src/multi/internal.ts";
 
 const configuration = cheap.configurationOf(2, 1, {
   timing: { heartbeatTicks: 5, electionTicks: 20, retryTicks: 10, catchUpTicks: 2 },

@@ -11,8 +11,8 @@ import {
   leaderOf,
   nextLeaderBallot,
   participantBallot,
-} from "../../src/commit/paxos-commit/index.ts";
-import type { Entry, Message } from "../../src/commit/paxos-commit/index.ts";
+} from "../../src/commit/paxos-commit/internal.ts";
+import type { Entry, Message } from "../../src/commit/paxos-commit/internal.ts";
 
 const nodes = 3;
 const configuration = configurationOf(nodes);

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { addressOf, showAddress, type Address } from "../../src/address.ts";
-import * as commit from "../../src/commit/index.ts";
+import * as commit from "../../src/commit/internal.ts";
 import { newOutput, type RoleMachine } from "../../src/output.ts";
 
 const client = addressOf("client", 9);

@@ -3,7 +3,7 @@
  * restores its value.
  */
 import { expect, test } from "vitest";
-import { Database } from "../../src/commit/primary-backup/index.ts";
+import { Database } from "../../src/commit/primary-backup/internal.ts";
 
 const key = Uint8Array.of(1);
 const write = { kind: "Forward", view: 1, client: 9, key } as const;

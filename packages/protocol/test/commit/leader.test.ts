@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { addressOf } from "../../src/address.ts";
 import { fixedDelay } from "../../src/basic/index.ts";
 import { newOutput, type RoleStatus } from "../../src/output.ts";
-import * as commit from "../../src/commit/index.ts";
+import * as commit from "../../src/commit/internal.ts";
 import type { Layout, Shape } from "../../src/layout.ts";
 
 const client = addressOf("client", 9);

@@ -1,7 +1,7 @@
 /** A message that no correct client sends does not end a role. */
 import { expect, test } from "vitest";
 import { addressOf } from "../../src/address.ts";
-import { ownerOf } from "../../src/commit/index.ts";
+import { ownerOf } from "../../src/commit/internal.ts";
 import { limits } from "../../src/limits.ts";
 import { client, newWorld } from "./world.ts";
 

@@ -10,7 +10,7 @@ import {
   ViewServer,
   type Entry,
   type Message,
-} from "../../src/commit/primary-backup/index.ts";
+} from "../../src/commit/primary-backup/internal.ts";
 import { Database } from "../../src/commit/primary-backup/database.ts";
 import { limits } from "../../src/limits.ts";
 import { client, CommitRoles } from "./world.ts";

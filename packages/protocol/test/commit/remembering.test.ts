@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { addressOf, type NodeRole } from "../../src/address.ts";
-import { ownerOf, type Share } from "../../src/commit/index.ts";
+import { ownerOf, type Share } from "../../src/commit/internal.ts";
 import { client, newWorld, third, timing, type World } from "./world.ts";
 
 const most = 8;

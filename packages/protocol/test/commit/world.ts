@@ -1,6 +1,6 @@
 /** The roles of a commit protocol on three nodes. Messages arrive at once, unless a test drops them. */
 import { addressOf, nodeOf, roleOf, type Address, type NodeRole } from "../../src/address.ts";
-import * as commit from "../../src/commit/index.ts";
+import * as commit from "../../src/commit/internal.ts";
 import { fixedDelay } from "../../src/basic/index.ts";
 import type { Output, RoleMachine, RoleStatus } from "../../src/output.ts";
 import { RunningRoles, type Sent } from "../running-roles.ts";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { Holdings } from "../../src/derecho/holdings.ts";
 import { Stays } from "../../src/derecho/stays.ts";
 import { limits, newOutput, nodeOf, timing } from "../../src/index.ts";
-import * as derecho from "../../src/derecho/index.ts";
+import * as derecho from "../../src/derecho/internal.ts";
 import { client, Group, memberOf } from "./group.ts";
 
 const value = new TextEncoder().encode("v");

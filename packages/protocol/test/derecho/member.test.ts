@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { addressOf, nodeOf, timing } from "../../src/index.ts";
 import { endlessWithProgress } from "../../src/limits.ts";
-import { encodeMessages, messagesOf } from "../../src/derecho/index.ts";
+import { encodeMessages, messagesOf } from "../../src/derecho/internal.ts";
 import { client, Group, text } from "./group.ts";
 
 describe("within a view", () => {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { keyOf } from "@synod/protocol";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 
 const { conclusive, judge, quorumsOf } = fastByzantine;
 

@@ -1,7 +1,7 @@
 /** Compares the rule for quorums with all combinations of quorums, reporters and lying acceptors in small clusters. */
 import { describe, expect, test } from "vitest";
 import { QuorumError } from "@synod/protocol";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 
 const { quorumsOf, mostFaults } = fastByzantine;
 

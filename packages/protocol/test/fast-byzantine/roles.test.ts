@@ -1,7 +1,7 @@
 /** The rules of each role, with six nodes of which one may lie. */
 import { describe, expect, test } from "vitest";
-import { addressOf, joinCommands, newOutput, noOp, type Address, type Value } from "@synod/protocol";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import { addressOf, joinCommands, newOutput, noOp, type Address, type Value } from "@synod/protocol/internal";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 
 const { Acceptor, Learner, Proposer, configurationOf } = fastByzantine;
 type Message = fastByzantine.Message;

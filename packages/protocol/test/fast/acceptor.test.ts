@@ -3,7 +3,7 @@
  * tests check each rule separately.
  */
 import { describe, expect, test } from "vitest";
-import { Acceptor, configurationOf, lowestOfTerm, type Entry, type Message } from "../../src/fast/index.ts";
+import { Acceptor, configurationOf, lowestOfTerm, type Entry, type Message } from "../../src/fast/internal.ts";
 import { acceptor, client, learner, ofKind, proposer, step, tick, type Did } from "./stage.ts";
 
 const [v, w] = [Uint8Array.of(1), Uint8Array.of(2)];

@@ -1,7 +1,7 @@
 /** Compares the rule for picking a value with every possible vote of the acceptors that did not answer. */
 import { describe, expect, test } from "vitest";
-import { countAcceptors, hasAcceptor, noAcceptors, noOp, sameValue, withAcceptor } from "../../src/index.ts";
-import { fastQuorums, quorumOf, valueToPick, type FastQuorums } from "../../src/fast/index.ts";
+import { countAcceptors, hasAcceptor, noAcceptors, noOp, sameValue, withAcceptor } from "../../src/internal.ts";
+import { fastQuorums, quorumOf, valueToPick, type FastQuorums } from "../../src/fast/internal.ts";
 
 const [v, w] = [Uint8Array.of(1), Uint8Array.of(2)];
 const [fastBallot, classicBallot, lower] = [10, 11, 5];

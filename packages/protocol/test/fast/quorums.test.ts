@@ -1,7 +1,7 @@
 /** Compares the accepted quorum sizes with all sets of acceptors. */
 import { expect, test } from "vitest";
-import { countAcceptors, QuorumError } from "../../src/index.ts";
-import { fastMajority, fastQuorums } from "../../src/fast/index.ts";
+import { countAcceptors, QuorumError } from "../../src/internal.ts";
+import { fastMajority, fastQuorums } from "../../src/fast/internal.ts";
 
 const setsOf = (acceptors: number, size: number): readonly number[] =>
   Array.from({ length: 2 ** acceptors }, (_, set) => set).filter((set) => countAcceptors(set) === size);

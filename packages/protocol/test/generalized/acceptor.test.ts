@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { addressOf, limits, newOutput } from "../../src/index.ts";
-import { Acceptor, asEntry, configurationOf, mostBytes, slotOf } from "../../src/generalized/index.ts";
+import { Acceptor, asEntry, configurationOf, mostBytes, slotOf } from "../../src/generalized/internal.ts";
 import type { Delivery, Entry, Message } from "../../src/generalized/index.ts";
 
 /** A command of the largest size. An answer contains only one such command. */

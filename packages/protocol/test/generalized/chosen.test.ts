@@ -3,7 +3,7 @@
  * acceptor.
  */
 import { describe, expect, test } from "vitest";
-import { noBallot } from "../../src/index.ts";
+import { noBallot } from "../../src/internal.ts";
 import {
   chosenIn,
   fastQuorums,
@@ -11,7 +11,7 @@ import {
   leastQuorums,
   provedSafe,
   type CommandHistory,
-} from "../../src/generalized/index.ts";
+} from "../../src/generalized/internal.ts";
 import { pairsOf, SmallDomain } from "./small-domain.ts";
 
 const acceptors = 4;

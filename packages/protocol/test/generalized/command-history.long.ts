@@ -3,7 +3,7 @@
  * interference. Also checks the axioms CS0 to CS4 of *Generalized Consensus and Paxos*.
  */
 import { describe, expect, test } from "vitest";
-import { CommandHistory, everything, Vocabulary } from "../../src/generalized/index.ts";
+import { CommandHistory, everything, Vocabulary } from "../../src/generalized/internal.ts";
 import { commandOf, pairsOf, SmallDomain } from "./small-domain.ts";
 
 function* domainsOf(count: number): Generator<SmallDomain> {

@@ -2,7 +2,7 @@
  * All histories of a few commands, by their definition: two sequences are the same history if one becomes the other by
  * exchanging neighbours that commute. This code is slow and simple, and does not use the tested code.
  */
-import { CommandHistory, Vocabulary, type Interference } from "../../src/generalized/index.ts";
+import { CommandHistory, Vocabulary, type Interference } from "../../src/generalized/internal.ts";
 import type { Value } from "../../src/index.ts";
 
 /** The pairs of commands that interfere, with one bit for each pair. */

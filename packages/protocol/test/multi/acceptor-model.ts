@@ -1,6 +1,5 @@
 /** A simple model of the acceptor's rules: an immutable state, and a table with the result of each message. */
-import { unchanged } from "../../src/index.ts";
-import type { Envelope } from "../../src/index.ts";
+import { unchanged, type Envelope } from "../../src/internal.ts";
 import type { Chosen, Entry, Message } from "../../src/multi/index.ts";
 import { acceptor, learner, nothing, type Did } from "./stage.ts";
 

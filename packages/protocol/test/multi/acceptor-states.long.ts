@@ -3,8 +3,8 @@
  * above.
  */
 import { expect, test } from "vitest";
-import { unchanged, type Address } from "../../src/index.ts";
-import { Acceptor, configurationOf, slotOf, type Learning, type Message } from "../../src/multi/index.ts";
+import { unchanged, type Address } from "../../src/internal.ts";
+import { Acceptor, configurationOf, slotOf, type Learning, type Message } from "../../src/multi/internal.ts";
 import { expected, newModel, type Model } from "./acceptor-model.ts";
 import { accept, acceptor, chosen, heartbeat, learner, prepare, proposer, sentKind, step } from "./stage.ts";
 import type { Did } from "./stage.ts";

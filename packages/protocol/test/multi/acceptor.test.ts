@@ -1,6 +1,6 @@
 /** An acceptor that has lost votes with its disk. `acceptor-states.long.ts` compares acceptors with a model. */
 import { expect, test } from "vitest";
-import { unchanged } from "../../src/index.ts";
+import { unchanged } from "../../src/internal.ts";
 import { Acceptor, asEntry, configurationOf, slotOf, type Message } from "../../src/multi/index.ts";
 import { accept, acceptor, chosen, heartbeat, learner, prepare, proposer, sent, sentKind, step } from "./stage.ts";
 

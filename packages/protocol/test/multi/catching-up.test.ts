@@ -1,7 +1,7 @@
 /** How a learner that is behind gets missing values: the nodes that it asks, and the answers that it accepts. */
 import { describe, expect, test } from "vitest";
-import { changed, encodeMembership, majority, membershipOf, Memberships } from "../../src/index.ts";
-import { limits, newOutput, timing, type Address, unchanged } from "../../src/index.ts";
+import { limits, majority, newOutput, timing, type Address } from "../../src/index.ts";
+import { changed, encodeMembership, membershipOf, Memberships, unchanged } from "../../src/internal.ts";
 import { Acceptor, configurationOf, Learner, type Message } from "../../src/multi/index.ts";
 import { accept, acceptor, chosen, heartbeat, learner, nothing, proposer } from "./stage.ts";
 import { sent, sentKind, step, tick, turn } from "./stage.ts";

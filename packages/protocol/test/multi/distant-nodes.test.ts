@@ -1,6 +1,6 @@
 /** Between distant nodes, a call does not wait for the round trip of an earlier one. */
 import { describe, expect, test } from "vitest";
-import { majority, membershipOf, newOutput, tickMilliseconds } from "../../src/index.ts";
+import { majority, membershipOf, newOutput, tickMilliseconds } from "../../src/internal.ts";
 import { Changing } from "../../src/multi/changing.ts";
 import { Transfer } from "../../src/multi/transfer.ts";
 import { configurationOf, Learner, Proposer, type Read } from "../../src/multi/index.ts";

@@ -1,6 +1,6 @@
 /** When a proposer may try to lead: every set of answers of 3 and 5 acceptors, with majorities and other quorums. */
 import { describe, expect, test } from "vitest";
-import { flexible, majority, noBallot, unchanged } from "../../src/index.ts";
+import { flexible, majority, noBallot, unchanged } from "../../src/internal.ts";
 import { configurationOf, Proposer, usualLease } from "../../src/multi/index.ts";
 import { Election } from "../../src/leader/election.ts";
 import { acceptor, heartbeat, promised, proposer, sentKind, step, tick } from "./stage.ts";

@@ -1,7 +1,7 @@
 /** Nodes that are no longer members, with a leader among them, and how they learn that they were removed. */
 import { expect, test } from "vitest";
-import { changed, encodeMembership, flexible, limits, membershipOf, Memberships, timing } from "../../src/index.ts";
-import { unchanged, type Envelope } from "../../src/index.ts";
+import { flexible, limits, timing, type Envelope } from "../../src/index.ts";
+import { changed, encodeMembership, membershipOf, Memberships, unchanged } from "../../src/internal.ts";
 import { Acceptor, configurationOf, type Message, type Promised, type Proposer } from "../../src/multi/index.ts";
 import { RemovalNotices } from "../../src/multi/removal-notices.ts";
 import { electedProposer } from "./leading.ts";

@@ -3,8 +3,8 @@
  * values.
  */
 import { expect, test } from "vitest";
-import { changeRefusals, isMembershipValue, majority, membershipOf } from "../../src/index.ts";
-import * as cheap from "../../src/cheap/index.ts";
+import { changeRefusals, isMembershipValue, majority, membershipOf } from "../../src/internal.ts";
+import * as cheap from "../../src/cheap/internal.ts";
 import type { Proposer } from "../../src/multi/index.ts";
 import { Changing } from "../../src/multi/changing.ts";
 import { acknowledge, admin, leader, reconfigure, replacing, vote } from "./reconfiguring.ts";

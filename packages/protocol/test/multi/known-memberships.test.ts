@@ -1,6 +1,6 @@
 /** When a former member may stop: the remaining members must know that everything it helped to choose is chosen. */
 import { expect, test } from "vitest";
-import { changed, encodeMembership, majority, membershipOf, Memberships, type Change } from "../../src/index.ts";
+import { changed, encodeMembership, majority, membershipOf, Memberships, type Change } from "../../src/internal.ts";
 import { KnownMemberships } from "../../src/multi/known-memberships.ts";
 
 const alphaSlots = 3;

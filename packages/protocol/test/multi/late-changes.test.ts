@@ -3,7 +3,7 @@
  * their votes.
  */
 import { expect, test } from "vitest";
-import { changed, encodeMembership, limits, majority, membershipOf } from "../../src/index.ts";
+import { changed, encodeMembership, limits, majority, membershipOf } from "../../src/internal.ts";
 import { configurationOf, Learner, Proposer, type Configuration } from "../../src/multi/index.ts";
 import { configuration, replacing, vote } from "./reconfiguring.ts";
 import { Script } from "./script.ts";

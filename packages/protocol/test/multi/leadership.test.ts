@@ -1,7 +1,7 @@
 /** The messages of a leader over time: which of them it repeats, their receivers, and when they leave. */
 import { describe, expect, test } from "vitest";
 import type { Address, Envelope } from "../../src/index.ts";
-import { configurationOf, Proposer, type Heartbeat, type Message } from "../../src/multi/index.ts";
+import { configurationOf, Proposer, type Heartbeat, type Message } from "../../src/multi/internal.ts";
 import { questions } from "../../src/multi/stale-reads.ts";
 import { elect, electedProposer, leadingProposer } from "./leading.ts";
 import { acceptor, client, flush, learner, promised, proposer, sent, sentKind, step, tick, value } from "./stage.ts";

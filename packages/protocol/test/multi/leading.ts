@@ -1,5 +1,5 @@
 /** Brings a proposer into the states in which tests begin. */
-import { unchanged } from "../../src/index.ts";
+import { unchanged } from "../../src/internal.ts";
 import { Proposer, type Configuration } from "../../src/multi/index.ts";
 import { acceptor, promised, sentKind, step, tick, type Did } from "./stage.ts";
 

@@ -1,6 +1,6 @@
 /** A model of the learner, which stores all messages. Tests compare both after every short sequence of messages. */
 import { expect } from "vitest";
-import { type QuorumSystem, unchanged } from "../../src/index.ts";
+import { unchanged, type QuorumSystem } from "../../src/internal.ts";
 import { configurationOf, Learner } from "../../src/multi/index.ts";
 import { acceptor, chosen, heartbeat, proposer, step, text } from "./stage.ts";
 import { turn, value, type Did } from "./stage.ts";

@@ -1,6 +1,6 @@
 /** The learner: compared with a model for short histories, its reads, and the votes that it keeps. */
 import { describe, expect, test } from "vitest";
-import { flexible, limits, majority, unchanged } from "../../src/index.ts";
+import { flexible, limits, majority, unchanged } from "../../src/internal.ts";
 import { configurationOf, Learner, type Message } from "../../src/multi/index.ts";
 import { compareHistories, happen, ownNode } from "./learner-model.ts";
 import { acceptor, chosen, client, proposer, step, text, turn, value, type Did } from "./stage.ts";

@@ -1,6 +1,6 @@
 /** Reads under a lease: which acceptors grant it, for how long, and when the leader may rely on it. */
 import { describe, expect, test } from "vitest";
-import { flexible, majority, membershipOf } from "../../src/index.ts";
+import { flexible, majority, membershipOf } from "../../src/internal.ts";
 import { Acceptor, configurationOf, Proposer, type Configuration } from "../../src/multi/index.ts";
 import { Grant, Grants } from "../../src/multi/lease.ts";
 import { PendingReads } from "../../src/multi/reads.ts";

@@ -1,6 +1,6 @@
 /** The answer that a change is already made is a read of the members, so it follows the rules for reads. */
 import { expect, test } from "vitest";
-import { changed, encodeMembership, majority, membershipOf } from "../../src/index.ts";
+import { changed, encodeMembership, majority, membershipOf } from "../../src/internal.ts";
 import { electedProposer } from "./leading.ts";
 import { acknowledge, configuration, leader, reconfigure, replacing, vote } from "./reconfiguring.ts";
 import { acceptor, flush, promised, sentKind, step } from "./stage.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { addressOf, isAddress, limits, maxNode, newOutput, unchanged } from "../../src/index.ts";
+import { addressOf, isAddress, limits, maxNode, newOutput, unchanged } from "../../src/internal.ts";
 import * as multi from "../../src/multi/index.ts";
 
 type Message = multi.Message;

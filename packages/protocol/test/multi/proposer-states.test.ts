@@ -1,5 +1,5 @@
 /** The proposer in each of its states with each message, for ballots and slots below, equal and above. */
-import { unchanged as noChange } from "../../src/index.ts";
+import { unchanged as noChange } from "../../src/internal.ts";
 import { describe, expect, test } from "vitest";
 import { configurationOf, Proposer, type Message } from "../../src/multi/index.ts";
 import { elect } from "./leading.ts";

@@ -1,6 +1,6 @@
 /** A learner of another node gets its read index in one round trip, through two acceptors. */
 import { expect, test } from "vitest";
-import { Acceptor, configurationOf, firstMemberships, Learner, type Message } from "../../src/multi/index.ts";
+import { Acceptor, configurationOf, firstMemberships, Learner, type Message } from "../../src/multi/internal.ts";
 import { PendingReads } from "../../src/multi/reads.ts";
 import { clientsWait, questions, takesIndex } from "../../src/multi/stale-reads.ts";
 import { electedProposer, leadingProposer } from "./leading.ts";

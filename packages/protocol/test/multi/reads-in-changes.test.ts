@@ -3,7 +3,7 @@
  * and the leader must first know these members.
  */
 import { expect, test } from "vitest";
-import { changed, encodeMembership, majority, membershipOf, type Value } from "../../src/index.ts";
+import { changed, encodeMembership, majority, membershipOf, type Value } from "../../src/internal.ts";
 import type { Message, Promised, Proposer } from "../../src/multi/index.ts";
 import { PendingReads } from "../../src/multi/reads.ts";
 import { electedProposer } from "./leading.ts";

@@ -1,6 +1,6 @@
 /** Reads without a log write: which answers confirm which read. */
 import { describe, expect, test } from "vitest";
-import { flexible, limits, majority, membershipOf, type Address, type QuorumSystem } from "../../src/index.ts";
+import { flexible, limits, majority, membershipOf, type Address, type QuorumSystem } from "../../src/internal.ts";
 import { configurationOf } from "../../src/multi/index.ts";
 import { PendingReads } from "../../src/multi/reads.ts";
 import { electedProposer, leadingProposer } from "./leading.ts";

@@ -1,7 +1,7 @@
 /** A leader whose members change. Each test checks one of its rules. */
 import { expect, test } from "vitest";
-import { changed, changeRefusals, encodeMembership, flexible, isMembershipValue, limits } from "../../src/index.ts";
-import { membershipOf, Memberships, unchanged } from "../../src/index.ts";
+import { changed, changeRefusals, encodeMembership, flexible, isMembershipValue, limits } from "../../src/internal.ts";
+import { membershipOf, Memberships, unchanged } from "../../src/internal.ts";
 import { Acceptor, configurationOf, Proposer, type Message } from "../../src/multi/index.ts";
 import { electedProposer } from "./leading.ts";
 import { acknowledge, admin, answerRoll, configuration, leader, reconfigure } from "./reconfiguring.ts";

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { Acceptor, configurationOf, Learner, Proposer } from "../../src/multi/index.ts";
 import type { Delivery, Entry, Message } from "../../src/multi/index.ts";
-import { changed, encodeMembership, limits, majority, membershipOf, Memberships, nodeOf } from "../../src/index.ts";
-import { timing, unchanged, type Address, type RoleMachine } from "../../src/index.ts";
+import { limits, majority, nodeOf, timing, type Address, type RoleMachine } from "../../src/index.ts";
+import { changed, encodeMembership, membershipOf, Memberships, unchanged } from "../../src/internal.ts";
 import { elect, electedProposer, leadingProposer } from "./leading.ts";
 import { accept, acceptor, chosen, client, heartbeat, learner, prepare, promised, proposer } from "./stage.ts";
 import { flush, sent, sentKind, step, text, tick, turn, value, type Did } from "./stage.ts";

@@ -3,7 +3,7 @@
  * snapshot. So some node has dropped values that only other nodes still have.
  */
 import { expect, test } from "vitest";
-import { addressOf, isMembershipValue, limits, nodeOf, unchanged } from "../../src/index.ts";
+import { addressOf, isMembershipValue, limits, nodeOf, unchanged } from "../../src/internal.ts";
 import * as cheap from "../../src/cheap/index.ts";
 import { Acceptor, configurationOf, Learner, Proposer } from "../../src/multi/index.ts";
 import { Script } from "./script.ts";

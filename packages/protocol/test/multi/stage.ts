@@ -1,13 +1,6 @@
 /** Runs a single role, and shows its output in each turn as plain data. */
-import {
-  addressOf,
-  newOutput,
-  type Address,
-  type Envelope,
-  type RoleMachine,
-  type Value,
-  unchanged,
-} from "../../src/index.ts";
+import { addressOf, newOutput, type Address, type Envelope, type RoleMachine, type Value } from "../../src/index.ts";
+import { unchanged } from "../../src/internal.ts";
 import type { Delivery, Entry, Message, Output, Promised } from "../../src/multi/index.ts";
 
 /** The output of a role in one turn. */

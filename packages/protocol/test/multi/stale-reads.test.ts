@@ -1,6 +1,6 @@
 /** Reads that may be some time old: when a learner answers them by itself, and when it asks the leader. */
 import { expect, test } from "vitest";
-import { addressOf, anyAgeMs, limits, type Address } from "../../src/index.ts";
+import { addressOf, anyAgeMs, limits, type Address } from "../../src/internal.ts";
 import { configurationOf, Learner, type Message } from "../../src/multi/index.ts";
 import { questions, waitingTicks } from "../../src/multi/stale-reads.ts";
 import { client, flush, heartbeat, proposer, sentKind, step, tick, value, type Did } from "./stage.ts";

@@ -1,6 +1,6 @@
 /** A thrifty leader delays messages, but never for longer than a tick. */
 import { expect, test } from "vitest";
-import { clientOfNode, nodeOf } from "../../src/index.ts";
+import { clientOfNode, nodeOf } from "../../src/internal.ts";
 import { Acceptor, configurationOf, type Proposer } from "../../src/multi/index.ts";
 import { questions } from "../../src/multi/stale-reads.ts";
 import { leadingProposer } from "./leading.ts";

@@ -20,9 +20,9 @@ import {
   nodeOf,
   roleOf,
   showAddress,
-  type Address,
   unchanged,
-} from "../../src/index.ts";
+  type Address,
+} from "../../src/internal.ts";
 import type { Role, RoleMachine } from "../../src/index.ts";
 import { Acceptor, configurationOf, Learner, Proposer } from "../../src/multi/index.ts";
 import type { Configuration, Delivery, Entry, Message } from "../../src/multi/index.ts";

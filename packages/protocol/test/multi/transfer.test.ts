@@ -1,6 +1,6 @@
 /** A leader transfers leadership to another member. */
 import { describe, expect, test } from "vitest";
-import { changeRefusals, flexible, limits } from "../../src/index.ts";
+import { changeRefusals, flexible, limits } from "../../src/internal.ts";
 import { configurationOf, Proposer, usualLease, type Configuration } from "../../src/multi/index.ts";
 import { acknowledge, admin, leader, reconfigure, vote } from "./reconfiguring.ts";
 import { Script } from "./script.ts";

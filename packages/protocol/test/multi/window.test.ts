@@ -1,6 +1,6 @@
 /** The leader's window and its queue of requests: their limits, and the order of their contents. */
 import { describe, expect, test } from "vitest";
-import { limits, majority, membershipOf } from "../../src/index.ts";
+import { limits, majority, membershipOf } from "../../src/internal.ts";
 import { configurationOf } from "../../src/multi/index.ts";
 import { RequestQueue } from "../../src/leader/queue.ts";
 import { Window } from "../../src/multi/window.ts";

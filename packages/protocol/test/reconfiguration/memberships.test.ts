@@ -1,26 +1,23 @@
 /** Memberships as values, changes of members, and the slots that a membership governs. */
 import { describe, expect, test } from "vitest";
+import { flexible, majority, QuorumError, weighted } from "../../src/index.ts";
 import {
   areMemberships,
   changed,
   decodeMembership,
   encodeMembership,
-  flexible,
   hasAcceptor,
   isMade,
   isMembershipValue,
-  majority,
   maxAcceptors,
+  membersAmong,
   membershipOf,
   Memberships,
-  membersAmong,
   noOp,
-  QuorumError,
   unchanged,
-  weighted,
   withMember,
   type Membership,
-} from "../../src/index.ts";
+} from "../../src/internal.ts";
 
 const three = membershipOf([1, 2, 3], majority(3));
 const alpha = 4;

@@ -1,7 +1,15 @@
 /**
  * The definition of the protocol. Each name has its own register, so that the client of named decisions can use it.
  */
-import { addressOf, asNamedEntry, Decrees, leaderAccess, namedLayout, noSuchRole, timing } from "@synod/protocol";
+import {
+  addressOf,
+  asNamedEntry,
+  Decrees,
+  leaderAccess,
+  namedLayout,
+  noSuchRole,
+  timing,
+} from "@synod/protocol/internal";
 import type { Full, Named, NodeRole, ProtocolDefinition } from "@synod/protocol";
 import { Acceptor } from "./acceptor.ts";
 import { Learner } from "./learner.ts";

@@ -2,7 +2,7 @@
  * Two scenarios: one without failures, and one with a node that is down.
  */
 import { addressOf, type Address } from "@synod/protocol";
-import { type Scenario, showValue, Stage, type Trace } from "@synod/stage";
+import { showValue, Stage, type Scenario, type Trace } from "@synod/stage/internal";
 import { Acceptor } from "./acceptor.ts";
 import { Learner } from "./learner.ts";
 import { asEntry, layout, type Delivery, type Entry, type Message } from "./messages.ts";

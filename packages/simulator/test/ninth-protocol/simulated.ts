@@ -1,11 +1,11 @@
 /**
  * The protocol in the simulator.
  */
-import { addressOf, flexible, noSuchRole, roleOf, showAddress } from "@synod/protocol";
+import { addressOf, flexible, noSuchRole, roleOf, showAddress } from "@synod/protocol/internal";
 import { FileLog } from "@synod/storage";
 import { AskedValues, ConsensusChecker } from "@synod/world/checkers";
-import { decreeModel } from "@synod/world/protocols";
-import { type Cast, requireMemory, type Setting, type SimulatedProtocol } from "@synod/world";
+import { decreeModel } from "@synod/world/internal/protocols";
+import { requireMemory, type Cast, type Setting, type SimulatedProtocol } from "@synod/world/internal";
 import { Acceptor } from "./acceptor.ts";
 import { Learner, type LearnerOptions } from "./learner.ts";
 import { asEntry, layout, type Delivery, type Entry, type Message } from "./messages.ts";

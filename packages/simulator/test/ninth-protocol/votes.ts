@@ -1,16 +1,8 @@
 /**
  * Counts votes until all acceptors have voted. The proposer and the learners use it. Repeated votes count once.
  */
-import {
-  addressOf,
-  countAcceptors,
-  hasAcceptor,
-  noAcceptors,
-  nodeOf,
-  withAcceptor,
-  type AcceptorSet,
-  type Address,
-} from "@synod/protocol";
+import { addressOf, nodeOf, type Address } from "@synod/protocol";
+import { countAcceptors, hasAcceptor, noAcceptors, withAcceptor, type AcceptorSet } from "@synod/protocol/internal";
 
 export class Votes {
   readonly #acceptors: readonly Address[];

@@ -2,9 +2,9 @@
  * Translates messages and entries for the checker of consensus. There is one slot and one ballot. All acceptors have
  * promised this ballot from the beginning, because there is only one proposer.
  */
-import { addressOf, nodeOf, noBallot, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
+import { addressOf, noBallot, nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol/internal";
 import type { AskedValues, ConsensusChecker, RecoveredLog } from "@synod/world/checkers";
-import type { Tally, Watcher } from "@synod/world";
+import type { Tally, Watcher } from "@synod/world/internal";
 import type { Delivery, Entry, Message } from "./messages.ts";
 
 const decree = 1;

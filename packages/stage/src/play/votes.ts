@@ -2,7 +2,7 @@
  * Determines the votes of the acceptors and the chosen values. A value is chosen when a quorum has accepted it in one
  * ballot (Paxos Made Simple §2.1), even if no learner knows it, and even if a disk is lost later.
  */
-import { isFast } from "@synod/protocol/fast";
+import { isFast } from "@synod/protocol/internal/fast";
 import type { Moment, QuorumSizes, Seen } from "./spectator.ts";
 
 /** A proposal that an acceptor has accepted. Ours is "vote", the paper's "accept". */

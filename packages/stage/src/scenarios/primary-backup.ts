@@ -3,7 +3,7 @@
  * the old primary for the primary when there is a new one.
  */
 import { addressOf, showAddress, type Address } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { showBytes } from "../trace/show.ts";
 import { Stage } from "../stage.ts";
 import { staleRead } from "./multi-partitions.ts";

@@ -2,7 +2,7 @@
  * Scenarios of Multi-Paxos with changing members. The window is two slots, so a change applies two slots after its own,
  * and the diagram stays readable.
  */
-import { changeRefusals } from "@synod/protocol";
+import { changeRefusals } from "@synod/protocol/internal";
 import type { Scenario } from "../trace/trace.ts";
 import { multiScenario, type MultiPlay } from "./casts/multi.ts";
 

@@ -2,7 +2,7 @@
  * Signatures for simulations. They are fast, the same in every run, and cannot be forged within the simulation. Only
  * the key ring knows the secrets. The signer of a node can sign only as that node.
  */
-import { sameValue, type Signatures, type Statement } from "@synod/protocol";
+import { sameValue, type Signatures, type Statement } from "@synod/protocol/internal";
 
 export interface SignerOptions {
   /** Returns the results of a batch later; by default immediately. */

@@ -2,7 +2,7 @@
  * Messages and values as plain data that people and programs can read: JSON, always the same for the same run.
  */
 
-import { decodeMembership, isMembershipValue, majority, membershipOf, Memberships } from "@synod/protocol";
+import { decodeMembership, isMembershipValue, majority, membershipOf, Memberships } from "@synod/protocol/internal";
 
 export type Shown = string | number | boolean | readonly Shown[] | { readonly [field: string]: Shown };
 

@@ -3,7 +3,7 @@
  * and the delays from the client's Commit to its answer.
  */
 import { expect, test } from "vitest";
-import { costOf } from "../../src/index.ts";
+import { costOf } from "../../src/internal.ts";
 import { flow, play } from "./play.ts";
 
 const delays = (protocol: string): number | undefined =>

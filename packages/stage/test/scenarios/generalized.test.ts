@@ -2,7 +2,7 @@
  * Tests what each scenario of Generalized Paxos shows.
  */
 import { expect, test } from "vitest";
-import { costOf, type Trace } from "../../src/index.ts";
+import { costOf, type Trace } from "../../src/internal.ts";
 import { flow, play } from "./play.ts";
 
 const run = (name: string): Trace => play("generalized", name);

@@ -2,6 +2,6 @@
  * The compliance suites: they test a `Log` or `SnapshotStore` of your own.
  */
 export { ComplianceError } from "./assert.ts";
-export * from "./log-suite.ts";
+export { logCompliance } from "./log-suite.ts";
 export type { ComplianceCase, NewPlace, Place } from "./place.ts";
-export * from "./snapshot-suite.ts";
+export { snapshotCompliance } from "./snapshot-suite.ts";

@@ -1,7 +1,7 @@
 /**
  * What every Log must do.
  */
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import type { Log, Recovery } from "../log.ts";
 import * as assert from "./assert.ts";
 import { completed, sampleBytes, type ComplianceCase, type Place } from "./place.ts";

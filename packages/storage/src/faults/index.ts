@@ -1,7 +1,6 @@
 /**
  * Files that fail on request, to test storage.
  */
-export * from "./damage.ts";
-export type { Survival, UnsyncedPiece } from "./disk.ts";
-export * from "./faulty-files.ts";
-export * from "./stored-records.ts";
+export type { PlaceKind, Place } from "./damage.ts";
+export type { Survival } from "./disk.ts";
+export { FaultyFiles, type FileOperation, type Fault, type FaultyFilesOptions } from "./faulty-files.ts";

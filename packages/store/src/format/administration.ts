@@ -1,6 +1,6 @@
 /** The commands and queries that concern the store as a whole: its status, quota, history and accounts, and imports. */
 import { hasCallOfKind, utf8 } from "@synod/replica/internal";
-import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import { byteString, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { keyData, largeValueData } from "./data.ts";
 import { commandKind, queryKind, replyKind } from "./key-value.ts";
 import { expectReply, readRecord } from "./replies.ts";

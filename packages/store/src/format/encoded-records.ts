@@ -2,7 +2,7 @@
  * The records of a page, left in the bytes of the reply. A server that only encodes them again needs no object and no view for each
  * record. That saves a quarter of the processor time of a list.
  */
-import { ByteReader, copyBytes } from "@synod/wire";
+import { ByteReader, copyBytes } from "@synod/wire/internal";
 import { numberOf } from "./transactions.ts";
 import type { KeyRecord } from "./types.ts";
 

@@ -20,7 +20,7 @@
  * Version 1, which an earlier store writes, lacks the lines from the quota to the import. Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
  */
 import { limits } from "@synod/protocol";
-import { ByteWriter, setIntegerAt } from "@synod/wire";
+import { ByteWriter, setIntegerAt } from "@synod/wire/internal";
 import { newContents, type Contents } from "../contents.ts";
 import { none, type ChangesLog } from "../revisions/changes-log.ts";
 import { absent } from "../memory/key-table.ts";

@@ -1,5 +1,5 @@
 /** The reasons why the store refuses an operation. A refused operation has changed nothing. */
-import { knownByName } from "@synod/wire";
+import { knownByName } from "@synod/wire/internal";
 
 const reasons = {
   compacted: (revision: number) =>

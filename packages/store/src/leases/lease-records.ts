@@ -4,7 +4,7 @@
  *
  *     record    id | seconds to live | renewal: 8 bytes each
  */
-import { setIntegerAt } from "@synod/wire";
+import { setIntegerAt } from "@synod/wire/internal";
 
 const recordBytes = 24;
 

@@ -2,7 +2,7 @@
  * Stores the versions of keys in an arena. The present version of a key is an entry, which has a number. Earlier versions have
  * only a place.
  */
-import { copyBytes, type ByteWriter } from "@synod/wire";
+import { copyBytes, type ByteWriter } from "@synod/wire/internal";
 import { Arena, headWords, noChunk, wordMask, type Captured, type Chunks } from "./arena.ts";
 import { placeBits } from "./chunk-pool.ts";
 import type { KeyHash } from "./key-table.ts";

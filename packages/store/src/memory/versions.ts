@@ -6,7 +6,7 @@
  *
  * A key that was created before the store had revisions begins with a stamp of zeroes: see `completeStamp`.
  */
-import { copyBytes, joined, type ByteWriter } from "@synod/wire";
+import { copyBytes, joined, type ByteWriter } from "@synod/wire/internal";
 import { headWords, noChunk, wordMask, type Arena, type Chunks } from "./arena.ts";
 import { placeBits, type Chunk } from "./chunk-pool.ts";
 

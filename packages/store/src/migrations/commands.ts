@@ -3,7 +3,7 @@
  * different slots. So a start proposes these commands, and all replicas switch at one slot.
  */
 import { utf8 } from "@synod/replica/internal";
-import { byteString, type ByteReader, type ByteWriter } from "@synod/wire";
+import { byteString, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { readStatus, encodeStatus } from "../format/administration.ts";
 import { encodeCompact, encodeRange, encodeTransaction, readRangePage } from "../format/commands.ts";
 import { commandKind, readOk } from "../format/key-value.ts";

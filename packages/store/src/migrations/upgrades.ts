@@ -1,6 +1,6 @@
 /** The two steps from the stores of earlier releases to the current one. Each happens at one slot on all replicas. */
 import { RefusalError, utf8 } from "@synod/replica/internal";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { newContents, type Contents } from "../contents.ts";
 import { absent } from "../memory/key-table.ts";
 import { defaultQuotaBytes } from "../revisions/quota.ts";

@@ -1,5 +1,5 @@
 /** Determines which keys a transaction may write, before it runs. */
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { boundsOf } from "./bounds.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { StoreError } from "../format/store-error.ts";

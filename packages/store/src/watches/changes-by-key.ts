@@ -2,7 +2,7 @@
  * The latest changes, sorted by key. So a watch finds its changes without examining all others. A watch that is further
  * behind examines each change, because an index of a long history would need more memory than the history itself.
  */
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import { LastWrites } from "./last-writes.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 

@@ -8,7 +8,7 @@
  * `store-replies.ts` describes records. The record of a deletion contains only the key.
  */
 import { limits } from "@synod/protocol";
-import { ByteReader, byteString, type ByteWriter } from "@synod/wire";
+import { ByteReader, byteString, type ByteWriter } from "@synod/wire/internal";
 import type { ChangesByKey } from "./changes-by-key.ts";
 import { EncodedChanges } from "./encoded-changes.ts";
 import { none } from "../revisions/changes-log.ts";

@@ -1,7 +1,7 @@
 /** Tells the replica which keys a command may write, so that it wakes only the long polls that wait for them. */
 import { limits } from "@synod/protocol";
 import type { Touch } from "@synod/replica/internal";
-import { byteString, type ByteReader } from "@synod/wire";
+import { byteString, type ByteReader } from "@synod/wire/internal";
 import { commandKind } from "../format/key-value.ts";
 import { SinglePut } from "../format/single-put.ts";
 import { readTransaction } from "../format/transactions.ts";

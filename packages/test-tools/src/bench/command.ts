@@ -1,5 +1,5 @@
 /** The flags of `synod bench`, and their checks. */
-import { usualPlacement } from "@synod/actors";
+import { usualPlacement } from "@synod/actors/internal";
 import { limits } from "@synod/protocol";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";

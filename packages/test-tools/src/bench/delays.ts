@@ -1,5 +1,5 @@
 /** Counts the message delays of a protocol in its scenario without failures. */
-import { costOf, scenarios } from "@synod/stage";
+import { costOf, scenarios } from "@synod/stage/internal";
 
 /** The message delays from the request to the answer; 0 when the protocol has no such scenario. */
 export function delaysOf(protocol: string): number {

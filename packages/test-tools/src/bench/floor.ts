@@ -3,7 +3,7 @@
  * that apply, client), through plain message ports and as many threads, without a protocol. Acceptors only call
  * fdatasync, if the cluster is durable. The results of a cluster are compared with this.
  */
-import { routes, type Placement } from "@synod/actors";
+import { routes, type Placement } from "@synod/actors/internal";
 import { addressOf, type Address } from "@synod/protocol";
 import { encodePut } from "@synod/machines";
 import { ByteWriter } from "@synod/wire";

@@ -13,7 +13,7 @@ import { replayCommand } from "./replay-command.ts";
 import { nothingSearched, search, type Searched, type SearchPlan } from "./search.ts";
 import { showCheck, showFinding, showInterrupted } from "./show.ts";
 import type { CheckReport, ViolationReport } from "./report.ts";
-import { executorOf, faultsOf, protocolOf, situationsOf } from "@synod/museum";
+import { executorOf, faultsOf, protocolOf, situationsOf } from "@synod/museum/internal";
 import type { Failed, Finding } from "./tasks.ts";
 import { brokenRule } from "./violation.ts";
 

@@ -1,13 +1,14 @@
 /**
  * The flags of `check`, `replay` and `museum`, and their valid values.
  */
-import { exhibits, faultGroups, mostSeconds, simulations } from "@synod/simulator";
-import { maxAcceptors } from "@synod/protocol";
+import { exhibits, simulations } from "@synod/simulator";
+import { faultGroups, mostSeconds } from "@synod/world/internal";
+import { maxAcceptors } from "@synod/protocol/internal";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Flag from "effect/cli/Flag";
 import { wholeNumber } from "@synod/cli/command-line";
-import { usualProtocol, type Target } from "@synod/museum";
+import { usualProtocol, type Target } from "@synod/museum/internal";
 
 /** Seeds from the first to the last, both included. */
 export interface SeedRange {

@@ -2,7 +2,7 @@
  * Remembers the seeds that reached rare situations, so that a search can run variants of them. Mistakes that appear
  * only in such situations are found sooner than with new seeds alone.
  */
-import { variantAfter } from "@synod/simulator";
+import { variantAfter } from "@synod/world/internal";
 
 interface Situation {
   /** The number of tasks that reported the situation. */

@@ -1,5 +1,5 @@
 /** The commands that repeat a run or show it in the playground. */
-import { usualProtocol, writeSeedLink, type SeedRun } from "@synod/museum";
+import { usualProtocol, writeSeedLink, type SeedRun } from "@synod/museum/internal";
 
 export function replayCommand({ seed, target, nodes, liars, length, faults, only, people }: SeedRun): string {
   const isUsual = target.kind === "protocol" && target.name === usualProtocol;

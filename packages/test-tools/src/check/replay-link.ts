@@ -1,6 +1,6 @@
 /** `synod replay LINK`: repeats a run of the playground, with the same hash. */
-import { filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum";
-import { drawSequence, film, readLink, traceOf, type Film } from "@synod/stage";
+import { filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum/internal";
+import { drawSequence, film, readLink, traceOf, type Film } from "@synod/stage/internal";
 import * as Effect from "effect/Effect";
 import { ProgramError, readInput, RuleBroken, type ReaderGone } from "@synod/cli/failure";
 import { replay, type ReplaySettings } from "./replay.ts";

@@ -1,13 +1,6 @@
 /** `synod replay`: repeats the run of one seed exactly. */
-import {
-  showFaults,
-  showSeconds,
-  watchMessages,
-  writeHistory,
-  type Fault,
-  type Run,
-  type TracedMessage,
-} from "@synod/simulator";
+import { showFaults, writeHistory, type Fault, type Run, type TracedMessage } from "@synod/simulator";
+import { showSeconds, watchMessages } from "@synod/world/internal";
 import * as Effect from "effect/Effect";
 import { writeFile } from "node:fs/promises";
 import { ProgramError, RuleBroken, type ReaderGone } from "@synod/cli/failure";

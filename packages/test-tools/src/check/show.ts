@@ -2,8 +2,9 @@
  * Formats reports for people: tables, the fewest faults, and the messages of a violation. The result stands in the
  * first line and again in the last one, where it is visible on a terminal.
  */
-import { drawSequence, showFaults, showSeconds } from "@synod/simulator";
-import { situationsOf, type SeedRun } from "@synod/museum";
+import { drawSequence, showFaults } from "@synod/simulator";
+import { showSeconds } from "@synod/world/internal";
+import { situationsOf, type SeedRun } from "@synod/museum/internal";
 import { playCommand, replayCommand } from "./replay-command.ts";
 import type { CheckReport } from "./report.ts";
 import type { Failed, Finding } from "./tasks.ts";

@@ -4,7 +4,6 @@
  */
 import {
   acquit,
-  Ending,
   exhibits,
   shrink,
   visit,
@@ -15,11 +14,12 @@ import {
   type Violation,
   type Visit,
 } from "@synod/simulator";
+import { Ending } from "@synod/world/internal";
 import { explorePeers, type PeersTask, type PeersViolation } from "../explore/peers/search.ts";
 import { explore, type Explored, type ExploreTask } from "../explore/task.ts";
 import { replayCommand } from "./replay-command.ts";
 import { Totals, type Counts } from "./totals.ts";
-import { executorOf, situationsOf, type SeedOptions } from "@synod/museum";
+import { executorOf, situationsOf, type SeedOptions } from "@synod/museum/internal";
 
 /** The argument and the result of each kind of task. */
 export interface Tasks {

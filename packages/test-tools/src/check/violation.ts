@@ -1,5 +1,6 @@
 /** A broken rule, as it appears in reports. */
-import { microsecondsPerSecond, type Violation } from "@synod/simulator";
+import type { Violation } from "@synod/simulator";
+import { microsecondsPerSecond } from "@synod/world/internal";
 
 export interface BrokenRule {
   readonly checker: string;

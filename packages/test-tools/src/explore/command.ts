@@ -1,7 +1,7 @@
 /**
  * The command `explore`.
  */
-import { exploredProtocols, protocolOf, usualProtocol } from "@synod/museum";
+import { exploredProtocols, protocolOf, usualProtocol } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";

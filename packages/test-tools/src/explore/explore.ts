@@ -1,5 +1,5 @@
 /** `synod explore`: visits all states of small clusters. Each cluster has its own thread. */
-import { casesOf, limitsOf, protocolOf, type Exploration, type HowFar, type Target } from "@synod/museum";
+import { casesOf, limitsOf, protocolOf, type Exploration, type HowFar, type Target } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { rounded } from "../bench/measure.ts";

@@ -2,7 +2,7 @@
  * Determines which rule a state of the cluster breaks. Votes are never taken back, so the set of all votes is enough to
  * decide that.
  */
-import { chosenBy, isAmong, rulingOn, type Choice, type Learned, type SmallCluster } from "@synod/museum";
+import { chosenBy, isAmong, rulingOn, type Choice, type Learned, type SmallCluster } from "@synod/museum/internal";
 import type { Messages } from "./messages.ts";
 
 type Rules<Message extends { readonly kind: string }> = Pick<

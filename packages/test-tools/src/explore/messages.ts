@@ -3,7 +3,7 @@
  * a message may arrive at any time, more than once, or never. So one set of messages covers every delay and loss.
  */
 import type { Address } from "@synod/protocol";
-import type { Posted } from "@synod/museum";
+import type { Posted } from "@synod/museum/internal";
 import { PairMap, unknown } from "./pair-map.ts";
 
 export const noMessages = 0;

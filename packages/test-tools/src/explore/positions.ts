@@ -2,7 +2,7 @@
  * The positions of one role in an exploration. A position consists of the state of the role and the messages that it
  * has sent so far.
  */
-import type { SmallRole } from "@synod/museum";
+import type { SmallRole } from "@synod/museum/internal";
 import type { Address } from "@synod/protocol";
 import { noMessages, type AnyMessages } from "./messages.ts";
 import { PairMap, unknown } from "./pair-map.ts";

@@ -1,5 +1,5 @@
 /** The report of `synod explore` about a protocol. */
-import type { Explored } from "@synod/museum";
+import type { Explored } from "@synod/museum/internal";
 
 /** The output of `--json`. */
 export interface ExploreReport {

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { newOutput, showAddress, type Output, type RoleMachine } from "@synod/protocol";
-import type { Learned, Posted, SmallCluster, SmallRole } from "@synod/museum";
+import type { Learned, Posted, SmallCluster, SmallRole } from "@synod/museum/internal";
 import type { Messages } from "./messages.ts";
 import type { StateReader } from "./state-text.ts";
 

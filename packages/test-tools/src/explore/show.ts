@@ -1,6 +1,6 @@
 /** Formats reports of explorations for people: the result, the limits, and the steps that break a rule. */
-import { filmSteps, writeStepLink, type Explored } from "@synod/museum";
-import { tell, type Film } from "@synod/stage";
+import { filmSteps, writeStepLink, type Explored } from "@synod/museum/internal";
+import { tell, type Film } from "@synod/stage/internal";
 import { count, table } from "../check/show.ts";
 import type { ExploreReport } from "./report.ts";
 

@@ -2,7 +2,7 @@
  * The states that a small cluster can reach, and the transitions between them. A state consists of the positions of all
  * roles: see `Positions`. A way is the turn of a role: see `Turns`.
  */
-import { openingOf } from "@synod/museum";
+import { openingOf } from "@synod/museum/internal";
 import { Judge } from "./judge.ts";
 import type { Comparison } from "./known-states.ts";
 import { noMessages, type Messages } from "./messages.ts";

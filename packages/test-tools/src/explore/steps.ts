@@ -1,5 +1,5 @@
 /** Converts the result of a search to steps that can be repeated: which message arrives next, and which role acts. */
-import { SmallRun, type SmallCluster, type Step } from "@synod/museum";
+import { SmallRun, type SmallCluster, type Step } from "@synod/museum/internal";
 import { showAddress } from "@synod/protocol";
 import { withAnswers } from "./answers.ts";
 import { inputOf, messageOf, restart, withoutDisk } from "./role-table.ts";

@@ -1,5 +1,5 @@
 /** The tables of all roles of a cluster. Filling them takes most of the time, so all searches in a cluster share them. */
-import type { SmallCluster } from "@synod/museum";
+import type { SmallCluster } from "@synod/museum/internal";
 import { Messages } from "./messages.ts";
 import { RoleTable } from "./role-table.ts";
 import { StateReader } from "./state-text.ts";

@@ -1,5 +1,5 @@
 /** Explores one small cluster, in its own thread. */
-import { withSmallCluster, type Exploration, type SmallCluster } from "@synod/museum";
+import { withSmallCluster, type Exploration, type SmallCluster } from "@synod/museum/internal";
 import { findBreach } from "./search.ts";
 import { StateSpace } from "./state-space.ts";
 import { Tables } from "./tables.ts";

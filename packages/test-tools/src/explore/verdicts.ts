@@ -2,7 +2,7 @@
  * Determines whether a rule can be broken before the next turn of a proposer: by the votes that acceptors can cast until then, or
  * by the values that learners can learn.
  */
-import { wronglyLearned, wrongOrder } from "@synod/museum";
+import { wronglyLearned, wrongOrder } from "@synod/museum/internal";
 import { showAddress } from "@synod/protocol";
 import type { AnyJudge } from "./judge.ts";
 import { noMessages, type AnyMessages } from "./messages.ts";

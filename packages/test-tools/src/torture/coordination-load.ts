@@ -9,7 +9,7 @@ import {
   type Held,
   type KeyValueClient,
 } from "@synod/client";
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import type { LoadContext } from "./load.ts";
 import { until, wait } from "./until.ts";
 

@@ -1,6 +1,6 @@
 /** The clients of the test. Each has a session and one operation at a time. All use the same few keys. */
 import type { KeyValueClient } from "@synod/client";
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { setTimeout as pause } from "node:timers/promises";
 import { Caller } from "./caller.ts";
 import type { Asked, History, Part } from "./history.ts";

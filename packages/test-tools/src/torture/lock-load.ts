@@ -3,7 +3,8 @@
  * be delayed for longer than the client holds the lock.
  */
 import type { Lock } from "@synod/client";
-import type { LockChecker, Randomness } from "@synod/simulator";
+import type { LockChecker } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LoadContext } from "./load.ts";
 

@@ -1,7 +1,8 @@
 /**
  * Runs the test: clients work all the time, during rounds of faults. After each round, the cluster must serve again.
  */
-import { LockChecker, type Randomness } from "@synod/simulator";
+import { LockChecker } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { join } from "node:path";
 import { Auditor } from "./auditor.ts";
 import { useBarrier, useRegistry, useSemaphore } from "./coordination-load.ts";

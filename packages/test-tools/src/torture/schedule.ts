@@ -1,5 +1,5 @@
 /** Chooses the faults and their times from the seed. The same seed results in the same faults. */
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { faults } from "./faults/faults.ts";
 import type { FaultName } from "./faults/names.ts";
 

@@ -1,5 +1,5 @@
 /** `synod torture`: injects faults into real processes while clients use them, and checks all answers. */
-import { Randomness } from "@synod/simulator";
+import { Randomness } from "@synod/world/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";

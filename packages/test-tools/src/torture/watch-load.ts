@@ -3,7 +3,7 @@
  * back, or misses the last number.
  */
 import { ChangesMissed, type CallOptions, type KeyValueClient } from "@synod/client";
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LoadContext } from "./load.ts";
 

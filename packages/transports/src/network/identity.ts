@@ -4,7 +4,7 @@
  *     synod://CLUSTER/node/2
  *     synod://CLUSTER/client/NAME?may=write
  */
-import { maxNode } from "@synod/protocol";
+import { maxNode } from "@synod/protocol/internal";
 import type { X509Certificate } from "node:crypto";
 
 /** The permissions of clients. Each includes the ones before it. */

@@ -2,10 +2,9 @@
  * Frames between processes and hosts.
  */
 export { freePorts } from "./free-ports.ts";
-export { EndpointTaken, nameSaid, printable, Refused, wireVersions } from "./hello.ts";
+export { Refused } from "./hello.ts";
 export type { Hello, RefusalReason, Welcome } from "./hello.ts";
-export * from "./identity.ts";
+export type { Permission } from "./identity.ts";
 export type { Admission, Gate, Peer } from "./gate.ts";
-export * from "./network.ts";
-export * from "./node-endpoint.ts";
-export { listeningOptions, parsePlace, readPlace, showPlace, type Place, type TlsKeys } from "./sockets.ts";
+export { NetworkTransport, type NetworkOptions } from "./network.ts";
+export type { Place, TlsKeys } from "./sockets.ts";

@@ -1,4 +1,10 @@
-/** Names that only Synod's own packages use. They may change in any release. */
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export { EndpointTaken, nameSaid, printable, wireVersions } from "./hello.ts";
+export * from "./identity.ts";
+export * from "./network.ts";
+export * from "./node-endpoint.ts";
+export { listeningOptions, parsePlace, readPlace, showPlace } from "./sockets.ts";
 export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
 export { slowFrameMs, type PathProgress } from "./connection.ts";
 export { revocationListsIn } from "./crl.ts";

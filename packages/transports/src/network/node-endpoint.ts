@@ -1,5 +1,5 @@
 /** The endpoints of roles on a network. A node shares one with its roles and its own clients, and so do the clients of any other process. */
-import { addressOf, firstClientOfNodes, homeOf, nodeOf, roleOf, type Address } from "@synod/protocol";
+import { addressOf, firstClientOfNodes, homeOf, nodeOf, roleOf, type Address } from "@synod/protocol/internal";
 import type { Endpoint } from "../transport.ts";
 
 /** Each process has this many consecutive numbers for its clients. */

@@ -1,5 +1,5 @@
 /** The promises and votes of one acceptor, according to its disk and its messages. */
-import { noBallot, type Ballot, type Value } from "@synod/protocol";
+import { noBallot, type Ballot, type Value } from "@synod/protocol/internal";
 
 /** The content of a promise (phase 1b). */
 export interface PromiseReport {

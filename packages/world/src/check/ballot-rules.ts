@@ -2,7 +2,7 @@
  * The kinds of ballots in a protocol: how many acceptors choose a value, which proposer owns a ballot, and what a vote
  * promises. In most protocols, all ballots are classic.
  */
-import type { AcceptorSet, Ballot, QuorumSystem } from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem } from "@synod/protocol/internal";
 import { ballotOwner, isPhase2Quorum } from "./quorums.ts";
 
 export interface BallotRules {

@@ -2,8 +2,8 @@
  * Checks the promises of a complete watch: it reports every change of its range once and in order, whichever replica
  * answers. Changes of one revision come together.
  */
-import type { KeyChange, KeyRange, RevisionChanges } from "@synod/machines";
-import { byteString } from "@synod/wire";
+import type { KeyChange, KeyRange, RevisionChanges } from "@synod/machines/internal";
+import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 import { contains } from "./model/store-model.ts";
 import type { RecordedStore } from "./recorded-store.ts";

@@ -3,7 +3,7 @@
  * proposed in a ballot, no other value may have been chosen in a lower ballot, or still become chosen there. This can
  * be decided from the disks of all acceptors.
  */
-import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol/internal";
 import type { AcceptorRecord } from "./acceptor-record.ts";
 import type { BallotRules } from "./ballot-rules.ts";
 import type { Vote } from "./p2c.ts";

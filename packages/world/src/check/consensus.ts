@@ -3,7 +3,7 @@
  * that leave the roles and the contents of the acceptors' disks. Each protocol has a watcher that explains its messages
  * to this checker.
  */
-import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol/internal";
 import type { Report } from "../base/violation.ts";
 import { AcceptorRecord, type PromiseReport, type RecoveredLog } from "./acceptor-record.ts";
 import { classicBallots, type BallotRules } from "./ballot-rules.ts";

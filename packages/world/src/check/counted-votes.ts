@@ -2,7 +2,7 @@
  * Checks that a leader counts a value as chosen only after a quorum has voted for it in the leader's own ballot (*Paxos
  * Made Simple* §2.3). A leader that counts wrongly is found even if the value happens to be chosen in another ballot.
  */
-import type { AcceptorSet, Ballot } from "@synod/protocol";
+import type { AcceptorSet, Ballot } from "@synod/protocol/internal";
 import type { Report } from "../base/violation.ts";
 import type { Electorates } from "./electorates.ts";
 import { hasAcceptor, noAcceptors, withAcceptor } from "./quorums.ts";

@@ -3,7 +3,7 @@
  * are "specified by the state after execution of the ith state machine command" (*Paxos Made Simple* §3). So nothing
  * may be proposed in a slot whose members are not decided yet.
  */
-import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem, Value } from "@synod/protocol/internal";
 import { ballotOwner, hasAcceptor, weigh } from "./quorums.ts";
 import { isMembershipValue, membersOf, readMembers, type Members } from "./members.ts";
 

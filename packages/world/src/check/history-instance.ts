@@ -1,6 +1,6 @@
 /** One instance of Generalized Paxos, as the checkers see it. */
 import type { Ballot, Value } from "@synod/protocol";
-import * as generalized from "@synod/protocol/generalized";
+import * as generalized from "@synod/protocol/internal/generalized";
 import { sameValue } from "./values.ts";
 
 export type CommandHistory = generalized.CommandHistory;

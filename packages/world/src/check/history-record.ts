@@ -1,5 +1,5 @@
 /** The promises and votes of one acceptor of Generalized Paxos, according to its disk and its messages. */
-import { noBallot, type Ballot } from "@synod/protocol";
+import { noBallot, type Ballot } from "@synod/protocol/internal";
 import type * as generalized from "@synod/protocol/generalized";
 
 /** The ballot of a vote, and its number of commands. */

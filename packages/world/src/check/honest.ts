@@ -2,7 +2,7 @@
  * Checks the rules of protocols with lying nodes. Only honest nodes are checked: their messages, their disks, and the
  * values that their learners learn.
  */
-import { keyOf, noBallot, type Ballot, type Value } from "@synod/protocol";
+import { keyOf, noBallot, type Ballot, type Value } from "@synod/protocol/internal";
 import type { Report } from "../base/violation.ts";
 import { AcceptorRecord, type RecoveredLog } from "./acceptor-record.ts";
 import type { Values } from "./consensus.ts";

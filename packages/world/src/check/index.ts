@@ -2,18 +2,18 @@
  * The checkers: the rules of consensus, replicas and transactions, in the terms of the papers. Each protocol explains
  * its messages and log entries to them.
  */
-export * from "./asked.ts";
-export * from "./ballot-rules.ts";
-export * from "./consensus.ts";
-export * from "./delivery.ts";
-export * from "./histories.ts";
-export * from "./honest.ts";
-export * from "./learned-logs.ts";
-export * from "./locks.ts";
-export * from "./once.ts";
-export * from "./replicas.ts";
-export * from "./slot-votes.ts";
-export * from "./snapshots.ts";
-export * from "./transactions.ts";
-export * from "./watches.ts";
-export * from "./written-keys.ts";
+export { AskedValues, AskedRequests } from "./asked.ts";
+export { classicBallots, type BallotRules } from "./ballot-rules.ts";
+export { ConsensusChecker, type PromiseReport, type RecoveredLog, type Values } from "./consensus.ts";
+export { DeliveryChecker } from "./delivery.ts";
+export { HistoriesChecker, type RecoveredHistories, type HistoriesCheckerOptions } from "./histories.ts";
+export { HonestChecker } from "./honest.ts";
+export { LearnedLogsChecker } from "./learned-logs.ts";
+export { LockChecker, type HeldLock } from "./locks.ts";
+export { OnceChecker } from "./once.ts";
+export { ReplicasChecker } from "./replicas.ts";
+export { SlotVotesChecker, type SlotVotesOptions } from "./slot-votes.ts";
+export { SnapshotsChecker } from "./snapshots.ts";
+export { TransactionsChecker } from "./transactions.ts";
+export { WatchChecker, type ToldChange } from "./watches.ts";
+export type { WrittenKeys } from "./written-keys.ts";

@@ -2,7 +2,7 @@
  * Reads the members in a chosen value. This code is independent of the roles' code, so that it can find mistakes in it.
  * `reconfiguration/memberships.ts` of @synod/protocol describes the layout.
  */
-import type { Change, Membership, Value } from "@synod/protocol";
+import type { Change, Membership, Value } from "@synod/protocol/internal";
 
 export type Members = Omit<Membership, "acceptors" | "mainAcceptors">;
 

@@ -4,7 +4,7 @@
  * acceptor in S has accepted any proposal numbered less than n, or (b) v is the value of the highest-numbered proposal
  * among all proposals numbered less than n accepted by the acceptors in S." S may be any phase 1 quorum.
  */
-import type { AcceptorSet, Ballot, Value } from "@synod/protocol";
+import type { AcceptorSet, Ballot, Value } from "@synod/protocol/internal";
 import { noAcceptors } from "./quorums.ts";
 import { sameValue } from "./values.ts";
 

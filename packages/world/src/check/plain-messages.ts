@@ -5,8 +5,8 @@
  * order.
  */
 import type { Value } from "@synod/protocol";
-import { isPlain, type Delivered, type Publish } from "@synod/protocol/derecho";
-import { byteString } from "@synod/wire";
+import { isPlain, type Delivered, type Publish } from "@synod/protocol/internal/derecho";
+import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 import { sameValue } from "./values.ts";
 

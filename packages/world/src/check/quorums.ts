@@ -2,7 +2,7 @@
  * The arithmetic of quorums and ballots for the checkers. The roles have their own, so that a mistake there cannot hide
  * itself.
  */
-import type { AcceptorSet, Ballot, QuorumSystem } from "@synod/protocol";
+import type { AcceptorSet, Ballot, QuorumSystem } from "@synod/protocol/internal";
 
 export const noAcceptors: AcceptorSet = 0;
 

@@ -7,7 +7,7 @@
  */
 import { addressOf, roleOf, type Address, type Ballot, type Clock } from "@synod/protocol";
 import type { Lease } from "@synod/protocol/multi";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 import type { ConsensusChecker } from "./consensus.ts";
 import { noAcceptors, withAcceptor } from "./quorums.ts";

@@ -2,7 +2,7 @@
  * Checks that replicas that have applied the same slots are equal: on any node, after any restart, from the log or from
  * a snapshot.
  */
-import { showBytes } from "@synod/stage";
+import { showBytes } from "@synod/stage/internal";
 import type { Report } from "../base/violation.ts";
 import { refusedAnswer, type AppliedSlot } from "./watched-machine.ts";
 

@@ -3,7 +3,7 @@
  * read arrived, whether or not those writes concern the read. A read may accept an answer that is a certain time older.
  */
 import type { Address } from "@synod/protocol";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 
 /** A read at the learner of a node. */

@@ -1,7 +1,7 @@
 /** Describes records and the replies to transactions as texts, which are the same for the store and for its model if they agree. */
 import type { KeyRecord } from "@synod/machines";
 import type { PagedReply } from "@synod/store/internal";
-import { byteString } from "@synod/wire";
+import { byteString } from "@synod/wire/internal";
 import type { Reply, Version } from "./model/store-model.ts";
 
 type AnyReply = PagedReply["replies"][number] | Reply;

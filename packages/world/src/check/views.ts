@@ -2,9 +2,9 @@
  * Checks the rules of atomic multicast with views. It uses the messages of the members, the contents of their disks,
  * and the delivered values. A view is decided when a majority of the previous one has stored its end.
  */
-import { noOp, type Value } from "@synod/protocol";
-import { isPlace, isPlain, majorityOf, senderOf } from "@synod/protocol/derecho";
-import type { Multicast, Place, Row, View } from "@synod/protocol/derecho";
+import { noOp, type Value } from "@synod/protocol/internal";
+import type { Multicast, Place } from "@synod/protocol/derecho";
+import { isPlace, isPlain, majorityOf, senderOf, type Row, type View } from "@synod/protocol/internal/derecho";
 import type { Report } from "../base/violation.ts";
 import type { AskedRequests } from "./asked.ts";
 import { sameValue } from "./values.ts";

@@ -1,8 +1,8 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
-import { isExhaustion, RefusalError, type Recent, type StateMachine } from "@synod/machines";
-import { unnamedWrites, unnamedWritesOf } from "@synod/machines/internal";
+import { RefusalError, type Recent, type StateMachine } from "@synod/machines";
+import { isExhaustion, unnamedWrites, unnamedWritesOf } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
-import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire";
+import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 
 /** Stands for the answer to a refused command. It is not a valid checksum. */

@@ -3,7 +3,7 @@
  * The node may be lost for good, so only as many nodes are damaged as the others can do without. The node is started
  * again and must notice the damage. After the last fault, every node that can return must take part again.
  */
-import { damagePlaces, losableSegments, type FaultyFiles, type Place } from "@synod/storage/faults";
+import { damagePlaces, losableSegments, type FaultyFiles, type Place } from "@synod/storage/internal/faults";
 import { microsecondsPerMillisecond as ms } from "../base/clock.ts";
 import type { Randomness } from "../base/randomness.ts";
 import { over, struck, type Drawn, type Fault, type FaultKind, type FaultTargets, type Victim } from "./fault.ts";

@@ -2,7 +2,7 @@
  * An instance of a service, with the real worker and the real schedule. Its handlers take time and may fail. Its process may pause,
  * close gracefully or end without a message, and then another one begins.
  */
-import { both, command, run, ScheduleLoop, WorkerLoop, type Routine } from "@synod/client/routines";
+import { both, command, run, ScheduleLoop, WorkerLoop, type Routine } from "@synod/client/internal/routines";
 import { schedules, type TakenJob } from "@synod/machines/internal";
 import { JobPerson, queueName, type JobPersonOptions } from "./job-person.ts";
 import type { Handling } from "./queue-checker.ts";

@@ -1,6 +1,6 @@
 /** What producers and instances of a service have in common: they reach the cluster as the real client does. */
 import type { Session } from "@synod/client";
-import { pause, type Link } from "@synod/client/routines";
+import { pause, type Link } from "@synod/client/internal/routines";
 import { ProcessPerson, type ProcessPersonOptions } from "../protocols/stores/process-person.ts";
 import type { QueueChecker } from "./queue-checker.ts";
 

@@ -1,5 +1,5 @@
 /** A client that adds jobs, some with delays and some with the ids of others. At the end, it waits until the queue is empty. */
-import { command, run, until, type Routine } from "@synod/client/routines";
+import { command, run, until, type Routine } from "@synod/client/internal/routines";
 import { jobLimits, queues } from "@synod/machines/internal";
 import { JobPerson, queueName as queue, type JobPersonOptions } from "./job-person.ts";
 import type { Addition } from "./queue-checker.ts";

@@ -3,7 +3,7 @@
  * each timer must run once, and not early.
  */
 import { readPlainData, writePlainData, type Timer } from "@synod/machines/internal";
-import { ByteReader, byteString, ByteWriter, crc32c } from "@synod/wire";
+import { ByteReader, byteString, ByteWriter, crc32c } from "@synod/wire/internal";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
 import type { Execution, Observation, ObservedQuery, Observer } from "./observed-machine.ts";

@@ -1,6 +1,6 @@
 /** The simulated network between endpoints. Its faults delay, lose, duplicate, damage or hold back frames. */
 import { nodeOf, roleOf, type Address } from "@synod/protocol";
-import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "@synod/transports";
+import { newTransportCounters, type Endpoint, type TakeFrame, type Transport } from "@synod/transports/internal";
 import type { Reference } from "@synod/wire";
 import { SharedPath } from "./shared-memory.ts";
 import type { Clock } from "../base/clock.ts";

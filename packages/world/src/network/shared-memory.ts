@@ -3,7 +3,7 @@
  * code of both ends replaces the parts by references and finds them again.
  */
 import { SharedPartsReceiver, SharedPartsSender } from "@synod/transports/internal";
-import { crc32c, joinedParts, type Reference } from "@synod/wire";
+import { crc32c, joinedParts, type Reference } from "@synod/wire/internal";
 
 interface ReferringFrame {
   readonly frame: Uint8Array;

@@ -4,7 +4,7 @@
  */
 import type { Address } from "@synod/protocol";
 import type { FileLayer, OpenFile, StorageError } from "@synod/storage";
-import { FaultyFiles, StoredRecords, type Fault, type FileOperation } from "@synod/storage/faults";
+import { FaultyFiles, StoredRecords, type Fault, type FileOperation } from "@synod/storage/internal/faults";
 import type { Clock } from "../base/clock.ts";
 import { drawSurvival, type PowerFailure } from "./power-failure.ts";
 import type { Randomness } from "../base/randomness.ts";

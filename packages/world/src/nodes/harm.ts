@@ -3,9 +3,9 @@
  * damaged data, or not at all.
  */
 import { nodeOf, roleOf, showAddress, type Address } from "@synod/protocol";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { StorageError } from "@synod/storage";
-import { standingDamage } from "@synod/storage/faults";
+import { standingDamage } from "@synod/storage/internal/faults";
 import type { NodeDisk } from "./disk.ts";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";

@@ -3,7 +3,7 @@
  * only their own keys, and cooperate with each other. General lies are defined here; each protocol adds lies about its
  * own messages.
  */
-import { nodeOf, type Address, type Envelope, type Layout, type Random, type Shape } from "@synod/protocol";
+import { nodeOf, type Address, type Envelope, type Layout, type Random, type Shape } from "@synod/protocol/internal";
 
 /** The probability of each lie, each time when it is possible. */
 export interface Lies {

@@ -2,7 +2,7 @@
  * Decides which unsynced data remains after a power failure: nothing, everything, or any part, in any order, cut at any
  * byte.
  */
-import type { Survival, UnsyncedPiece } from "@synod/storage/faults";
+import type { Survival, UnsyncedPiece } from "@synod/storage/internal/faults";
 import type { Randomness } from "../base/randomness.ts";
 
 /** Counts the effects of a power failure on unsynced data. */

@@ -7,8 +7,8 @@
  */
 import { addressOf, nodeOf, roleOf, tickMilliseconds } from "@synod/protocol";
 import type { Address, NodeRole, Signatures } from "@synod/protocol";
-import { Host, RoleActor, Sleep, entryCodec } from "@synod/driver";
-import type { Backing, EntryCodec, HostedActor, Patience, RoleRecovered } from "@synod/driver";
+import { Host, Sleep, type Backing, type HostedActor, type Patience } from "@synod/driver";
+import { entryCodec, RoleActor, type EntryCodec, type RoleRecovered } from "@synod/driver/internal";
 import type { StorageError } from "@synod/storage";
 import type { Endpoint, TakeFrame, Transport } from "@synod/transports";
 import { FrameWriter, type Codec, type Slab } from "@synod/wire";

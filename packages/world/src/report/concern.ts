@@ -2,7 +2,7 @@
  * Finds the messages that explain a violation. Checkers mention slots, ballots and transactions in the same way as
  * messages do. So a violation says which messages to show, and these are often much older than the violation.
  */
-import { isChatter, type Shown, type TracedMessage } from "@synod/stage";
+import { isChatter, type Shown, type TracedMessage } from "@synod/stage/internal";
 import type { Violation } from "../base/violation.ts";
 
 export interface Concern {

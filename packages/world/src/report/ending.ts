@@ -2,7 +2,7 @@
  * Selects the messages of a run for a diagram: those that explain the violation, or the last ones. Faults, crashes and
  * restarts are shown between them.
  */
-import { isChatter, type Note, type Trace, type TracedMessage } from "@synod/stage";
+import { isChatter, type Note, type Trace, type TracedMessage } from "@synod/stage/internal";
 import { concernOf, type Concern } from "./concern.ts";
 import { watchMessages } from "./report.ts";
 import type { Fault } from "../faults/fault.ts";

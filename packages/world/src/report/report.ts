@@ -3,7 +3,7 @@
  */
 import { showAddress, type Address } from "@synod/protocol";
 import { crc32c } from "@synod/wire";
-import { showFields, type Shown, type TracedMessage } from "@synod/stage";
+import { showFields, type Shown, type TracedMessage } from "@synod/stage/internal";
 import { microsecondsPerSecond } from "../base/clock.ts";
 import type { Fault } from "../faults/fault.ts";
 import type { RunOptions } from "../run/options.ts";

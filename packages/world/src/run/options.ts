@@ -1,5 +1,5 @@
 /** Checks the options of a run before it begins. The error names the wrong option. */
-import { maxAcceptors, type Address } from "@synod/protocol";
+import { maxAcceptors, type Address } from "@synod/protocol/internal";
 import type { StateMachine } from "@synod/machines";
 import { resolveFaults } from "../faults/kinds.ts";
 import type { SimulatedProtocol } from "../protocol.ts";

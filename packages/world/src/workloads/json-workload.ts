@@ -1,5 +1,5 @@
 /** Creates a workload and a model for a `jsonMachine` in a few lines. */
-import { decodeState, encodeJson, encodeState, readJson, type JsonMachineOptions } from "@synod/machines";
+import { decodeState, encodeJson, encodeState, readJson, type JsonMachineOptions } from "@synod/machines/internal";
 import { refused, type Model } from "@synod/linearizability";
 import type { Randomness } from "../base/randomness.ts";
 import { needingOwnMachine, WorkloadError, type Workload } from "./workload.ts";

@@ -3,7 +3,7 @@
  * them.
  */
 import { expect, test } from "vitest";
-import * as fast from "@synod/protocol/fast";
+import * as fast from "@synod/protocol/internal/fast";
 import { AskedValues } from "../../src/check/asked.ts";
 import { ConsensusChecker } from "../../src/check/consensus.ts";
 import { fastBallots } from "../../src/protocols/fast/fast.ts";

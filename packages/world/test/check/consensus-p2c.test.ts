@@ -3,7 +3,8 @@
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { countAcceptors, flexible, isPhase1Quorum, noAcceptors, sameValue, type AcceptorSet } from "@synod/protocol";
+import { flexible } from "@synod/protocol";
+import { countAcceptors, isPhase1Quorum, noAcceptors, sameValue, type AcceptorSet } from "@synod/protocol/internal";
 import { mayPropose, type Vote } from "../../src/check/p2c.ts";
 import { value } from "./reports.ts";
 

@@ -1,7 +1,7 @@
 /**
  * The checker of Generalized Paxos: runs that follow or break each rule.
  */
-import * as generalized from "@synod/protocol/generalized";
+import * as generalized from "@synod/protocol/internal/generalized";
 import { expect, test } from "vitest";
 import { HistoriesChecker } from "../../src/check/histories.ts";
 import { Tally } from "../../src/base/tally.ts";

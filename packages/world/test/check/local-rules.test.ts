@@ -1,5 +1,5 @@
 /** The rules that are checked at the step where they apply, before any client can see harm. */
-import { addressOf, encodeMembership, majority, membershipOf, newOutput, unchanged } from "@synod/protocol";
+import { addressOf, encodeMembership, majority, membershipOf, newOutput, unchanged } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
 import { History } from "@synod/linearizability";
 import { describe, expect, test } from "vitest";

@@ -1,8 +1,8 @@
 /**
  * Plain messages that are delivered correctly, and some that are not.
  */
-import { noOp, type Value } from "@synod/protocol";
-import { encodeMessages, type Delivered, type Publish } from "@synod/protocol/derecho";
+import { noOp, type Value } from "@synod/protocol/internal";
+import { encodeMessages, type Delivered, type Publish } from "@synod/protocol/internal/derecho";
 import { expect, test } from "vitest";
 import { PlainMessagesChecker } from "../../src/check/plain-messages.ts";
 import { newReports, value } from "./reports.ts";

@@ -1,4 +1,4 @@
-import { encodeBegin, newKeyValueMachine } from "@synod/machines";
+import { encodeBegin, newKeyValueMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";

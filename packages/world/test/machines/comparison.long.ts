@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { microsecondsPerSecond, type Fault } from "../../src/index.ts";
+import { microsecondsPerSecond, type Fault } from "../../src/internal.ts";
 import { runWithDamage, type DamagedRun, type DamageOptions } from "./damaged-replicas.ts";
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);

@@ -5,8 +5,8 @@
 import { defineMachine, newStore, ReplyReader, StoreWithMachines } from "@synod/machines/internal";
 import { addressOf, nodeOf, roleOf, type RoleStatus } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { microsecondsPerSecond, simulationOf } from "../../src/index.ts";
-import type { Report, Run, RunOptions, Setting } from "../../src/index.ts";
+import { simulationOf, type Report, type Run, type RunOptions, type Setting } from "../../src/index.ts";
+import { microsecondsPerSecond } from "../../src/internal.ts";
 import { hostingCast, type HostingCast } from "../../src/machines/hosting.ts";
 import { WallClocks } from "../../src/machines/wall-clocks.ts";
 import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";

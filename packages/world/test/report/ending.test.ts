@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { drawSequence, type TracedMessage } from "@synod/stage";
-import { Ending, type Run, type Violation } from "../../src/index.ts";
+import { Ending, type Run, type Violation } from "../../src/internal.ts";
 
 function runWith(violation: Violation): Run {
   const counts = { events: 0, simulatedSeconds: 9, faults: {}, reached: {}, people: 1, history: [] };

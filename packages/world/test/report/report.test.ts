@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Ending, showFaults, type Fault, type Run } from "../../src/index.ts";
+import { Ending, showFaults, type Fault, type Run } from "../../src/internal.ts";
 
 const schedule: readonly Fault[] = [
   { index: 0, name: "clock-jump", at: 5, microseconds: 0, nodes: [2], amount: 7 },

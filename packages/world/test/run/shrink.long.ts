@@ -1,16 +1,15 @@
 import { describe, expect, test } from "vitest";
 import {
-  Ending,
   jsonMachine,
   jsonWorkload,
   shrink,
   simulate,
   simulationOf,
-  watchMessages,
   type Fault,
   type Run,
   type RunOptions,
 } from "../../src/index.ts";
+import { Ending, watchMessages } from "../../src/internal.ts";
 import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
 
 /**

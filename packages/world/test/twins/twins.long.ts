@@ -1,14 +1,8 @@
 /** Both Byzantine protocols with nodes that run twice, and with clients that do not send the same to all nodes. */
-import {
-  limits,
-  type Bounds,
-  type NodeRole,
-  type ReplicaDelivery,
-  type RoleMachine,
-  type Timing,
-} from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import { limits, type NodeRole, type ReplicaDelivery, type RoleMachine, type Timing } from "@synod/protocol";
+import type { Bounds } from "@synod/protocol/internal";
+import * as byzantine from "@synod/protocol/internal/byzantine";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 import { describe, expect, test } from "vitest";
 import { TwinWorld, type TwinProtocol } from "./twin-world.ts";
 

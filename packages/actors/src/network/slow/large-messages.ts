@@ -5,7 +5,7 @@
 import { limits, type Address } from "@synod/protocol";
 import type { Message } from "@synod/protocol/multi";
 import type { Endpoint } from "@synod/transports";
-import type { PathProgress } from "@synod/transports/network/internal";
+import type { PathProgress } from "@synod/transports/internal/network";
 
 /** Copies of smaller messages do no harm. They stay, because the other end reports only once a second what it has taken. */
 const largeBytes = 4096;

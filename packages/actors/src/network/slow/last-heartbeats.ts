@@ -4,7 +4,7 @@
  * protocol tolerates a network that delays and duplicates messages (*Paxos Made Simple* §2.1).
  */
 import { addressOf, nodeOf, tickMilliseconds, timing, type Address, type Ballot } from "@synod/protocol";
-import type { Heartbeat, Message } from "@synod/protocol/multi";
+import type { Heartbeat, Message } from "@synod/protocol/internal/multi";
 
 /** Longer than the time between the heartbeats of a busy leader, and shorter than the election timeout. */
 const repeatMs = 2 * timing.heartbeatTicks * tickMilliseconds;

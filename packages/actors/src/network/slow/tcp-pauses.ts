@@ -3,7 +3,7 @@
  * which is enough for an election. So for a while after a slow frame, silence counts as such a pause.
  */
 import type { Endpoint } from "@synod/transports";
-import { slowFrameMs } from "@synod/transports/network/internal";
+import { slowFrameMs } from "@synod/transports/internal/network";
 import type * as nodeTimers from "node:timers";
 
 export type Timers = Pick<typeof nodeTimers, "setTimeout" | "setInterval" | "clearInterval">;

@@ -1,7 +1,7 @@
 /** Connects the writer of the continuous backup with a node's target and thread. */
-import { readGeneration, type NodeNetwork } from "@synod/actors";
+import { readGeneration, type NodeNetwork } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { EventEmitter, once } from "node:events";

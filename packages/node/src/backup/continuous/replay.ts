@@ -1,7 +1,7 @@
 /** Rebuilds a state from a backup in memory: restores a snapshot, and applies the log after it. It only reads the backup. */
-import { splitMemberships } from "@synod/driver";
+import { splitMemberships } from "@synod/driver/internal";
 import { recordsOf, Replica, SnapshotMismatch, type LogPoint } from "@synod/machines/internal";
-import { errorCode, errorMessage } from "@synod/storage";
+import { errorCode, errorMessage } from "@synod/storage/internal";
 import type { KeyValueMachine } from "@synod/store/internal";
 import { DecodeError } from "@synod/wire";
 import { randomUUID } from "node:crypto";

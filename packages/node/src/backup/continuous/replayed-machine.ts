@@ -1,8 +1,7 @@
 /** The state machine on which the log of a backup is replayed. */
-import { importDefinitions, importMachine, type MachineModule } from "@synod/actors";
-import { reportRejectionsOf } from "@synod/actors/internal";
+import { importDefinitions, importMachine, reportRejectionsOf, type MachineModule } from "@synod/actors/internal";
 import { builtInMachines, StoreWithMachines, type StateMachine } from "@synod/machines/internal";
-import { errorMessage } from "@synod/storage";
+import { errorMessage } from "@synod/storage/internal";
 import { KeyValueMachine, storeMachine } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { BackupError } from "./backup-error.ts";

@@ -4,7 +4,7 @@
  */
 import type { NoticeEvent, TailReport } from "@synod/actors";
 import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
-import { errorMessage, openNewestSnapshot } from "@synod/storage";
+import { errorMessage, openNewestSnapshot } from "@synod/storage/internal";
 import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";

@@ -1,7 +1,7 @@
 /**
  * The requests of clients, their answers, and open connections.
  */
-import type { NetworkReport } from "@synod/actors";
+import type { NetworkReport } from "@synod/actors/internal";
 import type { Observation } from "../observer.ts";
 import { either, fieldOf, labelled, only, type Metric, type Sample } from "./metric.ts";
 

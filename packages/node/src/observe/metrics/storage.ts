@@ -1,6 +1,5 @@
 /** Metrics of the disk: its speed, and what the node stores on it. */
-import type { SyncReport } from "@synod/storage";
-import { syncBounds } from "@synod/storage";
+import { syncBounds, type SyncReport } from "@synod/storage/internal";
 import type { Observation } from "../observer.ts";
 import { fieldOf, only, type Metric, type Sample } from "./metric.ts";
 import { statusOf } from "../statuses.ts";

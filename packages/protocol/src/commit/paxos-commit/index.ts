@@ -1,7 +1,7 @@
-export * from "./acceptor.ts";
-export * from "./configuration.ts";
-export * from "./entries.ts";
-export * from "./leader.ts";
-export * from "./messages.ts";
-export * from "./participant.ts";
+export { Acceptor } from "./acceptor.ts";
+export { configurationOf } from "./configuration.ts";
 export { definition } from "./definition.ts";
+export { asEntry } from "./entries.ts";
+export { Leader } from "./leader.ts";
+export { layout, type Entry, type Message } from "./messages.ts";
+export { Participant } from "./participant.ts";

@@ -1,7 +1,6 @@
-export * from "./configuration.ts";
-export * from "./database.ts";
-export * from "./entries.ts";
-export * from "./messages.ts";
-export * from "./server.ts";
-export * from "./view-server.ts";
+export { configurationOf } from "./configuration.ts";
 export { definition } from "./definition.ts";
+export { asEntry } from "./entries.ts";
+export { layout, type Entry, type Message } from "./messages.ts";
+export { Server } from "./server.ts";
+export { ViewServer } from "./view-server.ts";

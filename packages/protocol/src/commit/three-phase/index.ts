@@ -1,5 +1,5 @@
-export * from "./coordinator.ts";
-export * from "./entries.ts";
-export * from "./messages.ts";
-export * from "./participant.ts";
+export { Coordinator } from "./coordinator.ts";
 export { definition } from "./definition.ts";
+export { asEntry } from "./entries.ts";
+export { layout, type Entry, type Message } from "./messages.ts";
+export { Participant } from "./participant.ts";

@@ -1,6 +1,6 @@
 /** The nodes of a Byzantine Paxos scenario: four nodes, one of which may lie, and a client that asks all proposers. */
-import { everyReplica } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
+import { everyReplica } from "@synod/protocol/internal";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { Stage } from "../../stage.ts";
 import type { ShowBytes } from "../../trace/show.ts";
 import type { Scenario, Trace } from "../../trace/trace.ts";

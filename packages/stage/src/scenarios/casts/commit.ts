@@ -4,7 +4,7 @@
  */
 import { addressOf, majority, showAddress, type Address, type NodeRole } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { showBytes } from "../../trace/show.ts";
 import { Stage, type Sent } from "../../stage.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";

@@ -2,7 +2,7 @@
  * The roles of an atomic multicast scenario: a member on each node, and one client for each member.
  */
 import type { RoleStatus } from "@synod/protocol";
-import * as derecho from "@synod/protocol/derecho";
+import * as derecho from "@synod/protocol/internal/derecho";
 import { seededRandom } from "../../simulated/random.ts";
 import { Stage } from "../../stage.ts";
 import type { Scenario, Trace } from "../../trace/trace.ts";

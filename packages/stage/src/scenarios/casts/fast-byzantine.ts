@@ -1,8 +1,8 @@
 /**
  * The nodes of a Fast Byzantine Paxos scenario: six nodes, one of which may lie, and clients that ask all proposers.
  */
-import { everyReplica } from "@synod/protocol";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
+import { everyReplica } from "@synod/protocol/internal";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 import { Stage } from "../../stage.ts";
 import type { ShowBytes } from "../../trace/show.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";

@@ -3,7 +3,7 @@
  * requests to all acceptors.
  */
 import { type Address, type RoleStatus } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
+import * as fast from "@synod/protocol/internal/fast";
 import { seededRandom } from "../../simulated/random.ts";
 import { Stage, type Delay } from "../../stage.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";

@@ -3,8 +3,8 @@
  * to all acceptors.
  */
 import { showAddress, type Address } from "@synod/protocol";
-import * as generalized from "@synod/protocol/generalized";
-import { newInterference, newKeyValueMachine, Replica } from "@synod/machines";
+import * as generalized from "@synod/protocol/internal/generalized";
+import { newInterference, newKeyValueMachine, Replica } from "@synod/machines/internal";
 import { Stage } from "../../stage.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";
 import { acceptor, client, learner, proposer } from "./addresses.ts";

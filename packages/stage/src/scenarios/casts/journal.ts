@@ -3,16 +3,8 @@
  * journal that every replica keeps.
  */
 import type { Address } from "@synod/protocol";
-import {
-  encodeJson,
-  encodeOpen,
-  jsonMachine,
-  QueryWriter,
-  readJson,
-  ReplyReader,
-  RequestWriter,
-} from "@synod/machines";
-import type { StateMachine } from "@synod/machines";
+import { encodeOpen, jsonMachine, QueryWriter, ReplyReader, RequestWriter, type StateMachine } from "@synod/machines";
+import { encodeJson, readJson } from "@synod/machines/internal";
 import { ByteReader } from "@synod/wire";
 import { showBytes, type ShowBytes } from "../../trace/show.ts";
 

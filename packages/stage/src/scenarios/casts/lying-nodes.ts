@@ -3,7 +3,7 @@
  * proposers. A lying node has the real roles, but its messages are changed before they leave.
  */
 import { nodeOf, roleOf, type Address, type Envelope, type ReplicaDelivery } from "@synod/protocol";
-import type { Request, Response, RoleMachine, SnapshotPart } from "@synod/protocol";
+import type { Request, Response, RoleMachine, SnapshotPart } from "@synod/protocol/internal";
 import { PatchedRole, rewrite } from "../../patched-role.ts";
 import { asLie } from "../../play/lie.ts";
 import { showBytes } from "../../trace/show.ts";

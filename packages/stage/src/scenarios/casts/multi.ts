@@ -3,7 +3,7 @@
  */
 import { limits, type Address, type Change, type QuorumSystem } from "@synod/protocol";
 import * as cheap from "@synod/protocol/cheap";
-import * as multi from "@synod/protocol/multi";
+import * as multi from "@synod/protocol/internal/multi";
 import { Stage, type Sent } from "../../stage.ts";
 import { seededRandom } from "../../simulated/random.ts";
 import { showMembers, type ShowBytes } from "../../trace/show.ts";

@@ -3,16 +3,8 @@
  * registers, which are keys of the key-value store.
  */
 import type { Address } from "@synod/protocol";
-import {
-  encodeGet,
-  encodeOpen,
-  encodePut,
-  encodeRead,
-  QueryWriter,
-  readValue,
-  ReplyReader,
-  RequestWriter,
-} from "@synod/machines";
+import { encodeGet, encodeOpen, encodePut, QueryWriter, readValue, ReplyReader, RequestWriter } from "@synod/machines";
+import { encodeRead } from "@synod/machines/internal";
 import { showBytes, type ShowBytes } from "../../trace/show.ts";
 
 /** Creates the messages of clients, with the node that must answer, and remembers their meaning. */

@@ -1,8 +1,8 @@
 /**
  * A learner of a log on the stage, with its replica and snapshots, as in production.
  */
-import type { Address, ChosenDelivery, Memberships, ReplicaDelivery, ReplicatedLearner } from "@synod/protocol";
-import type { Response, RoleMachine, SnapshotPart } from "@synod/protocol";
+import type { Address, ReplicaDelivery, ReplicatedLearner, Response, RoleMachine } from "@synod/protocol";
+import type { ChosenDelivery, Memberships, SnapshotPart } from "@synod/protocol/internal";
 import { Replication } from "@synod/driver";
 import { Replica } from "@synod/machines";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage/memory";

@@ -1,5 +1,5 @@
 /** `synod explore peers`. Each case has its own thread. */
-import type { Target } from "@synod/museum";
+import type { Target } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { rounded } from "../../bench/measure.ts";

@@ -1,5 +1,5 @@
 /** Visits every state of three peers, in the order of their distance from the first, until a rule breaks. */
-import { exhibits, type Target } from "@synod/museum";
+import { exhibits, type Target } from "@synod/museum/internal";
 import type { PeerParts } from "@synod/world/internal";
 import { peerCases, type PeerCase } from "./cases.ts";
 import { Moves, type State } from "./moves.ts";

@@ -1,5 +1,5 @@
 /** Runs all clients of etcd's protocol, and has their history judged. */
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import { join } from "node:path";
 import { until, wait } from "../until.ts";
 import { EtcdClient, type Servers } from "./client/client.ts";

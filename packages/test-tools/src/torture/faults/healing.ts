@@ -1,5 +1,5 @@
 /** Faults after which a peer must replace its node without any command. */
-import { membersOf } from "@synod/client/prompt";
+import { membersOf } from "@synod/client/internal/prompt";
 import { globSync } from "node:fs";
 import { open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";

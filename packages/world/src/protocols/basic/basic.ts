@@ -1,16 +1,16 @@
 /** Simulates single-decree Paxos: one value is chosen, however many are proposed. */
 import {
   addressOf,
-  showAddress,
   flexible,
   majority,
   noSuchRole,
   roleOf,
+  showAddress,
   type Address,
+  type QuorumSystem,
   type RoleMachine,
-} from "@synod/protocol";
+} from "@synod/protocol/internal";
 import * as basic from "@synod/protocol/basic";
-import type { QuorumSystem } from "@synod/protocol";
 import { AskedValues } from "../../check/asked.ts";
 import { ConsensusChecker } from "../../check/consensus.ts";
 import { personAddress, type Cast, type Setting, type SimulatedProtocol } from "../../protocol.ts";

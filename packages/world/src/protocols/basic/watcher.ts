@@ -1,6 +1,6 @@
 /** Explains the messages and entries of single-decree Paxos to the checkers. Its only instance is slot 1. */
 import type * as basic from "@synod/protocol/basic";
-import { nodeOf, noBallot, roleOf, showAddress, type Address } from "@synod/protocol";
+import { noBallot, nodeOf, roleOf, showAddress, type Address } from "@synod/protocol/internal";
 import type { ConsensusChecker, RecoveredLog } from "../../check/consensus.ts";
 import type { AskedValues } from "../../check/asked.ts";
 import type { Watcher } from "../../protocol.ts";

@@ -2,9 +2,9 @@
  * Simulates Byzantine Paxos. Some nodes of a run lie, and nothing is expected of them. The others must agree, keep
  * their promises, and serve the clients.
  */
-import { noSuchRole } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
 import type { Access, Address, RoleMachine, Seals, ServiceMessage } from "@synod/protocol";
+import { noSuchRole } from "@synod/protocol/internal";
+import * as byzantine from "@synod/protocol/internal/byzantine";
 import { Session, type SessionOptions } from "@synod/client";
 import { Replication, type Backing, type ReplicationOptions } from "@synod/driver";
 import { newKeyValueMachine, Replica } from "@synod/machines";

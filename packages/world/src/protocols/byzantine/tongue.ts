@@ -1,6 +1,6 @@
 /** The lies about messages of Byzantine Paxos. */
-import { addressOf, joinCommands, nodeOf, type Address, type Envelope, type Random } from "@synod/protocol";
-import type * as byzantine from "@synod/protocol/byzantine";
+import { addressOf, joinCommands, nodeOf, type Address, type Envelope, type Random } from "@synod/protocol/internal";
+import type * as byzantine from "@synod/protocol/internal/byzantine";
 import { quickDigest } from "@synod/stage";
 import type { Tongue } from "../../nodes/lies.ts";
 

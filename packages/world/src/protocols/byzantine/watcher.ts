@@ -3,8 +3,8 @@
  * Lying nodes are ignored.
  */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import * as byzantine from "@synod/protocol/byzantine";
-import type { RoleRecovered } from "@synod/driver";
+import * as byzantine from "@synod/protocol/internal/byzantine";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { HonestChecker } from "../../check/honest.ts";
 import type { Tally } from "../../base/tally.ts";
 import type { Watcher } from "../../protocol.ts";

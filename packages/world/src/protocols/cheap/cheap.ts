@@ -5,11 +5,10 @@
  * other, if each is removed or back before the next one fails, and a run cannot promise that. While mains are missing,
  * no rule may be broken. When all are back, all must become members again.
  */
-import { addressOf, noSuchRole, roleOf, timing } from "@synod/protocol";
+import { addressOf, noSuchRole, roleOf, timing, type Access, type Random } from "@synod/protocol/internal";
 import * as cheap from "@synod/protocol/cheap";
-import * as multi from "@synod/protocol/multi";
-import type { Access, Random } from "@synod/protocol";
-import { leavingBacking, Replication } from "@synod/driver";
+import * as multi from "@synod/protocol/internal/multi";
+import { leavingBacking, Replication } from "@synod/driver/internal";
 import { newStore } from "@synod/machines";
 import { IdleAuxiliaries } from "../../check/idle-auxiliaries.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";

@@ -2,7 +2,7 @@
  * Explains the messages and entries of Cheap Paxos to the checkers. They mean the same as in Multi-Paxos, except that
  * auxiliaries store votes but no log.
  */
-import { mayBeLost, nodeOf, roleOf, showAddress, type Address } from "@synod/protocol";
+import { mayBeLost, nodeOf, roleOf, showAddress, type Address } from "@synod/protocol/internal";
 import type * as multi from "@synod/protocol/multi";
 import type { IdleAuxiliaries } from "../../check/idle-auxiliaries.ts";
 import { MultiWatcher, type MultiWatcherOptions } from "../multi/watcher.ts";

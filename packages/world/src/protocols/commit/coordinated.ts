@@ -2,8 +2,8 @@
  * The parts that the simulations of two-phase and three-phase commit share. Each node has a coordinator and a
  * participant.
  */
-import { noSuchRole, type Layout, type RoleMachine } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import { noSuchRole, type Layout, type RoleMachine } from "@synod/protocol/internal";
+import * as commit from "@synod/protocol/internal/commit";
 import { TransactionsChecker } from "../../check/transactions.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { CoordinatorWatcher } from "./coordinator-watcher.ts";

@@ -2,8 +2,9 @@
  * Explains the messages and entries of Paxos Commit to the checkers. Each transaction is a separate Paxos, in which
  * slot i is the instance for the participant of node i.
  */
-import { ballotOwner, nodeOf, noBallot, roleOf, showAddress, type Address, type QuorumSystem } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import { ballotOwner, nodeOf, roleOf, showAddress, type Address, type QuorumSystem } from "@synod/protocol";
+import { noBallot } from "@synod/protocol/internal";
+import * as commit from "@synod/protocol/internal/commit";
 import { ConsensusChecker, type RecoveredLog, type Values } from "../../check/consensus.ts";
 import { isOutcome, TransactionWatcher, type TransactionWatcherOptions } from "./transaction-watcher.ts";
 import type { AnyCommitEntry, AnyCommitMessage } from "./transaction-watcher.ts";

@@ -1,7 +1,7 @@
 /** Simulates Paxos Commit. */
-import { noSuchRole, type QuorumSystem, type Random, type RoleMachine } from "@synod/protocol";
+import { noSuchRole, type QuorumSystem, type Random, type RoleMachine } from "@synod/protocol/internal";
 import * as basic from "@synod/protocol/basic";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import { TransactionsChecker } from "../../check/transactions.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { PaxosCommitWatcher } from "./paxos-commit-watcher.ts";

@@ -3,7 +3,7 @@
  * server and another server.
  */
 import { addressOf, type Address } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { Invocation } from "@synod/linearizability";
 import type { Person, PersonSurroundings } from "../../protocol.ts";
 

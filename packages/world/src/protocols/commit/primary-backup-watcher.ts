@@ -1,6 +1,6 @@
 /** Reports to a checker which server answers clients as the primary, and in which view. */
 import { showAddress, type Address } from "@synod/protocol";
-import type * as commit from "@synod/protocol/commit";
+import type * as commit from "@synod/protocol/internal/commit";
 import type { Watcher } from "../../protocol.ts";
 import type { Tally } from "../../base/tally.ts";
 import type { Report } from "../../base/violation.ts";

@@ -2,8 +2,8 @@
  * Simulates primary-backup with a view server, for comparison with the other protocols. If the primary is cut off but
  * still running, it continues beside the new one, and the run reports this.
  */
-import { addressOf, majority, noSuchRole, type RoleMachine } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import { addressOf, majority, noSuchRole, type RoleMachine } from "@synod/protocol/internal";
+import * as commit from "@synod/protocol/internal/commit";
 import { keyValueModel } from "@synod/linearizability";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { PrimaryBackupPerson } from "./primary-backup-person.ts";

@@ -2,7 +2,7 @@
  * Simulates three-phase commit, for comparison with the other protocols. If a partition makes each side believe that
  * the other one has crashed, they decide differently, and the run reports this.
  */
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { SimulatedProtocol } from "../../protocol.ts";
 import { newCoordinatedProtocol, type CoordinatedParts } from "./coordinated.ts";
 

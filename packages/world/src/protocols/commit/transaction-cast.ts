@@ -2,7 +2,7 @@
  * The parts that the simulations of all commit protocols share. The same seed gives all of them the same nodes, faults
  * and clients, so the protocols can be compared.
  */
-import type * as commit from "@synod/protocol/commit";
+import type * as commit from "@synod/protocol/internal/commit";
 import { addressOf, majority, nodeOf, type Address, type NodeRole, type RoleMachine } from "@synod/protocol";
 import type { Log } from "@synod/storage";
 import { keyValueModel } from "@synod/linearizability";

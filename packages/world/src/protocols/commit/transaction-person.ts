@@ -3,7 +3,7 @@
  * key. If its transaction conflicts with another one and is aborted, it begins a new one.
  */
 import { addressOf, ballotOwner, nodeOf, type Address, type NodeRole } from "@synod/protocol";
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { Invocation } from "@synod/linearizability";
 import type { Person, PersonSurroundings } from "../../protocol.ts";
 import type { AnyCommitMessage } from "./transaction-watcher.ts";

@@ -1,6 +1,6 @@
 /** Explains the messages and entries that all commit protocols share to the checkers. Each protocol adds its own. */
 import { ballotOwner, nodeOf, roleOf, showAddress, type Address } from "@synod/protocol";
-import type * as commit from "@synod/protocol/commit";
+import type * as commit from "@synod/protocol/internal/commit";
 import type { TransactionsChecker } from "../../check/transactions.ts";
 import type { Watcher } from "../../protocol.ts";
 import type { Tally } from "../../base/tally.ts";

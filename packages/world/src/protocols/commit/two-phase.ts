@@ -2,7 +2,7 @@
  * Simulates two-phase commit, for comparison with the other protocols. It blocks when a coordinator is lost after the
  * votes, and the run reports this.
  */
-import * as commit from "@synod/protocol/commit";
+import * as commit from "@synod/protocol/internal/commit";
 import type { SimulatedProtocol } from "../../protocol.ts";
 import { newCoordinatedProtocol, type CoordinatedParts } from "./coordinated.ts";
 

@@ -1,6 +1,6 @@
 /** Simulates atomic multicast: all members of a view send, and each has a replica of the state machine. */
 import { addressOf, nodeOf, type RoleMachine } from "@synod/protocol";
-import * as derecho from "@synod/protocol/derecho";
+import * as derecho from "@synod/protocol/internal/derecho";
 import { Replication } from "@synod/driver";
 import { newKeyValueMachine } from "@synod/machines";
 import { PlainMessagesChecker } from "../../check/plain-messages.ts";

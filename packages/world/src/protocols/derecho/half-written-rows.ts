@@ -5,7 +5,7 @@
  * before.
  */
 import { nodeOf, type Address, type Random } from "@synod/protocol";
-import * as derecho from "@synod/protocol/derecho";
+import * as derecho from "@synod/protocol/internal/derecho";
 
 const nothing = { held: 0, promised: 0, accepted: 0, through: 0, next: [], joiners: [] };
 

@@ -1,8 +1,8 @@
 /** Handles a member whose log is missing, as a real node does: it begins a new log, and joins as a new member. */
 import { nodeOf, showAddress } from "@synod/protocol";
-import * as derecho from "@synod/protocol/derecho";
-import { entryCodec } from "@synod/driver";
-import { beginLog, hasLog } from "@synod/storage";
+import * as derecho from "@synod/protocol/internal/derecho";
+import { entryCodec } from "@synod/driver/internal";
+import { beginLog, hasLog } from "@synod/storage/internal";
 import { newCodec } from "@synod/wire";
 import type { Life } from "../../protocol.ts";
 

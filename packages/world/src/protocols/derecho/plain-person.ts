@@ -2,8 +2,8 @@
  * A client of plain messages. One member sends its messages, several at once, and the client follows the messages that
  * this member delivers.
  */
-import { addressOf, nodeOf, sameValue, type Address } from "@synod/protocol";
-import * as derecho from "@synod/protocol/derecho";
+import { addressOf, nodeOf, sameValue, type Address } from "@synod/protocol/internal";
+import * as derecho from "@synod/protocol/internal/derecho";
 import type { Person, PersonSurroundings } from "../../protocol.ts";
 
 export interface PlainPersonOptions {

@@ -1,6 +1,6 @@
 /** Wraps a member, and reports which messages it accepts from clients, and which of these it refuses later. */
 import type { Address, Random } from "@synod/protocol";
-import type * as derecho from "@synod/protocol/derecho";
+import type * as derecho from "@synod/protocol/internal/derecho";
 import { ReaderOfHalfWrittenRows } from "./half-written-rows.ts";
 
 export interface MemberSeen {

@@ -1,7 +1,7 @@
 /** Explains the messages and entries of atomic multicast to the checkers. */
 import { nodeOf, roleOf, showAddress, type Address } from "@synod/protocol";
 import type * as derecho from "@synod/protocol/derecho";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { PlainMessagesChecker } from "../../check/plain-messages.ts";
 import type { ViewsChecker } from "../../check/views.ts";
 import type { Watcher } from "../../protocol.ts";

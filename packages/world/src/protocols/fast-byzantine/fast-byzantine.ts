@@ -2,9 +2,8 @@
  * Simulates Fast Byzantine Paxos. Some nodes of a run lie, and nothing is expected of them. The others must agree, keep
  * their promises, and serve the clients.
  */
-import { noSuchRole, timing } from "@synod/protocol";
-import * as fastByzantine from "@synod/protocol/fast-byzantine";
-import type { Access, RoleMachine, Seals } from "@synod/protocol";
+import { noSuchRole, timing, type Access, type RoleMachine, type Seals } from "@synod/protocol/internal";
+import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 import { Replication } from "@synod/driver";
 import { newKeyValueMachine, Replica } from "@synod/machines";
 import { quickDigest } from "@synod/stage";

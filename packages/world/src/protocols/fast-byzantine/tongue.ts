@@ -2,7 +2,7 @@
  * The lies about messages of Fast Byzantine Paxos. Lying nodes cooperate: they invent the same values.
  */
 import type { Random } from "@synod/protocol";
-import type * as fastByzantine from "@synod/protocol/fast-byzantine";
+import type * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
 import { quickDigest } from "@synod/stage";
 import type { Tongue } from "../../nodes/lies.ts";
 

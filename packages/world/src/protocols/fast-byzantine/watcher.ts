@@ -1,8 +1,8 @@
 /** Explains the messages and entries of Fast Byzantine Paxos to the checkers. Lying nodes are ignored. */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import { firstBallot } from "@synod/protocol/byzantine";
+import { firstBallot } from "@synod/protocol/internal/byzantine";
 import type * as fastByzantine from "@synod/protocol/fast-byzantine";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { LearnedLogsChecker } from "../../check/learned-logs.ts";
 import type { SlotVotesChecker } from "../../check/slot-votes.ts";
 import type { Watcher } from "../../protocol.ts";

@@ -1,9 +1,8 @@
 /**
  * Simulates Fast Paxos with a replicated state machine, whose clients send their requests to the acceptors.
  */
-import { countAcceptors, isPhase2Quorum, noSuchRole } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
-import type { Random, RoleMachine } from "@synod/protocol";
+import { countAcceptors, isPhase2Quorum, noSuchRole, type Random, type RoleMachine } from "@synod/protocol/internal";
+import * as fast from "@synod/protocol/internal/fast";
 import { Replication } from "@synod/driver";
 import { newKeyValueMachine } from "@synod/machines";
 import type { BallotRules } from "../../check/ballot-rules.ts";

@@ -2,7 +2,7 @@
  * Counts the situations that a run of Fast Paxos reaches, so that a run without any is noticed.
  */
 import { nodeOf, roleOf, type Address, type Ballot } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
+import * as fast from "@synod/protocol/internal/fast";
 import type { Tally } from "../../base/tally.ts";
 
 /** Messages that show by themselves that a situation was reached. */

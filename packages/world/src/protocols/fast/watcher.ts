@@ -1,7 +1,7 @@
 /** Explains the messages and entries of Fast Paxos to the checkers. */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import * as fast from "@synod/protocol/fast";
-import type { RoleRecovered } from "@synod/driver";
+import * as fast from "@synod/protocol/internal/fast";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { ConsensusChecker } from "../../check/consensus.ts";
 import { CatchUpWatch, learnsEach } from "../stores/catch-up-watch.ts";
 import { FastReached } from "./reached.ts";

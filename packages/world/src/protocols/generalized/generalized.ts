@@ -1,9 +1,8 @@
 /** Simulates Generalized Paxos with the replicated state machine, its sessions, snapshots and clients. */
-import { noSuchRole } from "@synod/protocol";
-import * as generalized from "@synod/protocol/generalized";
-import type { QuorumSystem, Random, RoleMachine } from "@synod/protocol";
+import { noSuchRole, type QuorumSystem, type Random, type RoleMachine } from "@synod/protocol/internal";
+import * as generalized from "@synod/protocol/internal/generalized";
 import { Replication } from "@synod/driver";
-import { newInterference, newKeyValueMachine, Replica } from "@synod/machines";
+import { newInterference, newKeyValueMachine, Replica } from "@synod/machines/internal";
 import { HistoriesChecker } from "../../check/histories.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";

@@ -2,7 +2,7 @@
  * The bounds of a run of Generalized Paxos. In most runs histories are short, so that instances are closed often.
  */
 import { limits } from "@synod/protocol";
-import type * as generalized from "@synod/protocol/generalized";
+import type * as generalized from "@synod/protocol/internal/generalized";
 import type { Randomness } from "../../base/randomness.ts";
 import { drawLimits } from "../stores/limits.ts";
 

@@ -1,7 +1,7 @@
 /** Explains the messages and entries of Generalized Paxos to the checkers. */
 import { ballotOwner, nodeOf, roleOf, showAddress, type Address } from "@synod/protocol";
 import type * as generalized from "@synod/protocol/generalized";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { Held, HistoriesChecker } from "../../check/histories.ts";
 import { CatchUpWatch } from "../stores/catch-up-watch.ts";
 import { LeaderWatcher, type LeaderWatcherOptions } from "../stores/leader-watcher.ts";

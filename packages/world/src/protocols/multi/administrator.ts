@@ -2,8 +2,8 @@
  * An administrator that changes the members and the leader of a cluster while other faults happen. It makes one change
  * at a time, and repeats it until there is an answer. It first replaces members that are lost for good.
  */
-import { addressOf, changed, changeRefusals, membershipOf, type Change } from "@synod/protocol";
-import type { Ballot, NoQuorum, Reconfigured, ReconfigurationMessage, Redirect } from "@synod/protocol";
+import { addressOf, changed, changeRefusals, membershipOf, type Change } from "@synod/protocol/internal";
+import type { Ballot, NoQuorum, ReconfigurationMessage, Reconfigured, Redirect } from "@synod/protocol/internal";
 import type { HostedActor } from "@synod/driver";
 import type { Administration, MemberChange } from "../../administration.ts";
 import type { Report } from "../../base/violation.ts";

@@ -1,7 +1,7 @@
 /** Replicas of Multi-Paxos and Cheap Paxos propose commands that are due, such as the expiry of a lease. */
 import { addressOf, nodeOf } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
-import { DueProposals } from "@synod/driver";
+import { DueProposals } from "@synod/driver/internal";
 import type { Life } from "../../protocol.ts";
 import type { Behind } from "../stores/replicas.ts";
 

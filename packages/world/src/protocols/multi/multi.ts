@@ -1,11 +1,20 @@
 /**
  * Multi-Paxos in the world: the replicated state machine, with its sessions, snapshots and clients.
  */
-import { addressOf, flexible, limits, majority, mayBeLost, leaderAccess, noSuchRole, roleOf } from "@synod/protocol";
-import * as multi from "@synod/protocol/multi";
+import {
+  addressOf,
+  flexible,
+  leaderAccess,
+  limits,
+  majority,
+  mayBeLost,
+  noSuchRole,
+  roleOf,
+} from "@synod/protocol/internal";
 import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
+import * as multi from "@synod/protocol/internal/multi";
 import { Session, type SessionOptions } from "@synod/client";
-import { leavingBacking, Replication, type Backing, type Front, type ReplicationOptions } from "@synod/driver";
+import { leavingBacking, Replication, type Backing, type Front, type ReplicationOptions } from "@synod/driver/internal";
 import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
 import type { Cast, Life, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";

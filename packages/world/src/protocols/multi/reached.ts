@@ -1,8 +1,8 @@
 /**
  * Counts the situations that a run of Multi-Paxos reaches, so that a run without any is noticed.
  */
-import { isMembershipValue, nodeOf, roleOf, type Address, type Ballot } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
+import { isMembershipValue, nodeOf, roleOf, type Address, type Ballot } from "@synod/protocol/internal";
+import type * as multi from "@synod/protocol/internal/multi";
 import type { Part } from "../../faults/fault.ts";
 import type { Tally } from "../../base/tally.ts";
 import { Handovers } from "./handovers.ts";

@@ -1,6 +1,6 @@
 /** Counts transfers of snapshots that continued after an interruption. Only the missing parts were requested again. */
 import type { Address } from "@synod/protocol";
-import type { FetchSnapshot, SnapshotPart } from "@synod/protocol/multi";
+import type { FetchSnapshot, SnapshotPart } from "@synod/protocol/internal/multi";
 
 export class SnapshotFetches {
   readonly #count: (name: string) => void;

@@ -1,8 +1,8 @@
 /** Explains the messages and entries of Multi-Paxos to the checkers. */
-import { addressOf, noBallot, nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import type { RoleRecovered } from "@synod/driver";
-import { byteString } from "@synod/wire";
+import { addressOf, noBallot, nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol/internal";
+import type * as multi from "@synod/protocol/internal/multi";
+import type { RoleRecovered } from "@synod/driver/internal";
+import { byteString } from "@synod/wire/internal";
 import { CatchUpWatch, learnsEach } from "../stores/catch-up-watch.ts";
 import { FullDisks } from "./full-disks.ts";
 import { LeaderWatcher, type LeaderWatcherOptions } from "../stores/leader-watcher.ts";

@@ -1,5 +1,6 @@
 /** Checks the values that nodes store or send so that others can catch up. All of them must have been chosen. */
-import { nodeOf, showAddress, type Address, type Response, type SnapshotPart, type Value } from "@synod/protocol";
+import { nodeOf, showAddress, type Address, type Response, type Value } from "@synod/protocol";
+import type { SnapshotPart } from "@synod/protocol/internal";
 import type { SnapshotsChecker } from "../../check/snapshots.ts";
 
 /** Values that are reported as chosen, from a slot on. */

@@ -2,7 +2,7 @@
  * A client that receives every change of a range of keys. If its process ends, the next one continues where it stopped.
  */
 import { StoreError, type KeyRange } from "@synod/machines";
-import { nextOf, type Routine, type tellChanges } from "@synod/client/routines";
+import { nextOf, type Routine, type tellChanges } from "@synod/client/internal/routines";
 import { ChangesChecker } from "../../check/changes.ts";
 import { allKeys } from "../../check/recorded-store.ts";
 import { StorePerson, type StorePersonOptions } from "./store-person.ts";

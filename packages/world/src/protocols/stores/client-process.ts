@@ -4,7 +4,7 @@
  */
 import { nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
 import { Session, type SessionOptions } from "@synod/client";
-import type { Time } from "@synod/client/routines";
+import type { Time } from "@synod/client/internal/routines";
 import type { HostedActor } from "@synod/driver";
 import type { PersonSurroundings } from "../../protocol.ts";
 

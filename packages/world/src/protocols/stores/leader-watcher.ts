@@ -4,7 +4,7 @@
  * the same way.
  */
 import { nodeOf, roleOf, showAddress, type Address, type Ballot } from "@synod/protocol";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { Watcher } from "../../protocol.ts";
 import type { Tally } from "../../base/tally.ts";
 import { Lives, type LivesOptions } from "./lives.ts";

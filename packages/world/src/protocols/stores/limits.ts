@@ -3,7 +3,7 @@
  * pages, and learners drop votes. With the real limits, a run would have to be much longer to reach that.
  */
 import { limits } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
+import type * as multi from "@synod/protocol/internal/multi";
 import type { Randomness } from "../../base/randomness.ts";
 import type { Setting } from "../../protocol.ts";
 

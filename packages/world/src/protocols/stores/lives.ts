@@ -3,7 +3,7 @@
  * snapshot was on the disk when a learner started.
  */
 import { nodeOf, roleOf, type Address, type Ballot } from "@synod/protocol";
-import type { RoleRecovered } from "@synod/driver";
+import type { RoleRecovered } from "@synod/driver/internal";
 import type { DeliveryChecker } from "../../check/delivery.ts";
 import type { SnapshotsChecker } from "../../check/snapshots.ts";
 

@@ -1,7 +1,7 @@
 /** The clients of a run that hold locks and watch keys, in addition to the usual ones. */
 import type { Access, ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
-import { lockStoreOf, takeLock, watch, type LockStore, type Routine } from "@synod/client/routines";
+import { lockStoreOf, takeLock, watch, type LockStore, type Routine } from "@synod/client/internal/routines";
 import { LockChecker } from "../../check/locks.ts";
 import { WatchChecker } from "../../check/watches.ts";
 import type { Person, PersonSurroundings, Setting } from "../../protocol.ts";

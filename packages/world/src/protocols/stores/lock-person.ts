@@ -3,7 +3,7 @@
  * the lock's token. It may pause or end while it holds the lock, and its writes may arrive long after that.
  */
 import { Cancelled } from "@synod/client";
-import { run, type Lock, type LockStore, type Routine, type takeLock } from "@synod/client/routines";
+import { run, type Lock, type LockStore, type Routine, type takeLock } from "@synod/client/internal/routines";
 import type { LockChecker } from "../../check/locks.ts";
 import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
 import type { ClientProcess } from "./client-process.ts";

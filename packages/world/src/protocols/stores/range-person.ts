@@ -2,8 +2,8 @@
  * A client that reads all keys page by page. All pages must be as of one revision, even if that revision is compacted
  * meanwhile. The client itself sometimes compacts the store while it reads.
  */
-import { StoreError, type PageRequest, type RangePage } from "@synod/machines";
-import type { readRange, Routine } from "@synod/client/routines";
+import { StoreError, type PageRequest, type RangePage } from "@synod/machines/internal";
+import type { readRange, Routine } from "@synod/client/internal/routines";
 import { showRecord } from "../../check/store-answers.ts";
 import { allKeys } from "../../check/recorded-store.ts";
 import { StorePerson, type StorePersonOptions } from "./store-person.ts";

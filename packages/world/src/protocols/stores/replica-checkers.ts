@@ -2,7 +2,7 @@
  * The checkers for any protocol that replicates a state machine through a log, and their connections to replicas and
  * clients. A checker of the protocol itself determines the chosen values.
  */
-import { limits, noOp, type Value } from "@synod/protocol";
+import { limits, noOp, type Value } from "@synod/protocol/internal";
 import { newKeyValueMachine, newStore, Replica, type ReplicaOptions, type StateMachine } from "@synod/machines";
 import type { Session } from "@synod/client";
 import { ByteWriter, type ByteReader } from "@synod/wire";

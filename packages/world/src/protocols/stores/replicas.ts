@@ -1,7 +1,7 @@
 /** The nodes of a run that replicate a state machine. Each has a learner, a replica, and snapshots on its disk. */
 import { addressOf, nodeOf, roleOf } from "@synod/protocol";
 import type { Address, ReplicaDelivery, ReplicatedLearner } from "@synod/protocol";
-import type { Backing, Front, ReplicationOptions } from "@synod/driver";
+import type { Backing, Front, ReplicationOptions } from "@synod/driver/internal";
 import type { Replica } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
 import type { Life } from "../../protocol.ts";

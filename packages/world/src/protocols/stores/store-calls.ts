@@ -1,4 +1,5 @@
 /** The calls of a store with revisions, through the session of a simulated client. */
+import { readOk, StoreError, type Transaction } from "@synod/machines";
 import {
   encodeCompact,
   encodeGrant,
@@ -6,17 +7,14 @@ import {
   encodeRenew,
   encodeRevoke,
   readLease,
-  readOk,
   readRangePage,
   readStoreRevision,
-  StoreError,
   type PageRequest,
   type RangePage,
-  type Transaction,
-} from "@synod/machines";
+} from "@synod/machines/internal";
 import { encodePagedTransaction, encodeUpgrade, readPagedReply, type PagedReply } from "@synod/store/internal";
 import type { Session } from "@synod/client";
-import { answerTo, type Routine } from "@synod/client/routines";
+import { answerTo, type Routine } from "@synod/client/internal/routines";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 
 const untilAnswered = { deadlineMs: Infinity };

@@ -1,5 +1,5 @@
 /** The clients of a run that use revisions: leases, transactions, ranges, and watches that report every change. */
-import { readRange, tellChanges } from "@synod/client/routines";
+import { readRange, tellChanges } from "@synod/client/internal/routines";
 import type { ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
 import type { Person, PersonSurroundings, Setting } from "../../protocol.ts";

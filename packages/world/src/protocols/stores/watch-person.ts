@@ -2,8 +2,8 @@
  * A client that watches keys, slowly or fast. Sometimes its process ends, and the next one continues where it stopped.
  */
 import { ChangesMissed } from "@synod/client";
-import { nextOf, run, type Told, type watch } from "@synod/client/routines";
-import { byteString } from "@synod/wire";
+import { nextOf, run, type Told, type watch } from "@synod/client/internal/routines";
+import { byteString } from "@synod/wire/internal";
 import type { WatchChecker } from "../../check/watches.ts";
 import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
 

@@ -1,5 +1,5 @@
 /** A client of etcd's protocol. It uses one node at a time, and goes to another one after an error. */
-import type { Randomness } from "@synod/simulator";
+import type { Randomness } from "@synod/world/internal";
 import type { Operation } from "@synod/world/internal";
 import { setTimeout as pause } from "node:timers/promises";
 import type { SecureContext } from "node:tls";

@@ -1,0 +1,4 @@
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./messages.ts";
+export * from "./named.ts";

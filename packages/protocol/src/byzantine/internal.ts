@@ -1,0 +1,8 @@
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./acceptor.ts";
+export * from "./configuration.ts";
+export * from "./messages.ts";
+export * from "./proof.ts";
+export * from "./quorums.ts";
+export * from "./seals.ts";

@@ -1,0 +1,5 @@
+/** The public names, and those that only Synod's own packages use, which may change in any release. */
+export * from "./index.ts";
+export * from "./configuration.ts";
+export * from "./delivery.ts";
+export * from "./messages.ts";
