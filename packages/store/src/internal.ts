@@ -25,3 +25,4 @@ export { readEncodedHistory, readHistoryTogether, sharedStart, type HistoryOf } 
 export { restoredParts } from "./backup.ts";
 export type { PageQuery } from "./format/transactions.ts";
 export { examinesAll } from "./revisions/range-order.ts";
+export { encodeIfAccounts } from "./format/if-accounts.ts";

@@ -5,6 +5,7 @@ import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import type { Contents } from "./contents.ts";
 import { readImport, writeStatus, type StoreStatus } from "./format/administration.ts";
 import { encodeCompact } from "./format/commands.ts";
+import { readIfAccounts } from "./format/if-accounts.ts";
 import { commandKind, queryKind, replyKind } from "./format/key-value.ts";
 import { operationReply, writeStoreError } from "./format/replies.ts";
 import { SinglePut } from "./format/single-put.ts";
@@ -165,6 +166,8 @@ export class Store implements KeyWrites {
       case commandKind.renew:
         this.#leases.renew(command, reply);
         return this.endLeaseReply(reply);
+      case commandKind.ifAccounts:
+        return this.#command(this.#requireAccounts(command), command, reply);
       case commandKind.writeAccounts:
         return this.#writeAccounts(command, reply);
       case commandKind.import:
@@ -229,6 +232,8 @@ export class Store implements KeyWrites {
       case queryKind.status:
         query.end("status");
         return writeStatus(reply, this.#status());
+      case queryKind.ifAccounts:
+        return this.#query(this.#requireAccounts(query), query, reply, recent);
       case queryKind.accounts:
         return this.#accounts(query, reply, recent);
       default:
@@ -324,6 +329,13 @@ export class Store implements KeyWrites {
     reply.integer(version);
     reply.bytes(version < minVersion ? bytes.subarray(0, 0) : bytes);
     if (version < minVersion) recent.wait(accountsPart, true);
+  }
+
+  /** Returns the kind of the call behind the condition. @throws StoreError */
+  #requireAccounts(call: ByteReader): number {
+    const { version, kind } = readIfAccounts(call);
+    if (version !== this.contents.accounts.version) throw new StoreError("accountsChanged");
+    return kind;
   }
 
   #writeAccounts(command: ByteReader, reply: ByteWriter): void {

@@ -51,6 +51,7 @@ export const commandKind = {
   setQuota: 26,
   keepHistory: 27,
   import: 28,
+  ifAccounts: 60,
 } as const;
 /** A get and a transaction can be a command or a query. As a query, a transaction must not write. */
 export const queryKind = {
@@ -68,6 +69,7 @@ export const queryKind = {
   accounts: 24,
   leaseKeys: 29,
   laterLeases: 35,
+  ifAccounts: commandKind.ifAccounts,
 } as const;
 export const replyKind = {
   ok: 0,

@@ -13,6 +13,7 @@ const reasons = {
   noSpace: () =>
     "the store has reached its quota, so it refuses writes that add data: delete keys, or raise quotaBytes on all nodes",
   earlierStore: () => "the store is that of an earlier release: it switches once all nodes run this release",
+  accountsChanged: () => "the users or roles have changed since the permissions for this call were checked",
 } as const;
 
 export type StoreErrorReason = keyof typeof reasons;
@@ -28,6 +29,7 @@ const numbered: readonly StoreErrorReason[] = [
   "noRevisions",
   "noSpace",
   "earlierStore",
+  "accountsChanged",
 ];
 
 export class StoreError extends Error {

@@ -2,6 +2,7 @@
 import { limits } from "@synod/protocol";
 import type { Touch } from "@synod/replica/internal";
 import { byteString, type ByteReader } from "@synod/wire/internal";
+import { readIfAccounts } from "../format/if-accounts.ts";
 import { commandKind } from "../format/key-value.ts";
 import { SinglePut } from "../format/single-put.ts";
 import { readTransaction } from "../format/transactions.ts";
@@ -23,7 +24,8 @@ const writingKinds: ReadonlySet<number> = new Set([
 
 /** Each key is a part of the state. @throws DecodeError */
 export function touches(keys: KeyCalls, command: ByteReader, touch: Touch): void {
-  const kind = command.u8("command kind");
+  const first = command.u8("command kind");
+  const kind = first === commandKind.ifAccounts ? readIfAccounts(command).kind : first;
   if (kind <= commandKind.get) return touch(byteString(keys.readKey(command)), kind !== commandKind.get);
   if (kind !== commandKind.transaction && kind !== commandKind.pagedTransaction) {
     return touch(undefined, writingKinds.has(kind));
