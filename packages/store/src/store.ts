@@ -7,8 +7,7 @@ import { readImport, writeStatus, type StoreStatus } from "./format/administrati
 import { encodeCompact } from "./format/commands.ts";
 import { readIfAccounts } from "./format/if-accounts.ts";
 import { commandKind, queryKind, replyKind } from "./format/key-value.ts";
-import { operationReply, writeStoreError } from "./format/replies.ts";
-import { SinglePut } from "./format/single-put.ts";
+import { writeStoreError } from "./format/replies.ts";
 import { revisedParts } from "./format/snapshot.ts";
 import { StoreError } from "./format/store-error.ts";
 import { readRange, readTransaction } from "./format/transactions.ts";
@@ -36,8 +35,6 @@ const commandResultBytes = 128 * 1024;
 
 /** A long poll for the accounts waits for this part of the state. No key has this name, because keys consist of bytes. */
 const accountsPart = "\u0101";
-
-const singlePut = new SinglePut();
 
 export class Store implements KeyWrites {
   readonly format: string = storeFormat;
@@ -156,7 +153,6 @@ export class Store implements KeyWrites {
         return this.keys.get(command, reply);
       case commandKind.transaction:
       case commandKind.pagedTransaction: {
-        if (singlePut.read(command, this.maxKeyBytes)) return this.#putOne(singlePut, command.source, reply);
         const pagedEnd = kind === commandKind.pagedTransaction ? commandResultBytes : undefined;
         return this.#transact(this.readTransaction(command), reply, pagedEnd);
       }
@@ -239,16 +235,6 @@ export class Store implements KeyWrites {
       default:
         throw unknownKind("query", query, kind);
     }
-  }
-
-  #putOne({ keyStart, keyEnd, valueStart, valueEnd }: SinglePut, source: Uint8Array, reply: ByteWriter): void {
-    this.put(this.state.find(source, keyStart, keyEnd), source, keyStart, keyEnd, valueStart, valueEnd);
-    reply.u8(replyKind.transaction);
-    reply.integer(this.#revisions.current);
-    reply.u8(1);
-    reply.u32(1);
-    reply.u8(operationReply.put);
-    reply.u8(0);
   }
 
   /** @param pagedEnd the offset in the reply from which results are left out; undefined if the client cannot read pages */

@@ -1,16 +1,12 @@
 /** Tells the replica which keys a command may write, so that it wakes only the long polls that wait for them. */
-import { limits } from "@synod/protocol";
 import type { Touch } from "@synod/replica/internal";
 import { byteString, type ByteReader } from "@synod/wire/internal";
 import { readIfAccounts } from "../format/if-accounts.ts";
 import { commandKind } from "../format/key-value.ts";
-import { SinglePut } from "../format/single-put.ts";
 import { readTransaction } from "../format/transactions.ts";
 import type { Transaction } from "../format/types.ts";
 import type { KeyCalls } from "../key-calls.ts";
 import type { Revisions } from "../revisions/revisions.ts";
-
-const singlePut = new SinglePut();
 
 /** These commands do not name the keys that they write. */
 const writingKinds: ReadonlySet<number> = new Set([
@@ -30,9 +26,7 @@ export function touches(keys: KeyCalls, command: ByteReader, touch: Touch): void
   if (kind !== commandKind.transaction && kind !== commandKind.pagedTransaction) {
     return touch(undefined, writingKinds.has(kind));
   }
-  if (!singlePut.read(command, limits.largeStoredBytes)) return transactionTouches(readTransaction(command), touch);
-  touch(undefined, false);
-  touch(byteString(command.source, singlePut.keyStart, singlePut.keyEnd), true);
+  transactionTouches(readTransaction(command), touch);
 }
 
 function transactionTouches(transaction: Transaction, touch: Touch): void {
