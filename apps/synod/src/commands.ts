@@ -9,7 +9,7 @@ const groups = [
   { names: ["up"], open: async () => [(await import("./up-command.ts")).upCommand] },
   { names: ["init"], open: async () => [(await import("./node/init.ts")).initCommand] },
   { names: ["certificate"], open: async () => [(await import("./certificate/command.ts")).certificateCommand] },
-  { names: ["node"], open: async () => [(await import("./node/run.ts")).nodeCommand] },
+  { names: ["node"], open: async () => [(await import("./node/command.ts")).nodeCommand] },
   { names: ["recover"], open: async () => [(await import("./recover/command.ts")).recoverCommand] },
   { names: ["etcd"], open: async () => [(await import("./as-etcd/command.ts")).etcdCommand] },
   {

@@ -4,9 +4,10 @@
 import type { Placement, QuorumSizes } from "@synod/actors";
 import type { EtcdHistory } from "@synod/etcd";
 import type { Place } from "@synod/transports/network";
-import { Cluster, type ClusterOptions, type StartError } from "@synod/cluster";
+import { Cluster, type StartError } from "@synod/cluster";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import * as Struct from "effect/Struct";
 import type { Reads, Recovery } from "@synod/cli/command-line";
 import type { ProgramError, ReaderGone, Refused } from "@synod/cli/failure";
 import { runCommands, type ReplyOptions } from "./shell/conversation.ts";
@@ -31,34 +32,32 @@ export interface UpSettings extends ReplyOptions {
   readonly etcdHistory?: EtcdHistory;
 }
 
+const clusterFlags = [
+  "protocol",
+  "nodes",
+  "quorums",
+  "recovery",
+  "reads",
+  "electionTimeoutMs",
+  "placement",
+  "signatures",
+  "quotaBytes",
+] as const;
+
 /** How long the start waits for a leader before it takes commands anyway, in milliseconds. */
 const leaderWaitMs = 3000;
 
 export const up = Effect.fnUntraced(function* (
   settings: UpSettings,
 ): Effect.fn.Return<void, StartError | ProgramError | ReaderGone | Refused, Scope.Scope> {
-  const { protocol, nodes, quorums, recovery, reads, electionTimeoutMs, data, placement, signatures, volatile } =
-    settings;
+  const { data, volatile, electionTimeoutMs } = settings;
   const terminal = yield* Effect.acquireRelease(Effect.sync(openTerminal), (opened) =>
     Effect.sync(() => opened.close()),
   );
   const { interactive, notice } = terminal;
   if (interactive) notice(`starting ${showSettings(settings)}`);
-  const sizes = quorums === undefined ? {} : { quorums };
-  const options: ClusterOptions = {
-    protocol,
-    nodes,
-    ...sizes,
-    ...(recovery === undefined ? {} : { recovery }),
-    ...(reads === undefined ? {} : { reads }),
-    ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
-    placement,
-    signatures,
-    ...(settings.quotaBytes === undefined ? {} : { quotaBytes: settings.quotaBytes }),
-    onNotice: notice,
-    ...(volatile ? {} : { data }),
-  };
-  const cluster = yield* Cluster.scoped(options);
+  const options = Struct.pick(settings, clusterFlags);
+  const cluster = yield* Cluster.scoped({ ...options, onNotice: notice, ...(!volatile && { data }) });
   for (const line of recoveryNotices(cluster)) notice(line);
   const { caution } = cluster.options.plan;
   if (caution !== undefined) notice(caution);

@@ -1,10 +1,8 @@
 /** The server for clients of etcd runs in the thread of its node's roles, and starts again with them. */
-import { Supervisor } from "@synod/actors";
+import { runPromise, Supervisor, startService } from "@synod/actors/internal";
 import { loadNodeConfig, Node } from "@synod/node";
-import { loadEtcdServer, serviceOf } from "@synod/node/internal";
 import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
-import * as Fiber from "effect/Fiber";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { newFolder } from "./program.ts";
@@ -14,14 +12,12 @@ async function startNode() {
   const [own = 0, port = 0] = await freePorts(2);
   const dir = join(newFolder(), "cluster");
   await runHere(["init", "--dir", dir, "--host", `1=127.0.0.1:${own}`]);
-  const flags = { listen: `127.0.0.1:${own}`, observe: "127.0.0.1:0", "etcd-tls": "plain" };
+  const flags = { listen: `127.0.0.1:${own}`, observe: "127.0.0.1:0", etcd: `127.0.0.1:${port}`, "etcd-tls": "plain" };
   const config = await Effect.runPromise(loadNodeConfig({ file: join(dir, "node1", "node.yaml"), flags }));
   const notices: string[] = [];
   const tell = (notice: string): void => void notices.push(notice);
   const node = await Node.start(config, { onNotice: tell });
-  const { serveNode } = await loadEtcdServer();
-  const serving = Effect.runFork(serveNode(node, { addresses: [{ host: "127.0.0.1", port, flag: "--etcd" }] }, tell));
-  onTestFinished(() => Effect.runPromise(Fiber.interrupt(serving)).then(() => node.close()));
+  onTestFinished(() => node.close());
   const served = (times: number) =>
     vi.waitFor(() => expect(notices.filter((each) => each.includes("are served at"))).toHaveLength(times), 60_000);
   const call = async (route: string, body: object): Promise<unknown> =>
@@ -30,7 +26,9 @@ async function startNode() {
   expect(await call("put", { key: "YQ==", value: "MQ==" })).toMatchObject({ header: { revision: "2" } });
 
   const script = new URL("./faulty-service.ts", import.meta.url).href;
-  const faults = await serviceOf<{ end(): void; setDiskFull(isFull: boolean): void }>(node, script, {});
+  const faults = await startService<{ end(): void; setDiskFull(isFull: boolean): void }>({}, (own) =>
+    runPromise(node.parts.supervisor.accept(own, script)),
+  );
   return { ...faults, notices, served, call, port };
 }
 

@@ -33,61 +33,61 @@ export interface MachineSource {
 
 export interface ClusterOptions {
   /** The name of the protocol; `multi` by default. */
-  readonly protocol?: string;
+  readonly protocol?: string | undefined;
   /** The number of nodes, at most 30; by default, as many as the protocol needs to tolerate one failure. */
-  readonly nodes?: number;
+  readonly nodes?: number | undefined;
   /** The data folder. If the option is left out, all data is in memory and ends with the process; `undefined` is refused. */
   readonly data?: string;
   /**
    * One thread for each role (the default), one for each node (the default on machines with one processor), or one for the
    * whole cluster, which needs the least processor time and memory.
    */
-  readonly placement?: Placement;
+  readonly placement?: Placement | undefined;
   /** How frames travel between threads: through shared memory (the default), or through a message port. */
-  readonly paths?: PathKind;
+  readonly paths?: PathKind | undefined;
   /**
    * Sizes of the quorums by their names in the protocol, such as `{ phase1: 3, phase2: 1 }`; the protocol's own by
    * default. Sizes with which two quorums might have no common member are refused.
    */
-  readonly quorums?: QuorumSizes;
+  readonly quorums?: QuorumSizes | undefined;
   /** With `multi` and `cheap`, the learners that receive the votes: only the one of the leader's node (the default), or all. */
-  readonly learning?: "distinguished" | "every";
+  readonly learning?: "distinguished" | "every" | undefined;
   /** How a collision of Fast Paxos is recovered: by the leader (the default), or by each acceptor itself. */
-  readonly recovery?: "coordinated" | "uncoordinated";
+  readonly recovery?: "coordinated" | "uncoordinated" | undefined;
   /**
    * How a leader of Multi-Paxos makes sure that it still leads before it answers a read: a quorum confirms it each time
    * (the default), or a lease of 200 ms. Leases depend on clocks: none may run more than 10 % faster than another, nor
    * stand still.
    */
-  readonly reads?: "confirmed" | "leased";
+  readonly reads?: "confirmed" | "leased" | undefined;
   /**
    * With `multi` and `cheap`, how long a leader may be silent before another node replaces it, from 200 (the default) to 2,000
    * milliseconds. A longer timeout prevents elections while a thread is busy, but calls wait longer when the leader has failed.
    */
-  readonly electionTimeoutMs?: number;
+  readonly electionTimeoutMs?: number | undefined;
   /** For protocols with signatures: sign and verify in a pool of threads (the default), or in the threads of the roles. */
-  readonly signatures?: SigningPlace;
+  readonly signatures?: SigningPlace | undefined;
   /** Machines from `defineMachine` that run beside the store, with `multi` and `cheap`. */
-  readonly machines?: readonly MachineDefinition[];
+  readonly machines?: readonly MachineDefinition[] | undefined;
   /** The module with a state machine of your own, in place of the key-value store. */
-  readonly machine?: MachineSource;
+  readonly machine?: MachineSource | undefined;
   /**
    * A learner takes a snapshot after it has applied values with this many bytes; 4 MiB by default. A restart applies
    * the later values again.
    */
-  readonly snapshotBytes?: number;
+  readonly snapshotBytes?: number | undefined;
   /** The size of a log file in bytes; 8 MiB by default. */
-  readonly segmentBytes?: number;
+  readonly segmentBytes?: number | undefined;
   /**
    * The limit for the size of the store, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
    * node's share of the memory if that is less.
    */
-  readonly quotaBytes?: number;
+  readonly quotaBytes?: number | undefined;
   /**
    * Receives notices as sentences, for example that a thread ended or a disk failed. By default they are printed to
    * stderr.
    */
-  readonly onNotice?: (notice: string) => void;
+  readonly onNotice?: ((notice: string) => void) | undefined;
 }
 
 /** The valid values of an option: a description, and a test. */

@@ -5,7 +5,7 @@
 import type { Meter } from "@opentelemetry/api";
 import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors/internal";
 import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors/internal";
-import { guardedLogger, startService, toStderr, type RunningService } from "@synod/actors/internal";
+import { guardedLogger, toStderr } from "@synod/actors/internal";
 import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
   checkOptions,
@@ -16,7 +16,7 @@ import {
   planOf,
   rolesOf,
 } from "@synod/cluster/internal/parts";
-import { ConfigurationError, type ClusterOptions, type RoleState } from "@synod/cluster";
+import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
 import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage/internal";
@@ -25,19 +25,24 @@ import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
+import * as Struct from "effect/Struct";
 import { dirname, join } from "node:path";
 import type { Backup } from "./backup/backup-file.ts";
 import { Backups } from "./backup/backups.ts";
 import { NodeBackup } from "./backup/continuous/node-backup.ts";
-import type { BackupSource, BackupStatus } from "./backup/continuous/writer.ts";
+import type { BackupSource } from "./backup/continuous/writer.ts";
 import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
 import { RevokedOfNode } from "./certificates/revoked.ts";
-import type { NodeConfig } from "./config/node-config.ts";
+import { clusterSettings, type NodeConfig } from "./config/node-config.ts";
+import type { EtcdSettings } from "./etcd/server-thread.ts";
+import { etcdUrlOf } from "./etcd/url.ts";
 import { followKeys, readKeys } from "./keys.ts";
+import type { NodeStatus } from "./node-status.ts";
 import { observe } from "./observe/observe.ts";
-import { Observer, type Observation } from "./observe/observer.ts";
+import { Observer } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
+import type { PeerOfNode } from "./peers/peer-state.ts";
 import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
 import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";
 
@@ -50,13 +55,15 @@ export interface NodeOptions {
   readonly meter?: Meter;
   /** Called when the node was removed from the cluster and has stopped for good. */
   readonly onRemoved?: () => void;
-  /** Called when the thread of the roles has ended too often and stays down. Only a new process can help. */
+  /** Called when the thread of the roles or the server for clients of etcd stays down. Only a new process can help. */
   readonly onGivenUp?: (why: string) => void;
   /** Only for the peer that runs the node. */
   readonly peer?: {
     readonly answer: (question: unknown) => Promise<unknown>;
     readonly onLost: (why: string) => void;
     readonly token?: string | undefined;
+    readonly about: PeerOfNode;
+    readonly etcd?: EtcdSettings | undefined;
   };
 }
 
@@ -71,66 +78,17 @@ const known: Known<NodeOptions> = {
 
 export type NodeError = ConfigurationError | StorageError | ActorError;
 
-export interface NodeStatus {
-  readonly cluster: string;
-  readonly node: number;
-  readonly roles: readonly RoleState[];
-  /** The address for clients of etcd, such as "http://10.0.0.1:2379". */
-  readonly etcd?: string | undefined;
-  /** The version of Synod, or "bundled". */
-  readonly release: string;
-  readonly isPeer?: boolean | undefined;
-  /** How many members must work, if the members are fixed or the setting `quorums` replaces the majority. */
-  readonly quorum?: number | undefined;
-  /** When its certificate and the authority that signed it expire, in milliseconds since 1970; only with TLS. */
-  readonly certificateEndsMs?: number | undefined;
-  readonly authorityEndsMs?: number | undefined;
-  /** Undefined if the node has no continuous backup. */
-  readonly backup?: BackupStatus | undefined;
-}
-
-const supervisors = new WeakMap<Node, Supervisor>();
-const observers = new WeakMap<Node, Observer>();
-const revocations = new WeakMap<Node, RevokedOfNode>();
-const continuousBackups = new WeakMap<Node, NodeBackup>();
-
-/** Completes when the node holds its clients, or when it does not. It holds them while its backup has writes that it lacks. */
-export function whenHolding(node: Node, holds: boolean): Effect.Effect<void> {
-  const backup = continuousBackups.get(node);
-  if (backup === undefined) return holds ? Effect.never : Effect.void;
-  return Effect.promise((signal) => backup.whenHolding(holds, signal));
-}
-
-export function revokedOf(node: Node): RevokedOfNode {
-  return revocations.get(node) ?? new RevokedOfNode();
-}
-
-/** The reports from which the metrics of a node are read. */
-export function observationOf(node: Node): Promise<Observation> {
-  return observers.get(node)?.look() ?? Promise.reject(new TypeError("the node was not started"));
-}
-
-/** A node is not ready while its server for clients of etcd starts, because a load balancer would send these to it. */
-export function setAwaitsEtcd(node: Node, awaitsEtcd: boolean): void {
-  const observer = observers.get(node);
-  if (observer !== undefined) observer.awaitsEtcd = awaitsEtcd;
-}
-
-/** Tells a node the present addresses of other nodes. A thread that has just ended gets them with the next call. */
-export function locate(node: Node, addresses: Readonly<Record<number, string>>): Promise<void> {
-  return runPromise(Effect.ignore(supervisors.get(node)?.locate(addresses) ?? Effect.void));
-}
-
-/** Runs the service of a module in the thread of a node's roles. @param main the functions that it may call */
-export async function serviceOf<Control>(node: Node, url: string, main: object): Promise<RunningService<Control>> {
-  const supervisor = supervisors.get(node);
-  if (supervisor === undefined) throw new TypeError("the node was not started");
-  return startService(main, (port) => runPromise(supervisor.accept(port, url)));
+/** What the peer that runs a node needs of it. */
+interface NodeParts {
+  readonly supervisor: Supervisor;
+  readonly observer: Observer;
+  readonly revoked: RevokedOfNode;
 }
 
 export class Node implements AsyncDisposable {
   readonly config: NodeConfig;
-  readonly #supervisor: Supervisor;
+  /** Only for the peer that runs the node. */
+  readonly parts: NodeParts;
   readonly #backups: Backups;
   readonly #observedAt: () => Place | undefined;
   /** Each report takes time from the roles. */
@@ -139,14 +97,9 @@ export class Node implements AsyncDisposable {
   #quorum: number | undefined;
   #close: () => Promise<void> = async () => undefined;
 
-  private constructor(
-    config: NodeConfig,
-    supervisor: Supervisor,
-    backups: Backups,
-    observedAt: () => Place | undefined,
-  ) {
+  private constructor(config: NodeConfig, parts: NodeParts, backups: Backups, observedAt: () => Place | undefined) {
     this.config = config;
-    this.#supervisor = supervisor;
+    this.parts = parts;
     this.#backups = backups;
     this.#observedAt = observedAt;
   }
@@ -168,7 +121,9 @@ export class Node implements AsyncDisposable {
     const { onRemoved, onGivenUp, meter, machines = [] } = options;
     const onNotice = guardedLogger(options.onNotice ?? toStderr);
     yield* Effect.promise(inProgramOnly);
-    const { cluster, node, data } = config;
+    const { cluster, node, data, etcd } = config;
+    // Only a node that serves clients of etcd loads that code.
+    const server = etcd && (yield* Effect.promise(() => import("./etcd/serve-node.ts")));
     const checked = yield* checkOptions({ ...optionsOf(config), machines });
     const { plan, snapshotBytes, segmentBytes, machine = storeModuleOf(plan, cluster) } = checked;
     const { name: machineName, version, behaviour } = yield* loadMachineIdentity(machine);
@@ -218,6 +173,7 @@ export class Node implements AsyncDisposable {
     // Health checks are answered while the node still reads its log, which may take longer than a health check waits.
     const observer = new Observer({ node: String(node), cluster, protocol: config.protocol });
     observer.shows(keys);
+    observer.awaitsEtcd = etcd !== undefined;
     observer.witnesses = plan.access.witnesses ?? [];
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
     const whenStarted = Promise.withResolvers<Node>();
@@ -228,8 +184,8 @@ export class Node implements AsyncDisposable {
       onNotice("the files of the certificates have changed, and the node uses the new ones", "certificate");
       runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
     };
-    if (keys !== undefined) {
-      const followed = new RenewableKeys(keys);
+    const followed = keys && new RenewableKeys(keys);
+    if (followed !== undefined) {
       // Threads get a copy, which must not change afterwards.
       followed.watch(({ authority, certificate, key, crl }) => renew({ authority, certificate, key, crl }));
       yield* followKeys(config, followed, (notice) => onNotice(notice, "certificate"));
@@ -274,15 +230,16 @@ export class Node implements AsyncDisposable {
     const isWitness = observer.witnesses.includes(node);
     observer.backup =
       backup && (yield* backup.run(data, { node, isWitness, recoveredThrough, snapshots, tail, onNotice }));
-    const started = new Node(config, supervisor, backups, observedAt);
+    const started = new Node(config, { supervisor, observer, revoked }, backups, observedAt);
     started.#peer = options.peer;
     // The plan has only the first members, so it says nothing about the majority of members that change.
     if (config.quorums !== undefined || plan.joiners === undefined) started.#quorum = plan.leastAcceptors;
-    supervisors.set(started, supervisor);
-    observers.set(started, observer);
-    revocations.set(started, revoked);
-    if (backup !== undefined) continuousBackups.set(started, backup);
     whenStarted.resolve(started);
+    if (etcd !== undefined && server !== undefined) {
+      const settings = options.peer?.etcd ?? { addresses: [{ ...etcd, flag: "--etcd" }] };
+      const served = { ...started.parts, config, keys: followed, backup, peer: options.peer?.about, onNotice };
+      yield* Effect.forkScoped(Effect.map(server.serveNode(served, settings), (why) => onGivenUp?.(why)));
+    }
     return started;
   });
 
@@ -304,16 +261,10 @@ export class Node implements AsyncDisposable {
 
   async status(): Promise<NodeStatus> {
     const { cluster, node, isPeer } = this.config;
-    const roles = rolesOf(this.#supervisor.actors, await runPromise(this.#supervisor.report));
-    const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observers.get(this)?.validity };
-    return {
-      cluster,
-      node,
-      roles,
-      etcd: etcdUrlOf(this.config),
-      ...about,
-      backup: observers.get(this)?.backup?.status,
-    };
+    const { supervisor, observer } = this.parts;
+    const roles = rolesOf(supervisor.actors, await runPromise(supervisor.report));
+    const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observer.validity };
+    return { cluster, node, roles, etcd: etcdUrlOf(this.config), ...about, backup: observer.backup?.status };
   }
 
   /** Answers a question of a client to this node. Question and answer are JSON. */
@@ -376,30 +327,8 @@ export const makeNodeFolder = Effect.fnUntraced(function* (
   });
 });
 
-/**
- * The URL at which other machines reach this node's server for clients of etcd. The server listens on one address, or
- * on all addresses of the machine.
- */
-export function etcdUrlOf({ etcd, etcdTls, tls, advertise }: NodeConfig): string | undefined {
-  if (etcd === undefined) return undefined;
-  const host = /^(::|0\.0\.0\.0)$/.test(etcd.host) ? advertise.host : etcd.host;
-  return `${(etcdTls ?? tls) === "plain" ? "http" : "https"}://${showPlace({ host, port: etcd.port })}`;
-}
-
 export function optionsOf(config: NodeConfig): ClusterOptions {
-  const { protocol, quorums, reads, electionTimeoutMs, machine, snapshotBytes, segmentBytes, quotaBytes, nodes } =
-    config;
-  return {
-    protocol,
-    nodes: Object.keys(nodes).length,
-    ...(quorums === undefined ? {} : { quorums }),
-    ...(reads === undefined ? {} : { reads }),
-    ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
-    ...(machine === undefined ? {} : { machine }),
-    ...(snapshotBytes === undefined ? {} : { snapshotBytes }),
-    ...(segmentBytes === undefined ? {} : { segmentBytes }),
-    ...(quotaBytes === undefined ? {} : { quotaBytes }),
-  };
+  return { ...Struct.pick(config, clusterSettings), machine: config.machine, nodes: Object.keys(config.nodes).length };
 }
 
 function readQuestion(text: string): Readonly<Record<string, unknown>> {

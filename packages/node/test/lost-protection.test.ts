@@ -2,8 +2,7 @@
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
 import { loadClientConfig } from "../src/config/client-config.ts";
-import { loadNodeConfig } from "../src/config/load-node-config.ts";
-import { loadPeerConfig } from "../src/config/load-peer-config.ts";
+import { loadNodeConfig, loadPeerConfig } from "../src/config/load-config.ts";
 import { newFile } from "./folders.ts";
 
 const secret = "a secret for this test";

@@ -133,7 +133,7 @@ test("the joining node of a peer has the generation of its cluster before it mee
   };
   const host = new PeerHost({
     ...{ config, folder: new PeerFolder(config.data), keys: new PeerKeys(config), options: {}, ...quiet },
-    ...{ answer: vi.fn(), whyNotReady: () => "", beside: () => Effect.void, onLost: () => undefined },
+    ...{ answer: vi.fn(), whyNotReady: () => "", about: vi.fn(), onGivenUp: vi.fn(), onLost: () => undefined },
   });
   onTestFinished(() => host.releasePort());
   const recovered = { cluster: "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11", generation: 306 };

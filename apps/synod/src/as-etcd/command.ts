@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import { failNode, ProgramError, Refused } from "@synod/cli/failure";
-import { startPeer } from "../node/run-peer.ts";
+import { startNode } from "../node/run.ts";
 import { print } from "@synod/cli/output";
 import { version } from "../version.ts";
 import { importAdvice } from "./etcd-folder.ts";
@@ -54,11 +54,11 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   for (const notice of given.notices) tell(notice);
   for (const place of furtherListen) yield* forward(place, peer.listen);
   // etcd has no flag for this.
-  const { backup } = "SYNOD_BACKUP" in process.env ? yield* loadBackupConfig({}) : { backup: undefined };
+  const { backup } = "SYNOD_BACKUP" in process.env ? yield* loadBackupConfig({}, peer.data) : { backup: undefined };
   const isChanging = forcesNewCluster !== (yield* wasForced(peer));
   if (isChanging) yield* requireFree([{ ...peer.listen, flag: "--listen-peer-urls" }, ...etcd.addresses]);
   if (forcesNewCluster) yield* forceOnce(peer, tell);
-  const { ended } = yield* startPeer({ ...peer, backup }, format, options, etcd);
+  const { ended } = yield* startNode({ ...peer, backup }, format, { ...options, etcd });
   if (!forcesNewCluster) yield* allowForcingAgain(peer);
   yield* ended;
 });

@@ -1,5 +1,6 @@
 /** The settings of a continuous backup, for nodes and for the commands that read it. */
 import * as Schema from "effect/Schema";
+import { sep } from "node:path";
 import { credentialVariables } from "../backup/continuous/s3-server.ts";
 import { bucketOf } from "../backup/continuous/s3-target.ts";
 import type { Conflict } from "./faults.ts";
@@ -38,7 +39,9 @@ export function backupConfigOf({ target, keyFile, ...rest }: BackupConfig, setti
   };
 }
 
-export function* backupConflicts({ target, endpoint, keyFile }: BackupConfig): Generator<Conflict> {
+export function* backupConflicts({ target, endpoint, keyFile }: BackupConfig, data?: string): Generator<Conflict> {
+  if (data !== undefined && `${target}${sep}`.startsWith(`${data}${sep}`))
+    yield [["backup", "target"], "it is in the data folder, and would be lost with it; use another disk"];
   const isBucket = bucketOf(target) !== undefined;
   if (isBucket && endpoint === undefined) yield [["backup", "endpoint"], `missing; ${expectedEndpoint}`];
   if (!isBucket && endpoint !== undefined)

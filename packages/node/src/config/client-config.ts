@@ -6,10 +6,9 @@ import { ConfigurationError } from "@synod/cluster/internal/errors";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
-import { checkCertificateFiles, keysIn, type CheckedFiles } from "../certificates/certificate-files.ts";
+import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
 import { FileKeys } from "../certificates/renewable-keys.ts";
 import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
-import type { CertificateFiles } from "./node-config.ts";
 import { splitList, type Settings } from "./settings.ts";
 import { nothingGiven, plainFaults, readSources, secretIn, showCause, type Sources } from "./sources.ts";
 import { readTextFile } from "./text-file.ts";
@@ -70,9 +69,12 @@ export const loadClientConfig = Effect.fnUntraced(function* (
   if ("secretFile" in settings.all || (secret !== undefined && !("tls" in settings.all)))
     return yield* withSecret(settings, secret, misspelt);
   const { whole, sound, faults } = check(clientFields, settings);
-  const files = filesOf(sound, settings);
+  const files = typeof sound.tls === "object" ? settings.filesOf("tls", sound.tls) : undefined;
   const checked = files && checkCertificateFiles(files);
-  const conflicts = [...credentialConflicts(sound), ...fileConflicts(files, checked)];
+  const conflicts = [
+    ...credentialConflicts(sound),
+    ...(checked?.faults ?? []).map(([file, why]): Conflict => [["tls", file], why]),
+  ];
   yield* failWithAll([...misspelt, ...faults, ...showConflicts(settings, conflicts)]);
   if (whole === undefined)
     return yield* Effect.die(new Error("the settings are incomplete, but no fault was reported"));
@@ -128,21 +130,6 @@ function readPlaces(said: string): readonly Place[] | undefined {
   return places.length > 0 && places.every((each) => each !== undefined) ? places : undefined;
 }
 
-/** The certificate files of a client, which may have only the authority's. */
-type ClientFiles = Pick<CertificateFiles, "authority"> & Partial<CertificateFiles>;
-
-function filesOf({ tls }: Partial<ClientSettings>, settings: Settings): ClientFiles | undefined {
-  if (typeof tls !== "object") return undefined;
-  const absolute = (name: keyof CertificateFiles, file: string): string => settings.fileOf(["tls", name], file);
-  const { authority, certificate, key, crl } = tls;
-  return {
-    authority: absolute("authority", authority),
-    ...(certificate === undefined ? {} : { certificate: absolute("certificate", certificate) }),
-    ...(key === undefined ? {} : { key: absolute("key", key) }),
-    ...(crl === undefined ? {} : { crl: absolute("crl", crl) }),
-  };
-}
-
 function* credentialConflicts({ tls, token }: Partial<ClientSettings>): Generator<Conflict> {
   if (typeof tls !== "object") return;
   const { certificate, key } = tls;
@@ -154,10 +141,4 @@ function* credentialConflicts({ tls, token }: Partial<ClientSettings>): Generato
   if (certificate !== undefined && key === undefined) {
     yield [["tls", "key"], "missing; expected the file of the certificate's key"];
   }
-}
-
-function* fileConflicts(files: ClientFiles | undefined, checked: CheckedFiles | undefined): Generator<Conflict> {
-  if (files === undefined || checked === undefined) return;
-  const { faults } = checked;
-  for (const [file, message] of faults) yield [["tls", file], message];
 }

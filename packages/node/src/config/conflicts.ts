@@ -1,16 +1,19 @@
 /** Finds settings that are valid by themselves but contradict each other. */
 import { checkOptions, type ClusterOptions } from "@synod/cluster/internal";
+import { maxAcceptors } from "@synod/protocol/internal";
 import { isThere } from "@synod/storage/internal";
-import { showPlace } from "@synod/transports/internal/network";
+import { showPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
-import { sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { checkNodeFiles } from "../certificates/certificate-files.ts";
+import { checkCertificateFiles, checkNodeFiles } from "../certificates/certificate-files.ts";
 import { backupConflicts } from "./backup-settings.ts";
 import type { Conflict } from "./faults.ts";
-import type { NodeConfig } from "./node-config.ts";
+import type { NodeConfig, PeerConfig } from "./node-config.ts";
 import { joiningOf, refusalOfProtocol, type Joining } from "./protocols.ts";
+import { readSecrets } from "./secret-text.ts";
 import type { Path } from "./settings.ts";
+import { showCause } from "./sources.ts";
+import { readTextFile } from "./text-file.ts";
 
 /** A configuration in which settings may be missing, because they were not given or are invalid. */
 export type Draft = { readonly [Name in keyof NodeConfig]?: NodeConfig[Name] | undefined };
@@ -111,9 +114,7 @@ function* machineConflicts({ machines = [], machine, protocol }: Draft, { joins 
 function* backupOfNodeConflicts({ backup, data, protocol }: Draft, { joins }: Joining): Generator<Conflict> {
   if (backup === undefined) return;
   if (!joins) yield [["backup"], `expected the protocol multi or cheap; back up ${protocol} with synod snapshot`];
-  if (data !== undefined && `${backup.target}${sep}`.startsWith(`${data}${sep}`))
-    yield [["backup", "target"], "it is in the data folder, and would be lost with it; use another disk"];
-  yield* backupConflicts(backup);
+  yield* backupConflicts(backup, data);
 }
 
 function* tlsConflicts({ tls, etcdTls, clients, cluster, node }: Draft): Generator<Conflict> {
@@ -123,4 +124,37 @@ function* tlsConflicts({ tls, etcdTls, clients, cluster, node }: Draft): Generat
     yield [["clients", "tokens"], "tls is plain, so every client has all permissions; leave one of them out"];
   if (tls === undefined || tls === "plain") return;
   for (const [file, message] of checkNodeFiles(tls, { cluster, node }).faults) yield [["tls", file], message];
+}
+
+export function* peerConflicts(peers: readonly Place[] | undefined, size: number | undefined): Generator<Conflict> {
+  if (peers === undefined) return;
+  const shown = peers.map(showPlace);
+  const twice = shown.find((each, index) => shown.indexOf(each) !== index);
+  if (twice !== undefined) yield [["peers"], `${twice} is listed twice`];
+  if (peers.length === 0 || peers.length > maxAcceptors)
+    yield [["peers"], `expected 1 to ${maxAcceptors} peers, got ${peers.length}`];
+  if (size !== undefined && size < peers.length)
+    yield [["size"], `expected at least the ${peers.length} entries of peers`];
+}
+
+export function* keyConflicts(tls: PeerConfig["tls"] | undefined, hasBoth: boolean): Generator<Conflict> {
+  if (hasBoth) yield [["secretFile"], "expected a secret or the setting tls, got both; leave one of them out"];
+  if (tls === undefined)
+    yield [
+      ["secretFile"],
+      "missing; expected the secret that all peers share, certificates of your own, or tls: plain",
+    ];
+  if (tls === undefined || tls === "plain") return;
+  if ("key" in tls) {
+    const { faults, identity } = checkCertificateFiles(tls);
+    for (const [file, message] of faults) yield [["tls", file], message];
+    if (identity !== undefined)
+      yield [["tls", "certificate"], "it belongs to a cluster from synod init; peers need others"];
+    return;
+  }
+  try {
+    readSecrets("secret" in tls ? tls.secret : readTextFile(tls.secretFile));
+  } catch (cause) {
+    yield "secret" in tls ? [["secret"], showCause(cause)] : [["secretFile"], `${tls.secretFile}: ${showCause(cause)}`];
+  }
 }

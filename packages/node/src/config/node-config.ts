@@ -4,6 +4,17 @@
 import type { MachineModule, QuorumSizes } from "@synod/actors";
 import type { Permission, Place } from "@synod/transports/network";
 
+/** The settings that are options of `Cluster.start`, too. */
+export const clusterSettings = [
+  "protocol",
+  "quorums",
+  "reads",
+  "electionTimeoutMs",
+  "snapshotBytes",
+  "segmentBytes",
+  "quotaBytes",
+] as const;
+
 export interface NodeConfig {
   /** The UUID of the cluster, in lower case. */
   readonly cluster: string;

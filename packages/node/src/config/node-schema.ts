@@ -1,11 +1,12 @@
-/**
- * The valid values of each setting of a node.
- */
+/** The valid values of each setting of a node and of a peer. */
 import { electionTimeouts, maxAcceptors, maxNode } from "@synod/protocol/internal";
-import { isClientName, permissions } from "@synod/transports/internal/network";
+import { isClientName, permissions, readPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Schema from "effect/Schema";
+import * as Struct from "effect/Struct";
+import { isIP } from "node:net";
+import { defaultPort } from "../peers/own-place.ts";
 import { backupSettings } from "./backup-settings.ts";
 import { oneOf, place, plainOr, text, wholeNumber, written, type Written } from "./written.ts";
 
@@ -117,3 +118,39 @@ export const nodeFields = {
 
 /** Settings that are valid by themselves. They may still contradict each other. */
 export type NodeSettings = Schema.Struct.Type<typeof nodeFields>;
+
+const expectedPeers = "expected HOST or HOST:PORT of all peers, such as a.example,b.example,c.example";
+
+export const peerFields = {
+  ...Struct.omit(nodeFields, ["cluster", "node", "joining", "nodes", "joined"]),
+  peers: listOf(expectedPeers, readPeer).pipe(Schema.annotateKey({ messageMissingKey: expectedPeers })),
+  name: Schema.optional(
+    written("expected up to 253 letters, digits and . : _ -", (said) =>
+      /^[\w.:-]{1,253}$/.test(said) ? said : undefined,
+    ),
+  ),
+  size: Schema.optional(wholeNumber(1, maxAcceptors)),
+  aliases: Schema.optional(listOf("expected a host name or an address, without a port", readAlias)),
+  secretFile: Schema.optional(text("expected the file with the secret")),
+  tls: Schema.optional(nodeFields.tls),
+  protocol: Schema.optional(oneOf(["multi"])),
+} as const;
+
+function readPeer(said: string): Place | undefined {
+  const host = said.toLowerCase().replace(/^\[(.*)\]$/, "$1");
+  const place = /^[\w.-]+$/.test(host) || isIP(host) !== 0 ? { host, port: defaultPort } : readPlace(host);
+  return place?.port === 0 || place?.host.includes("/") ? undefined : place;
+}
+
+function readAlias(said: string): string | undefined {
+  return /^[\w.-]{1,253}$/.test(said) || isIP(said) !== 0 ? said : undefined;
+}
+
+/** A list of YAML, or a text with commas. */
+function listOf<Item>(expected: string, read: (said: string) => Item | undefined) {
+  const readAll = (said: string): readonly Item[] | undefined => {
+    const items = said.split(",").flatMap((each) => (each.trim() === "" ? [] : [read(each.trim())]));
+    return items.every((each) => each !== undefined) ? items : undefined;
+  };
+  return Schema.Union([Schema.Array(written(expected, read)), written(expected, readAll)]);
+}

@@ -85,6 +85,15 @@ export class Settings {
     const isInHome = file.startsWith("~/") && statSync(literal, { throwIfNoEntry: false }) === undefined;
     return isInHome ? resolve(homedir(), `.${file.slice(1)}`) : literal;
   }
+
+  /** The same for a section in which each setting names a file. */
+  filesOf<Files extends Readonly<Record<string, string | undefined>>>(
+    section: string,
+    files: Files,
+  ): { readonly [Name in keyof Files]: Files[Name] & string } {
+    const named = Object.entries(files).map(([name, file]) => [name, file && this.fileOf([section, name], file)]);
+    return Object.fromEntries(named.filter(([, file]) => file !== undefined));
+  }
 }
 
 function withSetting(map: SettingMap, [name, ...inner]: readonly string[], setting: Setting): SettingMap {

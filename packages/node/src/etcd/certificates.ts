@@ -10,19 +10,6 @@ import { readCrlFile } from "../certificates/crl-file.ts";
 import { renewKeys, watchFiles } from "../certificates/renewable-keys.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
-import { followKeys, readKeys } from "../keys.ts";
-
-type Followed = Effect.fn.Return<RenewableKeys | undefined, ConfigurationError, Scope.Scope>;
-
-/** The keys of the node itself; undefined for a cluster without TLS. */
-export const followNodeKeys = Effect.fnUntraced(function* (config: NodeConfig): Followed {
-  const first = yield* readKeys(config).pipe(Effect.mapError(({ message }) => new ConfigurationError({ message })));
-  if (first === undefined) return undefined;
-  const keys = new RenewableKeys(first);
-  // The node watches the same files, and logs their faults.
-  yield* followKeys(config, keys, () => undefined);
-  return keys;
-});
 
 type Files = Exclude<NonNullable<NodeConfig["etcdTls"]>, "plain">;
 
@@ -30,7 +17,7 @@ type Files = Exclude<NonNullable<NodeConfig["etcdTls"]>, "plain">;
 export const followEtcdKeys = Effect.fnUntraced(function* (
   files: Files | "plain",
   tell: (notice: string) => void,
-): Followed {
+): Effect.fn.Return<RenewableKeys | undefined, ConfigurationError, Scope.Scope> {
   if (files === "plain") return undefined;
   const keys = new RenewableKeys(
     yield* Effect.try({

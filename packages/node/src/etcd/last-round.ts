@@ -7,7 +7,7 @@ import { clusterStatusOf, type RoleState } from "@synod/client/internal";
 import { membersOf } from "@synod/client/internal/prompt";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
 import { performance } from "node:perf_hooks";
-import type { NodeStatus } from "../node.ts";
+import type { NodeStatus } from "../node-status.ts";
 
 export interface Answer {
   readonly node: number;

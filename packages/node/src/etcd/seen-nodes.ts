@@ -9,8 +9,8 @@ import { performance } from "node:perf_hooks";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { setImmediate } from "node:timers/promises";
 import type { NodeConfig } from "../config/node-config.ts";
-import type { NodeStatus } from "../node.ts";
-import type { PeerOfNode } from "../peers/peer.ts";
+import type { NodeStatus } from "../node-status.ts";
+import type { PeerOfNode } from "../peers/peer-state.ts";
 import { LastRound, type Answer } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */

@@ -8,7 +8,7 @@ import { oneFullHandshake, RenewableKeys, showPlace, trustAnchorsOf } from "@syn
 import type { TlsOptions } from "node:tls";
 import { threadId } from "node:worker_threads";
 import type { NodeConfig } from "../config/node-config.ts";
-import type { PeerOfNode } from "../peers/peer.ts";
+import type { PeerOfNode } from "../peers/peer-state.ts";
 import { AnnouncedMembers } from "./announced-members.ts";
 import { ClientJudge } from "./client-judge.ts";
 import type { Measured } from "./metrics.ts";
@@ -43,17 +43,7 @@ export interface ServerKeys {
 }
 
 export interface ServerPlan {
-  readonly config: Pick<
-    NodeConfig,
-    | "cluster"
-    | "node"
-    | "tls"
-    | "isPeer"
-    | "advertise"
-    | "electionTimeoutMs"
-    | "etcdHistorySeconds"
-    | "etcdHistoryBytes"
-  >;
+  readonly config: NodeConfig;
   readonly settings: EtcdSettings;
   readonly keys: ServerKeys;
   /** The peer that runs the node, with the name that its founders give the cluster. */

@@ -7,6 +7,7 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
+import type { EtcdSettings } from "../etcd/server-thread.ts";
 import { readKeys } from "../keys.ts";
 import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
@@ -18,19 +19,28 @@ import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf } from "./peer-node.ts";
-import { lineageOf, type PeerAnswer } from "./peer-state.ts";
+import { lineageOf, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
 import { listenForPeers } from "./questions.ts";
+
+export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
+  /** False for a peer that may only join a cluster that exists. */
+  readonly mayFound?: boolean;
+  /** Set if an administrator announces the members, as in etcd. */
+  readonly announced?: AnnouncedSettings;
+  /** The settings of the server for clients of etcd that only etcd's own flags can give. */
+  readonly etcd?: EtcdSettings;
+}
 
 export interface HostParts {
   readonly config: PeerConfig;
   readonly folder: PeerFolder;
   readonly keys: PeerKeys;
-  readonly options: Omit<NodeOptions, "onRemoved" | "peer"> & { readonly announced?: AnnouncedSettings };
+  readonly options: PeerOptions;
   /** Answers another peer. */
   readonly answer: (question: unknown) => Promise<PeerAnswer>;
   readonly whyNotReady: () => string;
-  /** Runs beside each node, until that node stops. */
-  readonly beside: (node: Node, founders: readonly Founder[]) => Effect.Effect<void, never, Scope.Scope>;
+  readonly about: (founders: readonly Founder[], node: number) => PeerOfNode;
+  readonly onGivenUp: (why: string) => void;
   readonly onNotice: (notice: string, event: NoticeEvent) => void;
   readonly onLost: () => void;
 }
@@ -85,7 +95,7 @@ export class PeerHost {
   }
 
   async start(own: OwnPlace, founders: readonly Founder[], number: number): Promise<void> {
-    const { folder, answer, beside, onNotice } = this.#parts;
+    const { folder, answer, about, onNotice, onGivenUp } = this.#parts;
     const config = this.#nodeConfig(own, founders, number);
     const address = showPlace(own.address);
     if (folder.record.address !== address) folder.keep({ address });
@@ -93,11 +103,13 @@ export class PeerHost {
     await runPromise(readKeys(config));
     const scope = await this.#takePort();
     const lose = (why: string): void => void (this.#scope === scope && this.lose(why));
+    const { mayFound: _, announced, etcd, ...ofNode } = this.#parts.options;
     const options = {
-      ...this.#parts.options,
+      ...ofNode,
       onNotice,
+      onGivenUp,
       onRemoved: () => lose("it was removed"),
-      peer: { answer, onLost: lose, token: this.#parts.options.announced && folder.record.token },
+      peer: { answer, onLost: lose, token: announced && folder.record.token, about: about(founders, number), etcd },
     };
     try {
       this.#node = await runPromise(Scope.provide(Node.scoped(config, options), scope));
@@ -107,7 +119,6 @@ export class PeerHost {
       lose(errorMessage(failure));
     }
     if (this.#isLost || this.#node === undefined) return this.listen();
-    await runPromise(Scope.provide(beside(this.#node, founders), scope));
     onNotice(`${own.name} runs node ${number} at ${address}, with its data in ${config.data}`, "started");
   }
 

@@ -4,7 +4,7 @@ import { connectWith } from "@synod/client/internal";
 import type { Founder, NodeView } from "@synod/protocol/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import type { CertificateFiles, NodeConfig, PeerConfig } from "../config/node-config.ts";
-import { observationOf, type Node } from "../node.ts";
+import type { Node } from "../node.ts";
 import { lineageOf } from "./peer-state.ts";
 
 export interface NodePlace {
@@ -34,7 +34,7 @@ export async function viewOf(node: Node, met: readonly number[]): Promise<NodeVi
   if (status === undefined) return undefined;
   const members = String(status["members"]).split(",").map(Number);
   const lacksLeader = status["leader"] === 0;
-  const { threads } = await observationOf(node);
+  const { threads } = await node.parts.observer.look();
   return {
     membership: Number(status["membership"]),
     members,

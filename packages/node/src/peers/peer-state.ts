@@ -1,4 +1,5 @@
 /** Reads the state of a peer from a file or from the network, where it may be anything. */
+import type { OfCluster } from "@synod/machines/internal";
 import type { Founder, Majority, NodeView, PeerRecord, PeerState } from "@synod/protocol/internal";
 import { createHash } from "node:crypto";
 
@@ -83,4 +84,14 @@ export function clusterOf(founders: readonly Founder[]): string {
   return [hex.slice(0, 8), hex.slice(8, 12), `8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
     "-",
   );
+}
+
+/** What the server for clients of etcd needs of the peer that runs its node. */
+export interface PeerOfNode {
+  readonly name: string;
+  readonly founders: readonly Founder[];
+  /** Its id among the announced members, and what their machine needs; undefined if members are not announced. */
+  readonly announced: (Required<OfCluster> & { readonly id: number }) | undefined;
+  /** Stores the addresses of the announced members after a change, and asks the other peers to do so. */
+  readonly storeAddresses: () => Promise<void>;
 }

@@ -1,52 +1,32 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
-import type { NoticeEvent } from "@synod/actors";
+import { runPromise, type NoticeEvent } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
-import { inProgramOnly, peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
+import { inProgramOnly, peerNames, type AnnouncedMember } from "@synod/machines/internal";
 import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, isThere, StorageError } from "@synod/storage/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
-import type * as Scope from "effect/Scope";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { PeerConfig } from "../config/node-config.ts";
 import { KeysError } from "../keys.ts";
-import { locate, observationOf, revokedOf, type Node, type NodeOptions } from "../node.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { endCalls } from "../recovery/former-nodes.ts";
-import { Announcements, type AnnouncedSettings } from "./announcements.ts";
+import { Announcements } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
 import { whyNotToForm } from "./earlier-backup.ts";
 import { beginOrGiveWay } from "./first-start.ts";
 import { isReplaced, runningLater, workingEarlier } from "./generations.ts";
 import { localPlaceOf, needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
-import { PeerHost } from "./peer-host.ts";
+import { PeerHost, type PeerOptions } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { PeerLock } from "./peer-lock.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { callerOf, clusterOf, type PeerAnswer } from "./peer-state.ts";
+import { callerOf, clusterOf, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
 import { askAll, showAsked, type Asked } from "./questions.ts";
-
-export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {
-  /** Runs beside each node of the peer, until that node stops. */
-  readonly beside?: (node: Node, peer: PeerOfNode) => Effect.Effect<void, never, Scope.Scope>;
-  /** False for a peer that may only join a cluster that exists. */
-  readonly mayFound?: boolean;
-  /** Set if an administrator announces the members, as in etcd. */
-  readonly announced?: AnnouncedSettings;
-}
-
-export interface PeerOfNode {
-  readonly name: string;
-  readonly founders: readonly Founder[];
-  /** Its id among the announced members, and what their machine needs; undefined if members are not announced. */
-  readonly announced: (Required<OfCluster> & { readonly id: number }) | undefined;
-  /** Stores the addresses of the announced members after a change, and asks the other peers to do so. */
-  readonly storeAddresses: () => Promise<void>;
-}
 
 interface Claimed {
   readonly cluster: string;
@@ -81,7 +61,7 @@ export class Peer implements AsyncDisposable {
   #workingCallerAt: string | undefined;
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
-  /** Aborts with the reason when the peer ends. */
+  /** Aborts with the reason when the peer ends, or its node gives up. */
   readonly #over = new AbortController();
   /** Why the keys could not be read last time. It is logged only once. */
   #keysFault: string | undefined;
@@ -103,7 +83,11 @@ export class Peer implements AsyncDisposable {
     this.#host = new PeerHost({
       ...{ config, options, folder: this.#folder, keys: this.#keys, answer: this.#answer },
       whyNotReady: () => this.#waiting?.reason ?? "it is starting",
-      beside: (node, founders) => this.#beside(node, founders),
+      about: (founders, node) => this.#about(founders, node),
+      onGivenUp: (message) => {
+        this.#over.abort(new ConfigurationError({ message }));
+        options.onGivenUp?.(message);
+      },
       onNotice: (notice, event) => this.#hear(notice, event),
       onLost: () => {
         this.#announcements?.lose();
@@ -134,11 +118,13 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * What a client needs. Rejects if the peer ends first. It resolves only when its node is a member, because a rollout stops
-   * the next instance of a service as soon as this one serves.
+   * What a client needs. Rejects if the peer ends first. It resolves only when its node is a member and serves its clients of etcd, because
+   * a rollout stops the next instance of a service as soon as this one serves.
    */
   async connection(): Promise<{ readonly endpoints: readonly string[]; readonly tls: TlsKeys | "plain" }> {
-    while (this.#host.node === undefined || !hasJoined(await observationOf(this.#host.node))) {
+    for (;;) {
+      const seen = await this.#host.node?.parts.observer.look();
+      if (seen !== undefined && hasJoined(seen) && seen.awaitsEtcd !== true) break;
       await pause(minPauseMs, this.#over.signal);
       this.#over.signal.throwIfAborted();
     }
@@ -222,8 +208,10 @@ export class Peer implements AsyncDisposable {
     if (isAlone !== this.#folder.record.isAlone) this.#folder.keep({ isAlone });
     const ofCluster = (cluster: readonly Founder[] = []) =>
       running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
+    const addresses = Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address]));
+    // A thread that has just ended gets them in the next round.
     if (this.#host.node !== undefined)
-      await locate(this.#host.node, Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address])));
+      await runPromise(Effect.ignore(this.#host.node.parts.supervisor.locate(addresses)));
     const doubt = own.founders === undefined ? this.#doubtAboutList(others) : undefined;
     if (doubt !== undefined) return doubt;
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(showAsked);
@@ -267,7 +255,7 @@ export class Peer implements AsyncDisposable {
       caller,
       ...(node && announcements?.toTell(place, this.#known)),
     });
-    return askAll(places, this.#keys.keys, questionFor, node && revokedOf(node).keys, (place) => this.#routeTo(place));
+    return askAll(places, this.#keys.keys, questionFor, node?.parts.revoked.keys, (place) => this.#routeTo(place));
   }
 
   /** Follows the rule of `generations.ts`. Returns why the peer must wait, if it must. */
@@ -435,11 +423,10 @@ export class Peer implements AsyncDisposable {
     this.#ask(places, true).catch(() => this.#woken.abort());
   };
 
-  #beside(node: Node, founders: readonly Founder[]): Effect.Effect<void, never, Scope.Scope> {
-    const { member: id = node.config.node } = this.#folder.record;
+  #about(founders: readonly Founder[], node: number): PeerOfNode {
+    const { member: id = node } = this.#folder.record;
     const announced = this.#announcements && { ...this.#announcements.ofCluster(founders), id };
-    const peer = { name: this.#own?.name ?? "", founders, announced, storeAddresses: this.#storeAddresses };
-    return this.#options.beside?.(node, peer) ?? Effect.void;
+    return { name: this.#own?.name ?? "", founders, announced, storeAddresses: this.#storeAddresses };
   }
 
   #hear(notice: string, event: NoticeEvent): void {

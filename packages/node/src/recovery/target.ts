@@ -10,8 +10,7 @@ import { join, resolve } from "node:path";
 import { checkCertificateFiles } from "../certificates/certificate-files.ts";
 import { keysFromSecret } from "../certificates/secret.ts";
 import { check, failWithAll } from "../config/faults.ts";
-import { draftOf, loadNodeConfig } from "../config/load-node-config.ts";
-import { hasPeers, loadPeerConfig } from "../config/load-peer-config.ts";
+import { draftOf, loadNodeConfig, loadPeerConfig } from "../config/load-config.ts";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { nodeFields } from "../config/node-schema.ts";
 import { readSources, showCause, type Sources } from "../config/sources.ts";
@@ -50,8 +49,8 @@ export const loadTarget = Effect.fnUntraced(function* ({
 }: TargetSources): Effect.fn.Return<Target, ConfigurationError> {
   const files = [...named, ...(dir === undefined ? [] : yield* filesIn(dir))];
   const sources = { ...given, file: files[0] };
-  if (files.length <= 1 && hasPeers(sources)) return { peer: yield* loadPeerConfig(sources) };
   const { settings, misspelt } = readSources(sources, nodeVariables);
+  if (files.length <= 1 && "peers" in settings.all) return { peer: yield* loadPeerConfig(sources) };
   if (files.length === 0 && !("cluster" in settings.all)) {
     if (!("data" in settings.all))
       return yield* refuse("name the new cluster: --dir or --config for nodes from synod init, or --data for a peer");

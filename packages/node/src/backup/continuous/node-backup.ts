@@ -25,9 +25,11 @@ export class NodeBackup {
     };
   }
 
-  /** Resolves when the node holds its clients, or when it does not. */
-  async whenHolding(holds: boolean, signal: AbortSignal): Promise<void> {
-    while (this.ofThread.holdsClients[0] !== Number(holds)) await once(this.#changes, "change", { signal });
+  /** Completes when the node holds its clients, or when it does not. */
+  whenHolding(holds: boolean): Effect.Effect<void> {
+    return Effect.promise(async (signal) => {
+      while (this.ofThread.holdsClients[0] !== Number(holds)) await once(this.#changes, "change", { signal });
+    });
   }
 
   /** Writes the backup until the scope closes. */
