@@ -36,5 +36,5 @@ export { lastMembership } from "./backup/continuous/last-membership.ts";
 export { backupOf, replay, type Goal, type Replayed, type ReplayOptions } from "./backup/continuous/replay.ts";
 export { spansOf, type Span } from "./backup/continuous/spans.ts";
 export { verify, type Verified } from "./backup/continuous/verify.ts";
-export type { MachineCode } from "./backup/continuous/replayed-machine.ts";
+export type { MachineCode } from "./replay/replayer.ts";
 export { removeOldFiles } from "./backup/continuous/retention.ts";

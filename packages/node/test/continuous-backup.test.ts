@@ -22,7 +22,7 @@ import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
 import { checkFiles } from "../src/backup/continuous/verify.ts";
 import { loadBackupConfig } from "../src/config/load-config.ts";
-import { compare as compareState, lastRecorded } from "../src/recovery/recorded-digests.ts";
+import { compare as compareState, lastRecorded } from "../src/replay/recorded-digests.ts";
 import { newFolder } from "./folders.ts";
 
 const cluster = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11";

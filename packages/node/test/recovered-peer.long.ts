@@ -1,13 +1,11 @@
 /** The first start of a recovered peer, beside another peer that only answers its questions. */
-import { keyValueModule } from "@synod/actors/internal";
-import { Replica } from "@synod/machines";
 import type { Majority } from "@synod/protocol/internal";
 import { freePorts, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Peer, writeNewCluster, type NewClusterOptions } from "../src/internal.ts";
 import { askAll, listenForPeers } from "../src/peers/questions.ts";
-import { loadMachine } from "../src/recovery/replay.ts";
+import { Replayer } from "../src/replay/replayer.ts";
 import { newFolder } from "./folders.ts";
 import { soon } from "./patience.ts";
 
@@ -15,7 +13,7 @@ const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
 const anyPort = { host: "127.0.0.1", port: 0 };
 const settings = { protocol: "multi", tls: "plain", observe: anyPort, clients: { tokens: [] } } as const;
 
-const replica = new Replica({ machine: await loadMachine(keyValueModule, undefined), node: 1 });
+const { replica } = await Replayer.load({});
 const backup = {
   about: { cluster, machine: replica.machine.name, slot: 0 },
   restoredSlot: 1000,

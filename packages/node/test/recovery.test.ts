@@ -1,6 +1,6 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { keyValueModule, readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors/internal";
-import { encodeActivate, encodeTime, queues, Replica } from "@synod/machines/internal";
+import { readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors/internal";
+import { encodeActivate, encodeTime, queues } from "@synod/machines/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
@@ -19,7 +19,7 @@ import { withCluster } from "../src/peers/peer-node.ts";
 import { lineageOf } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
-import { loadMachine } from "../src/recovery/replay.ts";
+import { Replayer } from "../src/replay/replayer.ts";
 import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
@@ -256,7 +256,7 @@ test("survivors from before an earlier recovery lack the writes since then", asy
 test("the state begins with the newest snapshot of any survivor", async () => {
   const survivor = async (node: number, slot: number) => {
     const config = await nodeWith(node, [{ kind: "Trim", slot, memberships: unchanged }]);
-    const replica = new Replica({ machine: await loadMachine(keyValueModule), node });
+    const { replica } = await Replayer.load({});
     for (let next = 1; next <= slot; next++) replica.apply(next, put("a"), () => undefined);
     const snapshots = new FileSnapshots(join(config.data, `node-${node}`, "learner", "snapshots"), nodeFiles());
     const file = snapshots.begin(slot);

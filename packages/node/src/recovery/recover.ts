@@ -3,7 +3,7 @@ import { isDiskError, keyValueModule } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { checkOptions, loadMachineIdentity } from "@synod/cluster/internal/parts";
-import { encodeHistory, readHistory, StoreError, StoreWithMachines, type Replica } from "@synod/machines/internal";
+import { encodeHistory, readHistory, StoreError, type Replica } from "@synod/machines/internal";
 import { isPhase1Quorum, membersAmong } from "@synod/protocol/internal";
 import { errorMessage } from "@synod/storage/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
@@ -12,8 +12,9 @@ import type * as Scope from "effect/Scope";
 import { resolve } from "node:path";
 import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
 import type { NodeError } from "../node.ts";
+import { Replayer } from "../replay/replayer.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";
-import { loadMachine, replay, revisionOf, type Replayed } from "./replay.ts";
+import { replay, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
 import { clusterOfTarget, foldersOf, settingsOf, withoutRemoved, type Target } from "./target.ts";
 
@@ -105,10 +106,10 @@ const examine = Effect.fnUntraced(function* (
   const survivors = yield* Effect.forEach(folders, (folder) =>
     attempt(folder.path, () => (onProgress(`reading the log in ${folder.path}`), readSurvivor(folder, plan, warn))),
   );
-  const { replica, memberships, ...losses } = yield* Effect.tryPromise({
+  const { replayer, memberships, ...losses } = yield* Effect.tryPromise({
     async try(signal) {
-      const machine = await loadMachine(own ?? storeModuleOf(plan, cluster), machines);
-      return replay(survivors, { plan, machine, signal, warn, onProgress });
+      const replayer = await Replayer.load({ machine: own ?? storeModuleOf(plan, cluster), machines });
+      return { replayer, ...(await replay(survivors, { plan, replayer, signal, warn, onProgress })) };
     },
     catch: (cause) => new ConfigurationError({ message: `${path}: ${errorMessage(cause)}`, cause }),
   });
@@ -120,6 +121,7 @@ const examine = Effect.fnUntraced(function* (
     folders.some(({ isReplaced }) => isReplaced) ||
     replaced.some((each) => each.marker.cluster === cluster && each.generation > generation);
   const periods = memberships.periodsFrom(losses.confirmed.slot + 1).map((period) => period.membership);
+  const { replica, revision } = replayer;
   const slot = replica.appliedSlot;
   return {
     findings: {
@@ -130,7 +132,7 @@ const examine = Effect.fnUntraced(function* (
         !isOutdated &&
         losses.gaps.length === 0 &&
         periods.every((each) => isPhase1Quorum(each.quorums, membersAmong(each, whole))),
-      last: { slot, revision: revisionOf(replica), atMs: timeOfLastWrite(replica) },
+      last: { slot, revision, atMs: timeOfLastWrite(replayer) },
       unconfirmed: changesAfter(replica, losses.confirmed.revision),
     },
     backup: {
@@ -159,9 +161,8 @@ const planOf = Effect.fnUntraced(function* (
 });
 
 /** Writes of keys have marks, and commands of machines have the time of the log. */
-function timeOfLastWrite({ machine }: Replica): number | undefined {
-  if (!(machine instanceof StoreWithMachines)) return undefined;
-  return Math.max(machine.marks?.at(-1)?.atMs ?? 0, machine.contents.now) || undefined;
+function timeOfLastWrite({ store }: Replayer): number | undefined {
+  return store && (Math.max(store.marks?.at(-1)?.atMs ?? 0, store.contents.now) || undefined);
 }
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {

@@ -1,28 +1,20 @@
 /** Rebuilds a state from a backup in memory: restores a snapshot, and applies the log after it. It only reads the backup. */
-import { splitMemberships } from "@synod/driver/internal";
-import { recordsOf, Replica, SnapshotMismatch, type LogPoint } from "@synod/machines/internal";
+import { recordsOf, SnapshotMismatch, type LogPoint, type Replica } from "@synod/machines/internal";
 import { errorCode, errorMessage } from "@synod/storage/internal";
-import type { KeyValueMachine } from "@synod/store/internal";
+import { storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { DecodeError } from "@synod/wire";
 import { randomUUID } from "node:crypto";
 import { readSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  compare,
-  lastRecorded,
-  type Comparison,
-  type Recorded,
-  type LoggedValue,
-} from "../../recovery/recorded-digests.ts";
-import { whyHalted } from "../../recovery/why-halted.ts";
+import { lastRecorded, type Comparison, type LoggedValue, type Recorded } from "../../replay/recorded-digests.ts";
+import { Replayer, ReplayHalted, type MachineCode } from "../../replay/replayer.ts";
 import { encodeBackup, partBytes, type About } from "../backup-file.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
 import { manifestName, type LogEntry, type SnapshotEntry } from "./names.ts";
-import { machineFor, ReplayedStore, type MachineCode } from "./replayed-machine.ts";
-import { partsOf, readManifest } from "./snapshots.ts";
+import { partsOf, readManifest, type Manifest } from "./snapshots.ts";
 import { ambiguityOf, logsAfter } from "./spans.ts";
 
 /** The state as of a time or a revision; with neither, the end of the backup. */
@@ -74,14 +66,19 @@ export async function replay(archive: Archive, options: ReplayOptions = {}): Pro
       ({ last }) => last.slot > snapshot.slot && last.atMs <= atMs && last.revision < revision,
     );
     const recorded = options.recorded ?? (await lastRecorded(newestFirst(archive, logs, options)));
-    const replayed = await new Replay(
-      archive,
-      catalog,
-      { ...options, recorded },
-      { ...begun, snapshot, problems },
-    ).run();
-    const warnings = [ambiguityOf(catalog, atMs), replayed.comparison?.difference];
-    return { ...replayed, warnings: warnings.filter((warning) => warning !== undefined) };
+    const { replayer, about } = begun;
+    const point = await new LogFiles(archive, catalog, options, begun, problems).applyUpToGoal(recorded);
+    const { replica, store, comparison } = replayer;
+    const warnings = [ambiguityOf(catalog, atMs), comparison?.difference].filter((each) => each !== undefined);
+    return {
+      about: { ...about, slot: point.slot },
+      point,
+      replica,
+      store: store?.store,
+      problems,
+      comparison,
+      warnings,
+    };
   }
   if (problems.length > 0) throw new BackupError(`${problems.join("; ")}; there is no earlier snapshot to begin with`);
   if (complete.length > 0) throw new BackupError("the backup begins later; synod backup list shows what it has");
@@ -102,7 +99,8 @@ export async function* newestFirst(
 }
 
 interface Begun {
-  readonly replica: Replica;
+  readonly replayer: Replayer;
+  readonly snapshot: SnapshotEntry;
   readonly about: Omit<About, "slot">;
 }
 
@@ -110,7 +108,7 @@ interface Begun {
 async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, options: ReplayOptions): Promise<Begun> {
   const { temporary = tmpdir(), onProgress, signal } = options;
   const manifest = await readManifest(archive, snapshot);
-  const replica = new Replica({ machine: await machineFor(manifest, options), node: 0 });
+  const replayer = await replayerFor(manifest, options);
   const path = join(temporary, `synod-${randomUUID()}.part`);
   try {
     const file = await open(path, "wx+", 0o600);
@@ -125,7 +123,7 @@ async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, option
         onProgress?.(`reading the snapshot: ${++count} of ${manifest.parts} parts`);
       }
       onProgress?.("loading the snapshot");
-      replica.restore(splitMemberships(contentsOf(file.fd)).parts, snapshot.slot);
+      replayer.restore(contentsOf(file.fd), snapshot.slot);
     } finally {
       await file.close();
     }
@@ -136,7 +134,21 @@ async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, option
     throw new BackupError(`${temporary} cannot hold a copy of the snapshot: ${errorMessage(cause)}`, { cause });
   }
   const { parts: _, ...about } = manifest;
-  return { replica, about: { ...about, cluster: archive.cluster } };
+  return { replayer, snapshot, about: { ...about, cluster: archive.cluster } };
+}
+
+/** Rejects with a BackupError if the code cannot be loaded, or is not that of the backup. */
+async function replayerFor(manifest: Manifest, code: MachineCode): Promise<Replayer> {
+  const replayer = await Replayer.load(code).catch((cause: unknown) => {
+    throw new BackupError(`the code of a machine cannot be loaded: ${errorMessage(cause)}`, { cause });
+  });
+  const { machine } = replayer.replica;
+  const named = (name: string, version: unknown): string =>
+    version === undefined ? name : `${name} version ${version}`;
+  const [found, given] = [named(manifest.machine, manifest.version), named(machine.name, Object(machine).version)];
+  if (found === given) return replayer;
+  const remedy = manifest.machine === storeMachine ? "leave out" : "name its code with";
+  throw new BackupError(`the backup contains ${found}, not ${given}; ${remedy} --machine-module and --machine-factory`);
 }
 
 function* contentsOf(descriptor: number): Generator<Uint8Array, undefined> {
@@ -149,68 +161,53 @@ function* contentsOf(descriptor: number): Generator<Uint8Array, undefined> {
   }
 }
 
-class Replay {
+/** Gives a replayer the log of a backup, and goes round damaged files where others have their slots. */
+class LogFiles {
   readonly #archive: Archive;
   readonly #catalog: Catalog;
   readonly #options: ReplayOptions;
-  readonly #begun: Begun;
-  readonly #store: ReplayedStore | undefined;
+  readonly #replayer: Replayer;
   readonly #problems: string[];
   readonly #nowMs = Date.now();
   /** The last slot of the last file that ends before the time of the goal. */
   readonly #earlySlot: number;
   /** The latest time of all that was applied. */
   #atMs: number;
-  #comparison: Comparison | undefined;
 
-  constructor(
-    archive: Archive,
-    catalog: Catalog,
-    options: ReplayOptions,
-    begun: Begun & { snapshot: SnapshotEntry; problems: string[] },
-  ) {
-    const { machine } = begun.replica;
+  constructor(archive: Archive, catalog: Catalog, options: ReplayOptions, begun: Begun, problems: string[]) {
     this.#archive = archive;
     this.#catalog = catalog;
     this.#options = options;
-    this.#begun = begun;
-    this.#store = machine instanceof ReplayedStore ? machine : undefined;
-    this.#problems = begun.problems;
+    this.#replayer = begun.replayer;
+    this.#problems = problems;
     this.#earlySlot =
       catalog.logs.findLast(({ last }) => last.atMs <= (options.goal?.atMs ?? Infinity))?.last.slot ?? 0;
     this.#atMs = begun.snapshot.atMs;
   }
 
-  async run(): Promise<Omit<Replayed, "warnings">> {
+  async applyUpToGoal(recorded: Recorded | undefined): Promise<LogPoint> {
     const { revision } = this.#options.goal ?? {};
-    const { replica, about } = this.#begun;
-    if (this.#store !== undefined) this.#store.lastRevision = revision ?? Infinity;
-    else if (revision !== undefined) throw new BackupError(`${about.machine} has no revisions; restore as of a time`);
-    this.#applied();
+    const { store, replica } = this.#replayer;
+    if (store !== undefined) store.lastRevision = revision ?? Infinity;
+    else if (revision !== undefined)
+      throw new BackupError(`${replica.machine.name} has no revisions; restore as of a time`);
+    unlessHalted(() => this.#replayer.compareWith(recorded));
     if (!(await this.#applyLogs())) await this.#requireEnd();
     const point = this.#point;
-    if (revision !== undefined && point.revision > revision) {
-      const nearest = `choose ${this.#store?.previousRevision} or ${point.revision}`;
-      throw new BackupError(`revision ${revision} was written together with later ones, as an import does: ${nearest}`);
-    }
-    return {
-      about: { ...about, slot: point.slot },
-      point,
-      replica,
-      store: this.#store?.store,
-      problems: this.#problems,
-      comparison: this.#comparison,
-    };
+    if (revision === undefined || point.revision <= revision) return point;
+    const nearest = `choose ${store?.previousRevision} or ${point.revision}`;
+    throw new BackupError(`revision ${revision} was written together with later ones, as an import does: ${nearest}`);
   }
 
   get #point(): LogPoint {
-    return { slot: this.#begun.replica.appliedSlot, revision: this.#store?.revision ?? 0, atMs: this.#atMs };
+    const { replica, revision = 0 } = this.#replayer;
+    return { slot: replica.appliedSlot, revision, atMs: this.#atMs };
   }
 
   /** Returns whether the goal was reached before the log ended. */
   async #applyLogs(): Promise<boolean> {
     const { onProgress, signal, goal } = this.#options;
-    const { replica } = this.#begun;
+    const { replica } = this.#replayer;
     const isReached = (): boolean => this.#point.revision >= (goal?.revision ?? Infinity);
     for (let logs = this.#catalog.logs; !isReached();) {
       const chain = logsAfter(logs, replica.appliedSlot);
@@ -233,7 +230,7 @@ class Replay {
   /** Returns whether the goal is reached. */
   #apply(log: LogEntry, records: Uint8Array): boolean {
     const { atMs: goalMs = Infinity, revision = Infinity } = this.#options.goal ?? {};
-    const { replica } = this.#begun;
+    const { replica } = this.#replayer;
     for (const { slot, atMs, value } of recordsOf(log.first, records)) {
       if (slot <= replica.appliedSlot || slot > log.last.slot) continue;
       // The time of a node's clock that was far ahead must not hide later slots that are early enough. If there are
@@ -241,25 +238,13 @@ class Replay {
       if (atMs > goalMs && (atMs <= this.#nowMs || slot > this.#earlySlot)) return true;
       // Slots may have the same time, and a restore as of this point must not include this one.
       const before = { ...this.#point, atMs: Math.min(this.#atMs, atMs - 1) };
-      // A change of members is no entry for a replica, which skips it.
-      replica.apply(slot, value, () => undefined);
+      unlessHalted(() => this.#replayer.apply(slot, value), before);
       if (atMs <= this.#nowMs) this.#atMs = Math.max(this.#atMs, atMs);
-      this.#applied(before);
-      if ((this.#store?.revision ?? 0) >= revision) return true;
+      if (this.#point.revision >= revision) return true;
     }
     if (replica.appliedSlot < log.last.slot)
       throw new BackupError(`${this.#archive.show(log.name)} lacks its last slots`);
     return false;
-  }
-
-  #applied(before?: LogPoint): void {
-    const { replica } = this.#begun;
-    const { halted } = replica;
-    if (halted === undefined) return void (this.#comparison ??= compare(replica, this.#options.recorded));
-    const message = `slot ${replica.appliedSlot} cannot be applied: ${whyHalted(halted)}`;
-    if (halted.method === "code")
-      throw new BackupError(`${message}; name the modules of the nodes with --machines, as they were at that time`);
-    throw new BackupError(message, before && { lastGood: before });
   }
 
   /** The log has ended. That is right only if the backup has nothing later that the goal includes. */
@@ -282,6 +267,16 @@ class Replay {
     const isDamaged = next !== undefined && next.first <= lastGood.slot + 1;
     const gap = isDamaged ? [] : [await explainGap(this.#archive, lastGood.slot, next)];
     throw new BackupError([...this.#problems, ...gap].join("; "), { lastGood });
+  }
+}
+
+/** @param lastGood the point before the step, which an operator can restore if a command has failed */
+function unlessHalted(step: () => void, lastGood?: LogPoint): void {
+  try {
+    step();
+  } catch (failure) {
+    if (!(failure instanceof ReplayHalted)) throw failure;
+    throw new BackupError(failure.message, lastGood && !failure.lacksCode ? { lastGood } : undefined);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Checks all files of a backup, restores it into memory, and compares the state with a digest that the replicas put into the log. */
 import type { LogPoint } from "@synod/machines/internal";
-import { lastRecorded } from "../../recovery/recorded-digests.ts";
+import { lastRecorded } from "../../replay/recorded-digests.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
 import { explainGap, newestFirst, replay, type ReplayOptions } from "./replay.ts";

@@ -1,0 +1,109 @@
+/**
+ * Rebuilds a state outside a node: restores a snapshot, applies the values after it as a learner would, and compares the result
+ * with a recorded digest. A recovery gives it the files of survivors, and a restore those of a continuous backup.
+ */
+import { importDefinitions, importMachine, keyValueModule, reportRejectionsOf } from "@synod/actors/internal";
+import type { MachineModule } from "@synod/actors/internal";
+import { splitMemberships } from "@synod/driver/internal";
+import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
+import type { KeyValueMachine, MachineError, StateMachine } from "@synod/machines/internal";
+import { isMembershipValue, noOp } from "@synod/protocol/internal";
+import type { ByteReader, ByteWriter } from "@synod/wire";
+import { compare, type Comparison, type Recorded } from "./recorded-digests.ts";
+
+/** The user's code that the nodes ran, as in their configuration. */
+export interface MachineCode {
+  readonly machines?: readonly string[] | undefined;
+  readonly machine?: MachineModule | undefined;
+}
+
+export class Replayer {
+  readonly replica: Replica;
+  /** Undefined if another state machine runs in place of the store. */
+  readonly store: ReplayedStore | undefined;
+  /** Undefined until the state is the one whose digests were recorded. */
+  comparison: Comparison | undefined;
+  #recorded: Recorded | undefined;
+
+  private constructor(machine: StateMachine) {
+    this.replica = new Replica({ machine, node: 0 });
+    this.store = machine instanceof ReplayedStore ? machine : undefined;
+  }
+
+  /** Rejects if the code cannot be loaded. */
+  static async load({ machine = keyValueModule, machines = [] }: MachineCode): Promise<Replayer> {
+    const isStore = machine.url === keyValueModule.url;
+    for (const url of isStore ? machines : [machine.url]) reportRejectionsOf(url);
+    const make = (await importMachine(machine))[machine.factory];
+    if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
+    if (!isStore) return new Replayer(make());
+    const definitions = await importDefinitions(machines.map((url) => ({ url })));
+    return new Replayer(new ReplayedStore(make() as KeyValueMachine, [...builtInMachines, ...definitions]));
+  }
+
+  /** Undefined for a machine in place of the store, and for the store of an earlier release. */
+  get revision(): number | undefined {
+    return this.store?.revision;
+  }
+
+  /** Takes the contents of a learner's snapshot. Returns its history of memberships. */
+  restore(snapshot: Iterable<Uint8Array>, slot: number): Uint8Array {
+    const { memberships, parts } = splitMemberships(snapshot);
+    this.replica.restore(parts, slot);
+    return memberships;
+  }
+
+  /** Sets the digests for `comparison`; undefined for none. @throws ReplayHalted if the snapshot needs other code */
+  compareWith(recorded: Recorded | undefined): void {
+    this.#recorded = recorded;
+    this.#check();
+  }
+
+  /** @throws ReplayHalted */
+  apply(slot: number, value: Uint8Array): void {
+    this.replica.apply(slot, isMembershipValue(value) ? noOp : value, () => undefined);
+    this.#check();
+  }
+
+  #check(): void {
+    const { halted, appliedSlot } = this.replica;
+    if (halted !== undefined) throw new ReplayHalted(appliedSlot, halted);
+    this.comparison ??= compare(this.replica, this.#recorded);
+  }
+}
+
+export class ReplayHalted extends Error {
+  /** Whether the replay was given other code than the nodes ran. Otherwise a command has failed. */
+  readonly lacksCode: boolean;
+
+  constructor(slot: number, halted: MachineError) {
+    super(`slot ${slot} cannot be applied: ${halted.message}${adviceFor(halted)}`);
+    this.lacksCode = halted.method === "code";
+  }
+}
+
+function adviceFor({ method, message }: MachineError): string {
+  if (method === "code")
+    return "; name the modules of the nodes with --machines or --machine-module, as they were at that time";
+  if (!message.includes("Maximum call stack size exceeded")) return "";
+  // A node's thread has 4 MB of stack. The main thread has only 1 MB, and a running program cannot raise that. Systems give it 8 MB.
+  return `; if the nodes have run that command, keep the code, and give this program more stack: node --stack-size=7000 ${process.argv[1]} ...`;
+}
+
+/** One slot may write many revisions, so a replay must be able to end inside it. */
+class ReplayedStore extends StoreWithMachines {
+  lastRevision = Infinity;
+  /** The revision before the last command. One command of an import writes many. */
+  previousRevision = 0;
+
+  get revision(): number | undefined {
+    return this.store.revisions?.current;
+  }
+
+  override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
+    const { revision = 0 } = this;
+    if (revision >= this.lastRevision) return;
+    this.previousRevision = revision;
+    super.apply(command, reply, slot);
+  }
+}
