@@ -9,10 +9,10 @@ import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
-import { setTimeout } from "node:timers/promises";
 import type { PeerConfig } from "../config/node-config.ts";
 import { KeysError } from "../keys.ts";
 import { hasJoined } from "../observe/readiness.ts";
+import { pause } from "../pause.ts";
 import { endCalls } from "../recovery/former-nodes.ts";
 import { Announcements } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
@@ -494,11 +494,6 @@ export class Peer implements AsyncDisposable {
   #tell(notice: string, event: NoticeEvent): void {
     guardedLogger(this.#options.onNotice ?? toStderr)(notice, event);
   }
-}
-
-/** Ends early when the signal aborts. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return setTimeout(ms, undefined, { signal }).catch(() => undefined);
 }
 
 /** Any other failure of a round ends the peer. */

@@ -9,15 +9,17 @@ import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
+import { pause } from "../../pause.ts";
 import type { BackupsOptions } from "../backups.ts";
 import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";
 import { headMs, LogWriter } from "./log-writer.ts";
 import { findMissing } from "./missing-files.ts";
 import { snapshotFolder, type SnapshotEntry } from "./names.ts";
-import { OwnBackup, type Disagreement, type OwnBackupOptions } from "./own-backup.ts";
+import { OwnBackup, type OwnBackupOptions } from "./own-backup.ts";
 import { removeOldFiles } from "./retention.ts";
 import { uploadSnapshot } from "./snapshots.ts";
+import { StartWait, type Starting } from "./start-wait.ts";
 
 export interface BackupStatus {
   readonly target: string;
@@ -61,8 +63,6 @@ const checkMs = 600_000;
 const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
 const retryFactor = 3;
-/** A node that starts waits this long for its target, which must not stop the cluster by failing. */
-const targetMs = 3000;
 /** A node that stops tries this long to complete the backup. It gives up earlier if the target fails, but not before the log has the time of its last write. */
 const [stopMs, failingMs] = [8000, 1500];
 /** Calls that a node has taken are usually applied within this time. */
@@ -97,7 +97,7 @@ export class BackupWriter {
   readonly #source: BackupSource;
   readonly #failures = new Map<Task, string>();
   readonly #clock = new CautiousClock();
-  #waiting: string | undefined = "it compares its data with its backup";
+  readonly #start = new StartWait();
   /** Until the node agrees with its backup. With an epoch of its own, an old copy can never pass for the cluster that wrote it. */
   #firstEpoch: string | undefined = LogWriter.newEpoch();
   #position: Position | undefined;
@@ -106,8 +106,6 @@ export class BackupWriter {
   #sawLeaderAtMs = Date.now();
   #checked = { atMs: 0, archive: "" };
   #leads = false;
-  /** Whether the node has waited so long that an operator must act. */
-  #isRefusing = false;
   #snapshotBytes = 0;
   #settledSlot = 0;
   /** The earliest time for the next snapshot, on the clock of `performance`. */
@@ -129,15 +127,15 @@ export class BackupWriter {
       target: this.#config.target,
       isWriting: sinceMs !== undefined,
       behindSeconds: sinceMs === undefined || isStarting ? undefined : behindMs / 1000,
-      failure: this.#isRefusing ? this.#waiting : (this.#failures.get("back up its log") ?? failure),
-      waiting: this.#waiting,
+      failure: this.#start.isRefusing ? this.#start.why : (this.#failures.get("back up its log") ?? failure),
+      waiting: this.#start.why,
     };
   }
 
   /** Writes until the signal aborts, and then completes the backup, or says that it could not. Never rejects. */
   async run(stop: AbortSignal): Promise<void> {
     await Promise.race([this.#awaitAgreement(stop), aborted(stop)]);
-    if (this.#firstEpoch !== undefined) return this.#waiting === undefined ? this.#tellIncomplete() : undefined;
+    if (this.#firstEpoch !== undefined) return this.#start.why === undefined ? this.#tellIncomplete() : undefined;
     const end = new AbortController();
     const writeSnapshots = async (): Promise<void> => {
       for (; !end.signal.aborted; await pause(pollMs, end.signal)) await this.#snapshotStep(end.signal);
@@ -156,38 +154,17 @@ export class BackupWriter {
     this.#tell(`stops, and the backup may lack its last writes, so keep its data folder: ${why}`, "backupFailed");
   }
 
-  /** A node whose backup has writes that it lacks would serve old data, and give out revisions and lock tokens again. */
   async #awaitAgreement(stop: AbortSignal): Promise<void> {
-    let found: Disagreement | undefined;
-    let told: string | undefined;
-    const serveUnlessKnown = (): void => (found === undefined && !stop.aborted ? this.#wait(undefined) : undefined);
-    void pause(targetMs, stop).then(serveUnlessKnown);
-    for (const since = performance.now(); this.#source.isWitness !== true;) {
-      const looked = await this.#attempt("back up its log", async () => [await this.#backup.disagreement()], stop);
-      if (stop.aborted) return;
-      if (looked === undefined) serveUnlessKnown();
-      else if ((found = looked[0]) === undefined) break;
-      const waitedMs = performance.now() - since;
-      if (found !== undefined) this.#wait(found.why);
-      // A follower that is behind is no reason for an alarm.
-      const isLasting = waitedMs >= startingMs && (found?.isBehind === false || (await this.#leadsNow()));
-      if (found !== undefined && isLasting) {
-        if (told !== found.why) this.#tell(`waits: ${(told = found.why)}`, "waiting");
-        this.#isRefusing = true;
-      }
-      await pause(looked === undefined ? fileMs : Math.min(fileMs, 20 + waitedMs / 10), stop);
-    }
-    [this.#firstEpoch, this.#isRefusing] = [undefined, false];
-    this.#wait(undefined);
-  }
-
-  #wait(why: string | undefined): void {
-    if ((why === undefined) !== (this.#waiting === undefined)) this.#source.holdClients(why !== undefined);
-    this.#waiting = why;
-  }
-
-  async #leadsNow(): Promise<boolean> {
-    return (await this.#tail(Infinity))?.leader === this.#source.node;
+    const { node, isWitness } = this.#source;
+    const look = async () => ({ found: isWitness === true ? undefined : await this.#backup.disagreement() });
+    const starting: Starting = {
+      compare: () => this.#attempt("back up its log", look, stop),
+      leads: async () => (await this.#tail(Infinity))?.leader === node,
+      holdClients: (holds) => this.#source.holdClients(holds),
+      tell: (what) => this.#tell(what, "waiting"),
+    };
+    await this.#start.untilAgreed(starting, stop);
+    if (!stop.aborted) this.#firstEpoch = undefined;
   }
 
   async #writeLogUntil(stop: AbortSignal): Promise<void> {
@@ -444,11 +421,6 @@ function isRestorable({ snapshot, log, unloggedSlot, isIncomplete }: Position): 
 function reaches(position: Position, slot: number): boolean {
   const end = Math.max(position.log.newest?.last.slot ?? 0, position.snapshot?.slot ?? 0);
   return position.log.isCurrent && isRestorable(position) && end >= slot;
-}
-
-/** Ends early when the signal aborts. */
-function pause(ms: number, signal: AbortSignal): Promise<unknown> {
-  return setTimeout(ms, undefined, { signal }).catch(() => signal.reason);
 }
 
 async function aborted(signal: AbortSignal): Promise<void> {
