@@ -64,6 +64,8 @@ export async function bundle(
     external: (id) => apart.some((name) => id === name || id.startsWith(`${name}/`)),
     platform: "node",
     preserveEntrySignatures: "strict",
+    // A module that the command loads on demand may be one that an exported module needs at once.
+    checks: { ineffectiveDynamicImport: false },
     plugins: [staysAt(folder)],
   });
   const { output } = await graph.generate(outputOptions);

@@ -191,9 +191,24 @@ const named = Object.entries<unknown>({ ...kv, ...lease, ...watch, ...auth }).fl
   const theirs = definitions.lookup(`etcdserverpb.${name}`);
   if (!(theirs instanceof protobuf.Type)) return [];
   const ours = type as MessageType;
-  return [messages(ours).map((message) => ({ ours, theirs, message }))];
+  return [messages(ours).map((message) => ({ ours, theirs, message: withOneOfEach(ours, theirs, message) }))];
 });
 const anyMessage = fc.oneof(...named);
+
+/** Of the fields of a `oneof`, only the first stays. */
+function withOneOfEach(ours: MessageType, theirs: protobuf.Type, message: object): object {
+  const groups = new Set<unknown>();
+  const entries = Object.entries(message).flatMap(([name, value]: [string, object]) => {
+    const field = ours.byName.get(name);
+    const { partOf, resolvedType: inner } = theirs.fieldsById[field?.number ?? 0]?.resolve() ?? {};
+    if (partOf && groups.has(partOf)) return [];
+    groups.add(partOf);
+    const one = (each: object) =>
+      field && inner instanceof protobuf.Type ? withOneOfEach(field.inner(), inner, each) : each;
+    return [[name, Array.isArray(value) ? value.map(one) : one(value)]];
+  });
+  return Object.fromEntries(entries);
+}
 
 /** What a message of protobufjs says for each of our fields that the definitions have. Numbers are their 64 bits. */
 function meaning(ours: MessageType, theirs: protobuf.Type, message: object): object {
@@ -330,6 +345,14 @@ test("fields of a later version of etcd are skipped, whatever their type", () =>
   const unknown = [Buffer.of(120, 128, 1), Buffer.alloc(9, 121), Buffer.of(122, 2, 255, 255), Buffer.alloc(5, 125)];
   const read = decode(kv.PutRequest, Buffer.concat([...unknown, Buffer.of(10, 1, 97)]));
   expect(read).toEqual({ ...kv.PutRequest.empty, key: Buffer.from("a") });
+});
+
+test.each([
+  ["a key that is a number", [18, 4, 18, 2, 8, 1], "wrong wireType = 0 for field key"],
+  ["a key that is longer than its put", [18, 5, 18, 2, 10, 1, 97], "unexpected EOF"],
+  ["a put that is longer than its transaction", [18, 9, 18, 0], "unexpected EOF"],
+])("%s is malformed", (_, request, why) => {
+  expect(() => decode(TxnRequest, Buffer.from(request))).toThrow(why);
 });
 
 test("in JSON, null means the default, and neither a text is a flag nor a number above 64 bits an id", () => {

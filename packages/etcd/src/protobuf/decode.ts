@@ -1,4 +1,8 @@
-/** Reads messages from the binary format of Protocol Buffers. */
+/**
+ * Reads messages with the reader of protobufjs. Its `Type.decode` would not do for requests: it has no limit on the number of values, allows
+ * fewer levels than etcd, and skips a field of the wrong wire type, so that a put could lose its value.
+ */
+import protobuf, { type Long, type Reader } from "protobufjs/minimal.js";
 import { clamped, exact, wire, type MessageType, type NamedField } from "./message.ts";
 
 /** The bytes are not a valid message of the expected type. */
@@ -16,143 +20,83 @@ export class TooManyFields extends Error {
 
 /** @param maxFields includes the fields of inner messages, and each element of a repeated field */
 export function decode<Read>(type: MessageType<Read, unknown>, bytes: Buffer, maxFields = Infinity): Read {
-  return new Reader(bytes, maxFields).message(type, bytes.length, 0) as Read;
+  try {
+    return new MessageReader(bytes, maxFields).message(type, bytes.length, 0) as Read;
+  } catch (failure) {
+    if (failure instanceof TooManyFields || !(failure instanceof Error)) throw failure;
+    throw new MalformedMessage(failure instanceof RangeError ? "unexpected EOF" : failure.message, { cause: failure });
+  }
 }
 
-class Reader {
-  readonly #bytes: Buffer;
-  #at = 0;
-  /** The two halves of the last number. */
-  #low = 0;
-  #high = 0;
-
-  readonly #maxFields: number;
-  #fields = 0;
+class MessageReader {
+  readonly #reader: Reader;
+  #fieldsLeft: number;
 
   constructor(bytes: Buffer, maxFields: number) {
-    this.#bytes = bytes;
-    this.#maxFields = maxFields;
+    this.#reader = protobuf.Reader.create(bytes);
+    this.#fieldsLeft = maxFields;
   }
 
   message(type: MessageType, end: number, level: number): unknown {
-    if (level > mostLevels) throw new MalformedMessage(`more than ${mostLevels} messages within each other`);
+    if (level > mostLevels) throw new Error(`more than ${mostLevels} messages within each other`);
     const read: Record<string, unknown> = { ...(type.empty as object) };
-    while (this.#at < end) {
-      const tag = this.#number(end);
-      const field = type.byNumber.get(Math.floor(tag / 8));
-      const wireType = tag & 7;
-      if (tag < 8) throw new MalformedMessage(`illegal tag ${tag}`);
-      if (field === undefined) this.#skip(wireType, end);
-      else if (field.isRepeated) this.#element(read, field, wireType, end, level);
+    while (this.#isBefore(end)) {
+      const tag = this.#reader.tag();
+      const [number, wireType] = [tag >>> 3, tag & 7];
+      const field = type.byNumber.get(number);
+      if (field === undefined) this.#reader.skipType(wireType, 0, number);
+      else if (!field.isRepeated) read[field.name] = this.#value(field, wireType, level);
       else {
-        this.#expect(field, wireType);
-        read[field.name] = this.#value(field, end, level);
+        if (read[field.name] === field.absent) read[field.name] = [];
+        this.#elements(read[field.name] as unknown[], field, wireType, level);
       }
     }
     return read;
   }
 
-  #element(read: Record<string, unknown>, field: NamedField, wireType: number, end: number, level: number): void {
-    let list = read[field.name] as unknown[];
-    if (list === field.absent) read[field.name] = list = [];
-    // Several numbers may be packed into one field.
+  /** Several numbers may be packed into one field. */
+  #elements(list: unknown[], field: NamedField, wireType: number, level: number): void {
     if (wireType === wire.lengthDelimited && field.wire === wire.varint) {
-      const packedEnd = this.#endOf(end);
-      while (this.#at < packedEnd) list.push(this.#value(field, packedEnd, level));
-      return;
-    }
-    this.#expect(field, wireType);
-    list.push(this.#value(field, end, level));
+      for (const end = this.#end(); this.#isBefore(end);) list.push(this.#value(field, field.wire, level));
+    } else list.push(this.#value(field, wireType, level));
   }
 
-  #expect(field: NamedField, wireType: number): void {
-    if (wireType === field.wire) return;
-    throw new MalformedMessage(`wrong wireType = ${wireType} for field ${field.name}`);
-  }
-
-  #value(field: NamedField, end: number, level: number): unknown {
-    if (++this.#fields > this.#maxFields) throw new TooManyFields();
+  #value(field: NamedField, wireType: number, level: number): unknown {
+    if (wireType !== field.wire) throw new Error(`wrong wireType = ${wireType} for field ${field.name}`);
+    if (--this.#fieldsLeft < 0) throw new TooManyFields();
     switch (field.kind) {
+      case "message":
+        return this.message(field.inner(), this.#end(), level + 1);
       case "bytes":
-        return this.#slice(end);
+        return this.#reader.bytes();
       case "string":
-        return this.#slice(end).toString("utf8");
-      case "message": {
-        const innerEnd = this.#endOf(end);
-        return this.message(field.inner(), innerEnd, level + 1);
-      }
+        return this.#reader.string();
       case "bool":
-        return this.#number(end) !== 0;
-      case "int64":
-        return clamped(this.#number(end));
-      case "exactInt64":
-        return exact(BigInt.asIntN(64, this.#unsigned(end)));
+        return this.#reader.bool();
       case "uint32":
-        this.#varint(end);
-        return this.#low >>> 0;
+        return this.#reader.uint32();
       case "enum":
-        return field.names[this.#number(end)] ?? "unrecognized";
+        return field.names[this.#reader.int32()] ?? "unrecognized";
+      case "int64":
+        return clamped(protobuf.util.LongBits.from(this.#reader.int64()).toNumber());
+      case "exactInt64":
+        return exact(BigInt.asIntN(64, unsigned(this.#reader.int64())));
       case "id":
-        return this.#unsigned(end);
+        return unsigned(this.#reader.uint64());
     }
   }
 
-  #unsigned(end: number): bigint {
-    this.#varint(end);
-    if (this.#low === 0 && this.#high === 0) return 0n;
-    return (BigInt(this.#high >>> 0) << 32n) | BigInt(this.#low >>> 0);
+  /** Reads the length of a field, and returns where the field ends. */
+  #end(): number {
+    return this.#reader.size() + this.#reader.pos;
   }
 
-  #slice(end: number): Buffer {
-    const sliceEnd = this.#endOf(end);
-    const slice = this.#bytes.subarray(this.#at, sliceEnd);
-    this.#at = sliceEnd;
-    return slice;
+  #isBefore(end: number): boolean {
+    if (this.#reader.pos > end) throw new RangeError("a field is longer than its message");
+    return this.#reader.pos < end;
   }
+}
 
-  #endOf(end: number): number {
-    const length = this.#number(end);
-    if (length < 0 || length > end - this.#at) throw new MalformedMessage("unexpected EOF");
-    return this.#at + length;
-  }
-
-  #number(end: number): number {
-    // Most tags, lengths and numbers have one byte.
-    const first = this.#bytes[this.#at] ?? 128;
-    if (first < 128 && this.#at < end) {
-      this.#at += 1;
-      return first;
-    }
-    this.#varint(end);
-    // The product below is a float, and V8 would then store all offsets as floats.
-    if (this.#high === 0 && this.#low >= 0) return this.#low;
-    return (this.#high | 0) * 2 ** 32 + (this.#low >>> 0);
-  }
-
-  #varint(end: number): void {
-    this.#low = 0;
-    this.#high = 0;
-    for (let shift = 0; shift < 70; shift += 7) {
-      if (this.#at >= end) throw new MalformedMessage("unexpected EOF");
-      const byte = this.#bytes[this.#at++] ?? 0;
-      const bits = byte & 127;
-      if (shift < 32) this.#low |= bits << shift;
-      if (shift === 28) this.#high = bits >>> 4;
-      if (shift > 28) this.#high |= bits << (shift - 32);
-      if (byte < 128) return;
-    }
-    throw new MalformedMessage("integer overflow");
-  }
-
-  #skip(wireType: number, end: number): void {
-    if (wireType === wire.varint) return this.#varint(end);
-    if (wireType === wire.lengthDelimited) {
-      this.#at = this.#endOf(end);
-      return;
-    }
-    const length = { [wire.fixed64]: 8, [wire.fixed32]: 4 }[wireType];
-    if (length === undefined) throw new MalformedMessage(`illegal wireType ${wireType}`);
-    if (length > end - this.#at) throw new MalformedMessage("unexpected EOF");
-    this.#at += length;
-  }
+function unsigned({ low, high }: Long): bigint {
+  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 }

@@ -1,9 +1,9 @@
 /**
  * Converts messages to the JSON format of Protocol Buffers and back: bytes in base64, 64-bit numbers as strings, and no
- * fields with default values.
+ * fields with default values. The JSON of libraries would read a misspelt name of an enumeration, such as "GRETER", as its default.
  */
 import { MalformedMessage, mostLevels } from "./decode.ts";
-import { clamped, exact, type List, type MessageType, type NamedField } from "./message.ts";
+import { clamped, exact, isLeftOut, type List, type MessageType, type NamedField } from "./message.ts";
 
 export function toJson<Written>(type: MessageType<unknown, Written>, message: Written): Record<string, unknown> {
   const values = message as Readonly<Record<string, unknown>>;
@@ -49,11 +49,6 @@ function valuePieces(field: NamedField, value: unknown): Iterable<string> {
   const mayBeLong =
     field.kind === "message" && field.inner().fields.some((each) => each.isRepeated || each.kind === "message");
   return mayBeLong ? jsonPieces(field.inner(), value) : [JSON.stringify(valueToJson(field, value))];
-}
-
-function isLeftOut(field: NamedField, value: unknown): boolean {
-  if (value === undefined) return true;
-  return field.isRepeated || field.kind === "bytes" ? (value as List).length === 0 : value === field.absent;
 }
 
 function valueToJson(field: NamedField, value: unknown): unknown {

@@ -3,8 +3,8 @@
  * fields have the names of the public definitions, because JSON uses them, too.
  */
 
-/** The types of fields in the binary format. */
-export const wire = { varint: 0, fixed64: 1, lengthDelimited: 2, fixed32: 5 } as const;
+/** The types of fields in the binary format that etcd uses. */
+export const wire = { varint: 0, lengthDelimited: 2 } as const;
 
 export type Kind = "bytes" | "string" | "bool" | "int64" | "exactInt64" | "id" | "uint32" | "enum" | "message";
 
@@ -124,6 +124,12 @@ export function repeated<Read, Written>(
 ): Field<readonly NonNullable<Read>[], List<NonNullable<Written>>> {
   const { written: _, ...rest } = one;
   return { ...rest, isRepeated: true, absent: [] };
+}
+
+/** Neither format writes a field that has its default value. */
+export function isLeftOut(field: NamedField, value: unknown): boolean {
+  if (value === undefined) return true;
+  return field.isRepeated || field.kind === "bytes" ? (value as List).length === 0 : value === field.absent;
 }
 
 /** The nearest safe integer. */

@@ -1,7 +1,6 @@
 /** The data that all services use: the store with the permissions of each caller, and the state of the cluster. */
 import type { Access } from "../auth/access.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
-import { shared } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { EtcdStore, StoreInternals } from "../store.ts";
@@ -138,7 +137,7 @@ export class Backing {
     void this.term.renew();
     if (revision !== undefined && revision > this.knownRevision) this.knownRevision = revision;
     const term = this.term.value;
-    if (this.#header.revision === revision && this.#header.raft_term === term) return shared(this.#header);
+    if (this.#header.revision === revision && this.#header.raft_term === term) return this.#header;
     const { clusterId, memberId } = this.cluster;
     return (this.#header = { cluster_id: clusterId, member_id: memberId, revision, raft_term: term });
   }
