@@ -3,15 +3,11 @@ import { rootCertificates } from "node:tls";
 import { expect, test, vi } from "vitest";
 import { Trust } from "../src/network/trust.ts";
 
-/** A list with an empty algorithm, issuer and date, and without entries. */
-const emptyList = Buffer.from("30083006300030001700", "hex").toString("base64");
-const crl = `-----BEGIN X509 CRL-----\n${emptyList}\n-----END X509 CRL-----`;
-
 test("with a revocation list, an authority counts between its dates, whenever it was loaded", () => {
   // A root signs its own certificate, so it serves as a holder, too.
   const [authority = ""] = rootCertificates;
   const { validFrom, validTo } = new X509Certificate(authority);
-  const trust = new Trust({ authority, crl });
+  const trust = new Trust({ authority, crl: new Map() });
   using now = vi.spyOn(Date, "now");
   const countsAt = (time: number): boolean => {
     now.mockReturnValue(time);

@@ -12,9 +12,12 @@ import { readCrlFile } from "./crl-file.ts";
 /** The faulty file, and a message. */
 export type FileFault = readonly [file: keyof CertificateFiles, message: string];
 
+type PemFile = Exclude<keyof CertificateFiles, "crl">;
+type Texts = Partial<Record<PemFile, string>> & { crl?: TlsKeys["crl"] };
+
 export interface CheckedFiles {
   /** The contents of the files when they were checked; they may change at any time. */
-  readonly texts: Readonly<Partial<Record<keyof CertificateFiles, string>>>;
+  readonly texts: Readonly<Texts>;
   /** Undefined when there is no readable certificate, or when it names no identity. */
   readonly identity: Identity | undefined;
   readonly faults: readonly FileFault[];
@@ -23,8 +26,8 @@ export interface CheckedFiles {
 /** Checks the files that are given. */
 export function checkCertificateFiles(files: Partial<CertificateFiles>, now = new Date()): CheckedFiles {
   const faults: FileFault[] = [];
-  const texts: Partial<Record<keyof CertificateFiles, string>> = {};
-  const read = <Content>(name: keyof CertificateFiles, what: string, parse: (text: string) => Content) => {
+  const texts: Texts = {};
+  const read = <Content>(name: PemFile, what: string, parse: (text: string) => Content) => {
     const file = files[name];
     try {
       return file === undefined ? undefined : parse((texts[name] = readTextFile(file)));

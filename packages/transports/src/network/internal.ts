@@ -7,7 +7,7 @@ export * from "./node-endpoint.ts";
 export { listeningOptions, parsePlace, readPlace, showPlace } from "./sockets.ts";
 export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
 export { slowFrameMs, type PathProgress } from "./connection.ts";
-export { revocationListsIn } from "./crl.ts";
+export { revocationListsIn, type RevocationLists } from "./crl.ts";
 export { lookups } from "./lookups.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";

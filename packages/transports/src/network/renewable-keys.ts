@@ -5,7 +5,7 @@ export class RenewableKeys implements TlsKeys {
   authority = "";
   certificate: string | undefined;
   key: string | undefined;
-  crl: string | undefined;
+  crl: TlsKeys["crl"];
   readonly #watchers = new Set<(keys: TlsKeys) => void>();
 
   constructor(keys: TlsKeys) {

@@ -14,7 +14,7 @@ import {
   type Server as TlsServer,
 } from "node:tls";
 import { keepChain, oneFullHandshake } from "./chain.ts";
-import { revocationListsIn } from "./crl.ts";
+import { revocationListsIn, type RevocationLists } from "./crl.ts";
 import { describeCertificate, explainCalling, explainLeft } from "./failures.ts";
 import { connectToHost } from "./first-socket.ts";
 import { trustAnchorsOf } from "./trust-anchors.ts";
@@ -25,8 +25,8 @@ export interface TlsKeys {
   readonly authority: string;
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
-  /** Lists of revoked certificates. */
-  readonly crl?: string | undefined;
+  /** Lists of revoked certificates, in PEM or already parsed. */
+  readonly crl?: string | RevocationLists | undefined;
   /** Keys that change, for example with their files, call back with the new ones. The result ends that. */
   watch?(renewed: (keys: TlsKeys) => void): () => void;
 }

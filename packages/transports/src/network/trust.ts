@@ -3,7 +3,7 @@
  * nothing of revoked keys, or of authorities that were removed since.
  */
 import { createHash, X509Certificate, type KeyObject } from "node:crypto";
-import { revocationListsIn } from "./crl.ts";
+import { isListed, revocationListsIn } from "./crl.ts";
 import type { TlsKeys } from "./sockets.ts";
 
 /** Why a certificate does not count. */
@@ -91,13 +91,7 @@ export class Trust {
   #isListed(chain: readonly X509Certificate[]): boolean {
     if (this.#tls.crl === undefined) return false;
     const lists = revocationListsIn(this.#tls.crl);
-    try {
-      return chain.some((each) => lists.has(each));
-    } catch (failure) {
-      if (!(failure instanceof RangeError)) throw failure;
-      // OpenSSL also accepts certificates that are not in strict DER. Such a certificate cannot be looked up.
-      return true;
-    }
+    return chain.some((each) => isListed(lists, each));
   }
 
   /** The name of the authority that signed the certificate of this end. */
