@@ -29,32 +29,16 @@ export function readKeys({ tls, ...holder }: KeyHolder): Effect.Effect<TlsKeys |
 }
 
 /**
- * Calls back with new keys once their files pass the same checks as at a start. Until then it reports the fault, and
- * the node keeps its current keys. With a half-written file, the node would refuse every connection.
+ * Renews `keys` once their files pass the same checks as at a start. Until then it reports the fault, and the node keeps its current
+ * keys: with a half-written file, it would refuse every connection. A new list of revoked certificates is taken even then.
  */
-export function watchKeys(
-  { tls, ...holder }: KeyHolder,
-  renewed: (keys: TlsKeys) => void,
-  onNotice: (notice: string) => void,
-): Effect.Effect<void, never, Scope.Scope> {
-  return tls === "plain" ? Effect.void : whenChanged(tls, () => renewed(keysOf(tls, holder)), onNotice);
-}
-
-/** Renews `keys` in the same way, but takes a new list of revoked certificates even while another file has a fault. */
 export function followKeys(
   { tls, ...holder }: KeyHolder,
   keys: RenewableKeys,
   onNotice: (notice: string) => void,
 ): Effect.Effect<void, never, Scope.Scope> {
   if (tls === "plain") return Effect.void;
-  return whenChanged(tls, () => renewKeys(keys, tls.crl, () => keysOf({ ...tls, crl: undefined }, holder)), onNotice);
-}
-
-function whenChanged(
-  tls: CertificateFiles,
-  read: () => void,
-  onNotice: (notice: string) => void,
-): Effect.Effect<void, never, Scope.Scope> {
+  const read = (): void => void renewKeys(keys, tls.crl, () => keysOf({ ...tls, crl: undefined }, holder));
   const failed = (cause: unknown): void =>
     onNotice(`${new KeysError(tls, cause).message}; the node continues with its present certificate`);
   return Effect.acquireRelease(

@@ -1,7 +1,7 @@
 import type { CallCounts, MemberState, MethodCounts } from "@synod/etcd/internal";
-import type { Metric } from "@synod/node/internal";
 import { expect, test } from "vitest";
 import { metricsFor } from "../src/etcd/metrics.ts";
+import type { Metric } from "../src/observe/metrics/metric.ts";
 
 test("calls that wait by design are counted, but cannot fire the alert for slow requests", () => {
   const names = ["Put", "Lock", "Unlock", "Campaign", "Authenticate"];

@@ -1,7 +1,7 @@
 /** `synod etcd`: runs a peer with the flags, variables or configuration file of etcd. */
 import { visibleLines } from "@synod/client/internal/prompt";
 import { etcdVersion } from "@synod/etcd/internal";
-import { formatNotice, loadBackupConfig } from "@synod/node/internal";
+import { formatNotice, forward, loadBackupConfig, requireFree } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
@@ -13,10 +13,8 @@ import { version } from "../version.ts";
 import { importAdvice } from "./etcd-folder.ts";
 import { supported } from "./flags.ts";
 import { allowForcingAgain, forceOnce, wasForced } from "./force-new-cluster.ts";
-import { forward } from "./forward.ts";
 import { readGiven } from "./given.ts";
 import { memberConfigOf } from "./member-config.ts";
-import { requireFree } from "./ports.ts";
 
 const description = "Run a member with the flags, the ETCD_* variables or the configuration file of etcd";
 
@@ -52,7 +50,7 @@ const run = Effect.fnUntraced(function* (words: readonly string[]) {
   const tell = (message: string): void =>
     void process.stderr.write(`${formatNotice({ node: 0, event: "started", message }, format)}\n`);
   for (const notice of given.notices) tell(notice);
-  for (const place of furtherListen) yield* forward(place, peer.listen);
+  for (const place of furtherListen) yield* forward(place, peer.listen, tell);
   // etcd has no flag for this.
   const { backup } = "SYNOD_BACKUP" in process.env ? yield* loadBackupConfig({}, peer.data) : { backup: undefined };
   const isChanging = forcesNewCluster !== (yield* wasForced(peer));

@@ -1,29 +1,15 @@
 /** `synod backup restore`: makes the data folders of a cluster, or an ordinary backup file, from a continuous backup. */
-import {
-  backupOf,
-  BackupError,
-  clusterOfTarget,
-  foldersOf,
-  lastMembership,
-  openArchive,
-  openArchives,
-  readBackup,
-  replay,
-  spansOf,
-  withoutRemoved,
-  writeNewCluster,
-} from "@synod/node/internal";
+import { clusterOfTarget, openArchive, openArchives, readBackup } from "@synod/node/internal";
+import { removeState, restoreState, writeNewCluster } from "@synod/node/internal";
 import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
-import { errorMessage, lockFolder, nodeFiles, StorageError } from "@synod/storage/internal";
+import { StorageError } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
-import { readdir, rm } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { join } from "node:path";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { ProgramError, readInput } from "@synod/cli/failure";
 import { print, shellWord } from "@synod/cli/output";
@@ -73,35 +59,15 @@ export const restoreCommand = Command.make(
     if (named !== undefined) yield* warnOfOtherOwners(named);
     if (named !== undefined && !given.isDryRun) yield* markBegun(named);
 
-    // The state goes through a file, so that its memory is free again when the data folders are written.
     const { used, target, file, unremoved, ...found } = yield* working(async (work) => {
       const archive = await openArchive(backup, Option.getOrUndefined(given.source), goal);
       const all = await openArchives(backup);
-      const catalog = await archive.catalog();
-      const isOwnFolder = Option.isSome(given.dir) && cluster === archive.cluster;
-      const members = isOwnFolder ? await lastMembership(newestOf(archive, all), work.signal) : undefined;
-      // A copy of the folder from before a replacement lacks the new node, and still needs the old one.
-      const target =
-        named && members?.members.every((node) => hasNode(named, node)) ? withoutRemoved(named, members) : named;
-      // The data folder is not locked yet, so another restore may write there too. The earlier one then fails.
-      const own = `restored-state-${randomUUID()}`;
-      const file = resolve(output ?? join(target === undefined ? "" : (foldersOf(target)[0] ?? ""), own));
-      const temporary = given.isDryRun ? undefined : makeFolder(dirname(file), output === undefined);
-      const unremoved = temporary === undefined || output !== undefined ? [] : await removeEarlierStates(temporary);
-      const replayed = await replay(archive, { ...code, ...work, goal, catalog, temporary });
-      work.onProgress("writing the state");
-      if (!given.isDryRun) await writeBackup(file, backupOf(replayed), work.signal);
-      const { point, problems } = replayed;
-      const related = all.filter((each) => [archive.cluster, cluster].includes(each.cluster));
-      return {
-        ...{ target, file, unremoved },
-        ...{ source: archive.show(), point, end: spansOf(catalog).at(-1)?.to ?? point, problems },
-        warnings: [...doubtsAbout(archive, all, target, cluster), ...replayed.warnings],
-        used: {
-          latestGeneration: Math.max(...related.map(({ generation }) => generation)),
-          highestRevision: await highestRevisionOf(related),
-        },
-      };
+      const restored = await restoreState(archive, all, {
+        ...{ ...code, ...work, goal, named, cluster, output, dropsRemoved: Option.isSome(given.dir) },
+        write: given.isDryRun ? undefined : (path, parts) => writeBackup(path, parts, work.signal),
+      });
+      const warnings = [...doubtsAbout(archive, all, named, cluster), ...restored.warnings];
+      return { source: archive.show(), ...restored, warnings };
     });
     if (target !== undefined && !given.isDryRun)
       yield* Effect.addFinalizer(() => Effect.promise(() => removeState(file)).pipe(Effect.flatMap(warn)));
@@ -141,36 +107,10 @@ const requireReplaceable = Effect.fnUntraced(function* (path: string) {
   );
 });
 
-function makeFolder(path: string, isOfNode: boolean): string {
-  try {
-    nodeFiles().createFolder(path);
-    // The state could fill the disk of a node that still runs there.
-    if (isOfNode) lockFolder(path).release();
-    return path;
-  } catch (cause) {
-    throw new BackupError(errorMessage(cause), { cause });
-  }
-}
-
 /** The nodes' own configuration may name the backup and the machines. */
 function firstConfigIn(dir: Option.Option<string>, target: Target | undefined): string | undefined {
   const node = target !== undefined && "nodes" in target ? target.nodes[0].node : 1;
   return Option.isSome(dir) ? join(dir.value, `node${node}`, "node.yaml") : undefined;
-}
-
-async function highestRevisionOf(archives: readonly Archive[]): Promise<number> {
-  const ends = archives.map(async (each) => [(await each.newestLog())?.last, await each.newestSnapshot()]);
-  return Math.max(0, ...(await Promise.all(ends)).flat().flatMap((end) => [end?.revision ?? 0, end?.slot ?? 0]));
-}
-
-/** The members may have changed after the cluster was restored or recovered. */
-function newestOf(archive: Archive, all: readonly Archive[]): Archive {
-  const own = all.filter(({ cluster }) => cluster === archive.cluster);
-  return own.reduce((newest, each) => (each.generation > newest.generation ? each : newest), archive);
-}
-
-function hasNode(target: Target, wanted: number): boolean {
-  return "nodes" in target && target.nodes.some(({ node }) => node === wanted);
 }
 
 /** Signs that the operator has named the wrong backup, or too little. */
@@ -195,25 +135,6 @@ function writeFolders(file: string, target: Target, used: NewClusterOptions) {
       Effect.flatMap((backup) => writeNewCluster(backup, target, { ...used, isRestore: true, onProgress })),
       Effect.scoped,
     ),
-  );
-}
-
-/** A restore that was killed has left its file, or the unfinished one of `writeBackup`. It takes the room that the next one needs. */
-async function removeEarlierStates(folder: string): Promise<readonly string[]> {
-  const names = await readdir(folder).catch((cause: unknown) => {
-    throw new BackupError(`${folder} cannot be read: ${errorMessage(cause)}`, { cause });
-  });
-  const states = names.filter((name) => /^restored-state-[\da-f-]{36}(\.[\da-f-]{36}\.new)?$/.test(name));
-  return (await Promise.all(states.map((name) => removeState(join(folder, name))))).flat();
-}
-
-/** Resolves with a warning if the file stays. */
-function removeState(path: string): Promise<readonly string[]> {
-  return rm(path, { force: true }).then(
-    () => [],
-    (cause: unknown) => [
-      `${path} is no longer needed, but cannot be removed (${errorMessage(cause)}); remove it by hand`,
-    ],
   );
 }
 
