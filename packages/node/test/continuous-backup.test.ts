@@ -279,6 +279,8 @@ test("the settings come from a node's file or the environment, and faults are na
   const load = (environment: Record<string, string>) => Effect.runPromise(loadBackupConfig({ environment }));
   const { backup } = await load({ SYNOD_CONFIG: file });
   expect(backup).toMatchObject({ target: resolve(folder, "../backup"), keepHours: 24 });
+  const inData = loadBackupConfig({ environment: { SYNOD_BACKUP: join(folder, "backup") } }, folder);
+  await expect(Effect.runPromise(inData)).rejects.toThrow("it is in the data folder");
   await expect(load({})).rejects.toThrow("name the backup with --backup");
   await expect(load({ SYNOD_BACKUP: "https://example.com/b" })).rejects.toThrow("expected a folder or s3://");
   await expect(load({ SYNOD_BACKUP: "S3://bucket/" })).rejects.toThrow("endpoint: missing; expected the URL");
