@@ -26,7 +26,7 @@ export { Archive } from "./backup/continuous/archive.ts";
 export { BackupError } from "./backup/continuous/backup-error.ts";
 export { openArchive, openArchives } from "./backup/continuous/open.ts";
 export { replay, type Goal } from "./backup/continuous/replay.ts";
-export { removeState, restoreState } from "./backup/continuous/restore.ts";
+export { removeState, restoreState, type Restored } from "./backup/continuous/restore.ts";
 export { spansOf, type Span } from "./backup/continuous/spans.ts";
 export { verify } from "./backup/continuous/verify.ts";
 export { removeOldFiles } from "./backup/continuous/retention.ts";

@@ -1,7 +1,7 @@
 /** `synod backup restore`: makes the data folders of a cluster, or an ordinary backup file, from a continuous backup. */
 import { clusterOfTarget, openArchive, openArchives, readBackup } from "@synod/node/internal";
 import { removeState, restoreState, writeNewCluster } from "@synod/node/internal";
-import type { Archive, NewClusterOptions, Span, Target } from "@synod/node/internal";
+import type { Archive, NewClusterOptions, Restored, Target } from "@synod/node/internal";
 import { StorageError } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
@@ -142,15 +142,13 @@ function warn(warnings: readonly string[]): Effect.Effect<void> {
   return Effect.forEach(warnings, (warning) => Console.error(`warning: ${warning}`), { discard: true });
 }
 
-interface Found {
-  readonly source: string;
-  readonly point: Span["to"];
-  readonly end: Span["to"];
-  readonly problems: readonly string[];
-  readonly warnings: readonly string[];
-}
-
-function showFound({ source, point, end, problems, warnings }: Found): readonly string[] {
+function showFound({
+  source,
+  point,
+  end,
+  problems,
+  warnings,
+}: Pick<Restored, "point" | "end" | "problems" | "warnings"> & { source: string }): readonly string[] {
   const isEnd = point.slot >= end.slot && point.revision >= end.revision;
   return [
     ...problems.map((problem) => `warning: ${problem}; the restored state does not need it`),

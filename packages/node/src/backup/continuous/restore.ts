@@ -7,7 +7,7 @@ import { foldersOf, withoutRemoved, type Target } from "../../recovery/target.ts
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { lastMembership } from "./last-membership.ts";
-import { backupOf, replay, type ReplayOptions } from "./replay.ts";
+import { backupOf, replay, type Replayed, type ReplayOptions } from "./replay.ts";
 import { spansOf } from "./spans.ts";
 
 export interface Restoring extends Omit<ReplayOptions, "catalog" | "temporary" | "recorded"> {
@@ -22,8 +22,19 @@ export interface Restoring extends Omit<ReplayOptions, "catalog" | "temporary" |
   readonly write: ((file: string, parts: Iterable<Uint8Array>) => Promise<unknown>) | undefined;
 }
 
+export interface Restored extends Pick<Replayed, "point" | "problems" | "warnings"> {
+  readonly target: Target | undefined;
+  readonly file: string;
+  /** The end of the backup. */
+  readonly end: Replayed["point"];
+  /** Warnings of files of earlier restores that could not be removed. */
+  readonly unremoved: readonly string[];
+  /** The new cluster must begin above these. */
+  readonly used: { readonly latestGeneration: number; readonly highestRevision: number };
+}
+
 /** Rejects with a BackupError. @param all the backups in the same target */
-export async function restoreState(archive: Archive, all: readonly Archive[], restoring: Restoring) {
+export async function restoreState(archive: Archive, all: readonly Archive[], restoring: Restoring): Promise<Restored> {
   const { named, cluster, output, write, signal } = restoring;
   const catalog = await archive.catalog();
   const dropsRemoved = restoring.dropsRemoved && cluster === archive.cluster;
