@@ -17,7 +17,7 @@ const groups = [
       ...["put", "get", "append", "delete", "delete-prefix", "cas", "keys", "count", "entries", "watch"],
       ...["record", "transact", "compact", "grant", "renew", "revoke"],
       ...["send", "messages"],
-      ...["status", "leader", "holder", "members", "transfer", "snapshot", "connect"],
+      ...["status", "leader", "holder", "break-lock", "members", "transfer", "snapshot", "connect"],
     ],
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },

@@ -24,8 +24,7 @@ test("a command runs while the client holds the lock, and ends when the lock is 
   const second = new Program(...jobs, "sh", "-c", "echo $SYNOD_LOCK_TOKEN; sleep 1000");
   expect(await first.end("go on\n")).toMatchObject({ code: 7, stderr: "" });
   expect(Number(await second.line())).toBeGreaterThan(Number(token));
-  // An operator can take the lock away from a client by deleting its key.
-  expect(await run(["delete", "jobs", ...cluster])).toMatchObject({ code: 0 });
+  expect(await run(["break-lock", "jobs", ...cluster])).toMatchObject({ code: 0, stdout: "1\n" });
   expect(await second.ended).toMatchObject({
     code: 143,
     stderr: expect.stringMatching(/the lock jobs is lost.*ending sh/),

@@ -188,18 +188,21 @@ async function leavesLocks({ client, synod, now }: Setting): Promise<void> {
   const [alive, ended] = await Promise.all([600, 601].map((ttlSeconds) => client.grantLease({ ttlSeconds })));
   await client.put("l/alive", "a", { lease: alive });
   await client.put("l/ended", "e", { lease: ended });
+  await client.put("l/token", "t", { ttlMs: 600_000 });
+  const [{ lease: deadline } = expect.unreachable()] = (await client.range({ key: "l/token" })).records;
   const former = await client.lock("l/lock", { ttlMs: 600_000, holder: "a" });
   const entry = await client.register("l/service", "here", { ttlMs: 600_000 });
   const revision = await now();
   await Promise.all([former.release(), entry.release(), client.delete("l/alive"), client.revokeLease(ended?.id ?? 0n)]);
+  await client.delete("l/token");
   await using holder = await client.lock("l/lock", { ttlMs: 600_000 });
   const { plan } = valueOf(await synod("restore-prefix", "l/", "--revision", revision, "--yes", "--json"));
   expect(plan.skipped).toEqual([
-    { key: "l/lock", reason: "lock" },
     { key: expect.stringMatching("l/service/"), reason: "lock" },
     { key: "l/ended", reason: "leaseEnded" },
   ]);
   expect(await contents(client, "l/alive")).toEqual([`l/alive=a lease ${alive?.id}`]);
+  expect(await contents(client, "l/token")).toEqual([`l/token=t lease ${deadline}`]);
   await client.put("fenced", "yes", { lock: holder });
 }
 

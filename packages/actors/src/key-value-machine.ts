@@ -1,2 +1,2 @@
 /** The module that worker threads import for the key-value store. */
-export { newKeyValueMachine, newStore } from "@synod/machines";
+export { newKeyValueMachine, newSecondStore, newStore } from "@synod/store/internal";

@@ -174,12 +174,12 @@ export class BarrierMissed extends Data.TaggedError("BarrierMissed")<{
   }
 }
 
-/** The lock may have another holder now: this client could not confirm it in time, or somebody deleted its key. */
+/** The lock may have another holder now: this client could not confirm it in time, or somebody has broken it. */
 export class LockLost extends Data.TaggedError("LockLost")<{
   readonly key: string;
 }> {
   override get message(): string {
-    // The key of a place in a semaphore begins with "\0semaphore/NAME\0".
+    // The name of a place in a semaphore begins with "\0semaphore/NAME\0".
     const name = this.key.startsWith("\0") ? this.key.split("\0")[1] : this.key;
     return `the lock ${name} is lost: another client may have it now; stop the work that needs it, and take the lock again`;
   }

@@ -20,7 +20,7 @@ export type { ClientPlace, ClientBase } from "./base/client-base.ts";
 export { KeyValueClient } from "./key-value/key-value.ts";
 export type { Collection, CollectionChange, CollectionEntry, ListOptions } from "./key-value/collection.ts";
 export type { CollectionEffects } from "./effect/collection.ts";
-export type { PutOptions } from "./key-value/expiring-put.ts";
+export type { PutOptions } from "./key-value/write-options.ts";
 export type { EntryPage, KeyPage, PageOptions } from "./key-value/pages.ts";
 export type { ComparisonRequest, Keys, OperationRequest, TransactionRequest, WithKeys } from "./key-value/requests.ts";
 export type { Election } from "./key-value/election.ts";
@@ -52,7 +52,7 @@ export type { RangeRequest, Retention, RevisionChanges, Transaction, Transaction
 export type { CoordinationClient } from "./key-value/coordination.ts";
 export type { BarrierOptions } from "./key-value/barrier.ts";
 export type { Registration, RegistrationOptions } from "./key-value/registration.ts";
-export type { SemaphoreOptions } from "./key-value/semaphore.ts";
+export type { SemaphoreOptions } from "./key-value/lock.ts";
 export type { Held } from "./key-value/tenure.ts";
 export type { LockToken, WriteOptions } from "./key-value/write-options.ts";
 export { connect, RemoteCluster, type ConnectOptions } from "./remote/connect.ts";

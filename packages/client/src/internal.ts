@@ -36,3 +36,4 @@ export { membersIn } from "./status.ts";
 export { visible } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
 export { crc32c } from "@synod/wire";
+export { isDeadline } from "@synod/store/internal";

@@ -1,10 +1,10 @@
 /**
  * Locks, watches, reads of ranges, workers and schedules without promises, for the simulated world: the same code as clients run.
  */
-export type { Lock, LockOptions } from "./key-value/lock.ts";
-export { encodeWhere, lockStoreOf, readRevision, type LockStore } from "./key-value/lock-store.ts";
+export { breakLock, takeLock, type Lock, type LockOptions } from "./key-value/lock.ts";
+export type { LockLink } from "./key-value/lock-queue.ts";
+export { encodeWhere, readRevision } from "./key-value/pages.ts";
 export { answerTo, both, nextOf, run, type Routine, type Telling } from "./base/routine.ts";
-export { takeLock } from "./key-value/take-lock.ts";
 export type { Time } from "./base/time.ts";
 export { watch, type Told, type WatchOptions } from "./key-value/watching.ts";
 export { tellChanges } from "./key-value/changes.ts";

@@ -4,7 +4,7 @@ import * as Fiber from "effect/Fiber";
 import { describe, expect, test, vi } from "vitest";
 import { Cancelled, Closed, KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
-import { connectToOneNode } from "./one-node.ts";
+import { connectToOneNode, sizeOf } from "./one-node.ts";
 
 type Wait = (client: KeyValueClient, signal?: AbortSignal) => Promise<unknown>;
 
@@ -18,19 +18,19 @@ describe.each([
   { when: "in the same turn", closesAtOnce: true, errors: [Cancelled, Closed] },
   { when: "when the call has failed", closesAtOnce: false, errors: [Cancelled] },
 ])("a client that closes $when", ({ closesAtOnce, errors }) => {
-  test.each(waits)("leaves no key at a %s where it has given up", async (_, wait, isTaken) => {
+  test.each(waits)("leaves nothing at a %s where it has given up", async (_, wait, isTaken) => {
     const store = newStore();
     const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
     if (isTaken) await answerTo(wait(client));
-    const [keys, givingUp] = [store.size, new AbortController()];
+    const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
     const waiting = wait(client, givingUp.signal).finally(() => client.close());
     await after(200);
-    expect(store.size).toBe(keys + 1);
+    expect(sizeOf(store)).toBeGreaterThan(sizeBytes);
     givingUp.abort();
     if (closesAtOnce) client.close();
     await expect(waiting).rejects.toBeOneOf(errors.map((Kind) => expect.any(Kind)));
     await after(200);
-    expect(store.size).toBe(keys);
+    expect(sizeOf(store)).toBe(sizeBytes);
   });
 });
 
@@ -74,17 +74,17 @@ test("a waiter leaves the queue of a lock although its session has expired", asy
   const { connection } = connectToOneNode(heldTime, store);
   using client = new KeyValueClient(connection);
   await answerTo(client.lock("a"));
-  const givingUp = new AbortController();
+  const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
   const waiting = client.lock("a", { signal: givingUp.signal });
   await after(200);
-  expect(store.size).toBe(2);
+  expect(sizeOf(store)).toBeGreaterThan(sizeBytes);
   vi.spyOn(connection.session, "submitCommand").mockImplementationOnce((_encode, _decode, _resolve, reject) =>
     reject(new SessionExpired()),
   );
   givingUp.abort();
   await expect(waiting).rejects.toThrow(Cancelled);
   await after(200);
-  expect(store.size).toBe(1);
+  expect(sizeOf(store)).toBe(sizeBytes);
 });
 
 test("an effect that is interrupted at a barrier leaves no key, although its client closes at once", async () => {
@@ -99,15 +99,15 @@ test("an effect that is interrupted at a barrier leaves no key, although its cli
   expect(store.size).toBe(0);
 });
 
-test.each(waits)("a client that gives up at a %s during a long outage leaves no key", async (_, wait, isTaken) => {
+test.each(waits)("a client that gives up at a %s during a long outage leaves nothing", async (_, wait, isTaken) => {
   const store = newStore();
   const { connection, setDown } = connectToOneNode(heldTime, store);
   using client = new KeyValueClient(connection);
   if (isTaken) await answerTo(wait(client));
-  const [keys, givingUp] = [store.size, new AbortController()];
+  const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
   const waiting = wait(client, givingUp.signal);
   await after(200);
-  expect(store.size).toBe(keys + 1);
+  expect(sizeOf(store)).toBeGreaterThan(sizeBytes);
   setDown(true);
   // The removal must wait behind other requests, or it would be sent again although it has failed.
   for (let count = 0; count < 8; count++) await answerTo(client.put("", "", { deadlineMs: 20 }).catch(() => undefined));
@@ -117,7 +117,7 @@ test.each(waits)("a client that gives up at a %s during a long outage leaves no 
   setDown(false);
   await answerTo(client.delete(""));
   await after(200);
-  expect(store.size).toBe(keys);
+  expect(sizeOf(store)).toBe(sizeBytes);
 });
 
 test("a lock that a cancelled call has taken is free after a long outage", async () => {
@@ -136,5 +136,5 @@ test("a lock that a cancelled call has taken is free after a long outage", async
   await after(6000);
   setDown(false);
   await answerTo(client.put("other", "1"));
-  expect(await answerTo(client.get("a"))).not.toContain("gone");
+  expect(await answerTo(client.breakLock("a"))).toBe(false);
 });

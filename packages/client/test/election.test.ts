@@ -1,22 +1,23 @@
-import { newStore as newStoreMachine } from "@synod/machines";
+import { withoutSessions } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
 import { expect, test } from "vitest";
 import { Closed, KeyValue, KeyValueClient, type LockHolder } from "../src/index.ts";
 import { after, answerTo, heldTime, pass } from "./client-time.ts";
-import { connectToOneNode } from "./one-node.ts";
+import { connectToOneNode, leaveDeadPlace } from "./one-node.ts";
 
 const ttlMs = 1000;
 const newStore = (): KeyValueClient => new KeyValueClient(connectToOneNode(heldTime).connection);
 
 test("every client can find the holder of a lock, and a dead holder is not reported", async () => {
-  using store = newStore();
+  const { connection } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
   expect(await answerTo(store.holder("jobs"))).toBe(undefined);
   const lock = await answerTo(store.lock("jobs", { ttlMs, holder: "one" }));
   expect(await answerTo(store.holder("jobs"))).toEqual({ holder: "one", token: lock.token });
   await answerTo(lock.release());
   expect(await answerTo(store.holder("jobs"))).toBe(undefined);
-  await answerTo(store.put("jobs", JSON.stringify({ token: 7, id: "gone", holder: "gone", ttlMs, beat: 3 })));
+  await answerTo(leaveDeadPlace(connection, "jobs", ttlMs));
   const before = heldTime.now();
   expect(await answerTo(store.holder("jobs"))).toBe(undefined);
   expect(heldTime.now() - before).toBeGreaterThan(ttlMs);
@@ -82,12 +83,13 @@ test("the leaders end when the signal fires while the caller handles one", async
 });
 
 test("a slow reader of the leaders is not given one that has died meanwhile", async () => {
-  using store = newStore();
+  const { connection } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
   const leaders = store.election("leader").leaders();
   const leadership = await answerTo(store.lock("leader", { ttlMs, holder: "one" }));
   expect((await answerTo(leaders.next())).value).toMatchObject({ holder: "one" });
   await answerTo(leadership.release());
-  await answerTo(store.put("leader", JSON.stringify({ token: 99, id: "gone", holder: "gone", ttlMs, beat: 3 })));
+  await answerTo(leaveDeadPlace(connection, "leader", ttlMs));
   pass(3 * ttlMs);
   expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
   await answerTo(leaders.return(undefined));
@@ -95,7 +97,6 @@ test("a slow reader of the leaders is not given one that has died meanwhile", as
 
 test("a reader that was slow is told of the next leader at once", async () => {
   using store = newStore();
-  await answerTo(store.put("leader", JSON.stringify({ token: 1 })));
   const leaders = store.election("leader").leaders();
   expect(await answerTo(leaders.next())).toEqual({ done: false, value: undefined });
   pass(2 * ttlMs);
@@ -108,14 +109,14 @@ test("a reader that was slow is told of the next leader at once", async () => {
   await answerTo(leaders.return(undefined));
 });
 
-test("a holder whose record comes back in a recovery is not taken for alive", async () => {
+test("a holder that comes back in a recovery is not taken for alive", async () => {
   let generation = 0;
-  using store = new KeyValueClient(connectToOneNode(heldTime, newStoreMachine(), () => generation).connection);
-  const recordOf = (token: number) => JSON.stringify({ token, id: `${token}`, holder: `${token}`, ttlMs, beat: 3 });
-  await answerTo(store.put("leader", recordOf(8)));
+  const { connection, replica, machine } = connectToOneNode(heldTime, undefined, () => generation);
+  using store = new KeyValueClient(connection);
+  await answerTo(leaveDeadPlace(connection, "leader", ttlMs));
   const holder = store.holder("leader");
   await after(ttlMs / 2);
   generation = 1;
-  await answerTo(store.put("leader", recordOf(7)));
+  replica.restore([...withoutSessions([...replica.snapshot()], machine.name, 1_000_000)]);
   expect(await answerTo(holder)).toBeUndefined();
 });

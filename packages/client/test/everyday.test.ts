@@ -12,23 +12,6 @@ const json = (answer: unknown): unknown => JSON.parse(JSON.stringify(answer));
 const leaseOf = async (client: KeyValueClient, key: string) => (await client.range({ key })).records[0]?.lease ?? 0n;
 
 describe("a put with ttlMs", () => {
-  test("rounds up to seconds, and a thousand puts of a key leave one lease", async () => {
-    using client = newClient();
-    await Promise.all(Array.from({ length: 1000 }, (_, index) => client.put("a", `${index}`, { ttlMs: 1001 })));
-    expect(await client.get("a")).toBe("999");
-    expect(await client.leases()).toEqual([await leaseOf(client, "a")]);
-    expect(await client.lease(await leaseOf(client, "a"))).toMatchObject({ ttlSeconds: 2 });
-  });
-
-  test("shares its lease with no other key and no other time", async () => {
-    using client = newClient();
-    await Promise.all(["a", "b"].map((key) => client.put(key, "1", { ttlMs: 1000 })));
-    const first = await leaseOf(client, "a");
-    await client.put("a", "2", { ttlMs: 60_000 });
-    await client.revokeLease(first);
-    expect([await client.get("a"), await client.get("b")]).toEqual(["2", "1"]);
-  });
-
   test("keeps its place among the calls of the client, also with a lock", async () => {
     using client = newClient();
     await using lock = await client.lock("lock");
@@ -154,7 +137,7 @@ describe("an unknown option", () => {
     const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     onTestFinished(() => warn.mockRestore());
     const shared = { deadlineMs: 5000, signal: new AbortController().signal };
-    for (const key of ["a", "b"]) await (await client.lock(key, shared)).release();
+    for (const key of ["a", "b"]) await Promise.all([client.put(key, ""), (await client.lock(key, shared)).release()]);
     expect(await client.count("", { ...shared, limit: 1 } as typeof shared)).toBe(2);
     await expect(client.deletePrefix("", { limit: 1 } as never)).rejects.toThrow("no option limit");
     const [ofSemaphore, ofList] = [

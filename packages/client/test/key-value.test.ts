@@ -2,7 +2,7 @@
  * Tests the valid forms of keys and values, and the forms in which they are returned.
  */
 import { expect, test, vi } from "vitest";
-import { CommandRefused, KeyValueClient, Overloaded, Timeout, UnreadableReply } from "../src/index.ts";
+import { CommandRefused, KeyValueClient, UnreadableReply } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 /** All bytes, most of which are not valid UTF-8. */
@@ -140,17 +140,6 @@ test("a call with several steps says that it had no effect only if none of its w
   await Promise.all(Array.from({ length: 1500 }, (_, number) => client.put(`user/${number}`, "")));
   await expect(client.deletePrefix("user/", { signal: abortedAfter("delete") })).rejects.toMatchObject(during);
   await expect(client.barrier("start", { size: 2, signal: abortedAfter("transact") })).rejects.toMatchObject(during);
-});
-
-test("a put with ttlMs whose lease is refused may take effect, unless the put was refused too", async () => {
-  using client = new KeyValueClient(connectToOneNode().connection);
-  const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
-  for (const method of ["renewLease", "grantLease"] as const) vi.spyOn(client, method).mockRejectedValue(refused);
-  vi.spyOn(client, "transact")
-    .mockRejectedValueOnce(refused)
-    .mockRejectedValueOnce(new Timeout({ afterMs: 1 }));
-  for (const mayTakeEffect of [false, true])
-    await expect(client.put("a", "1", { ttlMs: 1000 })).rejects.toMatchObject({ mayTakeEffect });
 });
 
 test("keys that are not text are listed only as bytes", async () => {

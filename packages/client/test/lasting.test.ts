@@ -1,25 +1,23 @@
 /** Things that live long meet a full client, a lost session, a full store and halted replicas. */
 import { StoreError } from "@synod/machines";
 import { limits } from "@synod/protocol";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { admit, lasting } from "../src/base/admission.ts";
 import { passed } from "../src/base/pause.ts";
-import { answerTo as asRoutine, promiseOf } from "../src/base/routine.ts";
 import { KeyValueClient, MachineHalted, Overloaded, SessionExpired } from "../src/index.ts";
 import { keepLease } from "../src/key-value/keep-lease.ts";
-import { LeasedKey } from "../src/key-value/leased-key.ts";
-import { lockStoreOf } from "../src/key-value/lock-store.ts";
-import { takeLock } from "../src/key-value/take-lock.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
-import { connectToOneNode } from "./one-node.ts";
+import { connectToOneNode, sizeOf } from "./one-node.ts";
 
 const ttlMs = 1000;
 const noSpace = new StoreError("noSpace");
-const failing = (failure: Error) => () => asRoutine<never>((_, reject) => reject(failure));
 
 function newStores() {
-  const { connection } = connectToOneNode(heldTime);
-  return { client: new KeyValueClient(connection), locks: lockStoreOf(connection.session, () => connection.isClosed) };
+  const { connection, machine } = connectToOneNode(heldTime);
+  const commands = vi.spyOn(connection.session, "submitCommand");
+  const refuseNext = (failure: Error) =>
+    commands.mockImplementationOnce((_encode, _decode, _resolve, reject) => reject(failure));
+  return { client: new KeyValueClient(connection), machine, commands, refuseNext };
 }
 
 test("a watch and a lock begin although their client refuses other calls, but their room has a limit too", async () => {
@@ -35,46 +33,34 @@ test("a watch and a lock begin although their client refuses other calls, but th
 });
 
 test("the confirmations of a lock have room in a client that refuses other calls", async () => {
-  const { client, locks } = newStores();
-  await answerTo(promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs })));
-  const confirmations = vi.spyOn(locks, "cas");
+  const { client, commands } = newStores();
+  await answerTo(client.lock("jobs", { ttlMs }));
   await after(ttlMs);
-  expect(admit(confirmations.mock.lastCall?.[3], limits.clientCommands)).toBeLessThanOrEqual(ttlMs);
+  expect(admit(commands.mock.lastCall?.[4], limits.clientCommands)).toBeLessThanOrEqual(ttlMs);
   client.close();
 });
 
-test("a lock and a place of a semaphore are released although the session has expired", async () => {
-  const { client, locks } = newStores();
-  const lock = await answerTo(promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs: 60_000 })));
-  const place = await answerTo(client.semaphore("uploads", { size: 1, ttlMs: 60_000 }));
-  vi.spyOn(locks, "cas").mockImplementationOnce(failing(new SessionExpired()));
-  vi.spyOn(client, "revokeLease").mockRejectedValueOnce(new SessionExpired());
-  await answerTo(Promise.all([lock.release(), place.release()]));
-  expect(await answerTo(Promise.all([client.holder("jobs"), client.leases()]))).toEqual([undefined, []]);
+test("a lock is released although the session has expired", async () => {
+  const { client, machine, refuseNext } = newStores();
+  const lock = await answerTo(client.lock("jobs", { ttlMs: 60_000 }));
+  refuseNext(new SessionExpired());
+  await answerTo(lock.release());
+  expect(sizeOf(machine)).toBe(0);
   client.close();
-});
-
-test("a client whose turn at a semaphore comes while the store is full keeps its place", async () => {
-  using client = newStores().client;
-  const write = vi.spyOn(LeasedKey.prototype, "write").mockRejectedValueOnce(noSpace);
-  onTestFinished(() => write.mockRestore());
-  const taking = client.semaphore("uploads", { size: 1, ttlMs });
-  await after(2 * ttlMs);
-  expect([(await taking).isHeld, write.mock.calls.length]).toEqual([true, 2]);
 });
 
 test("a client that waits for a lock, and a registration, continue when a full store has room again", async () => {
-  const { client, locks } = newStores();
-  const first = await answerTo(client.lock("jobs", { ttlMs }));
-  const waiting = promiseOf(takeLock(locks, heldTime, "jobs", { ttlMs }));
+  const { client, refuseNext } = newStores();
+  await answerTo(client.lock("jobs", { ttlMs: 60_000 }));
+  const waiting = client.lock("jobs", { ttlMs });
+  await after(100);
+  refuseNext(noSpace);
+  await after(ttlMs);
   await answerTo(client.register("billing", "a", { ttlMs }));
-  const refusals = [
-    vi.spyOn(locks, "cas").mockImplementationOnce(failing(noSpace)),
-    vi.spyOn(client, "grantLease").mockRejectedValueOnce(noSpace),
-  ];
-  await answerTo(Promise.all([first.release(), client.deletePrefix("billing/")]));
+  const grants = vi.spyOn(client, "grantLease").mockRejectedValueOnce(noSpace);
+  await answerTo(Promise.all([client.breakLock("jobs"), client.deletePrefix("billing/")]));
   await after(3 * ttlMs);
-  expect(refusals.map(({ mock }) => mock.calls.length > 1)).toEqual([true, true]);
+  expect(grants.mock.calls.length).toBeGreaterThan(1);
   expect([(await waiting).isHeld, await answerTo(client.count("billing/"))]).toEqual([true, 1]);
   client.close();
 });

@@ -27,7 +27,7 @@ test("a client continues to wait if the history is compacted between its read an
     prefix,
   );
   const [first, second] = [await join(store, queue, 1n), await join(store, queue, 2n)];
-  await answerTo(queue.waitForTurn(second, { size: 1 }, {}));
+  await answerTo(queue.waitForTurn(second, {}));
   expect(reads).toBe(4);
   expect(await answerTo(queue.confirm(first))).toMatchObject({ exists: false });
   expect(await answerTo(queue.confirm(second))).toMatchObject({ exists: true });

@@ -20,12 +20,9 @@ test("each write succeeds for the holder of a lock, and changes nothing once ano
   expect(await store.deletePrefix("none/", { lock })).toBe(0);
   await store.put("c/d", "1", { lock });
   const { id } = await store.grantLease({ ttlSeconds: 100 }, { lock });
-  // The record of a lock changes each time its holder confirms it.
-  const record = JSON.parse((await store.get("jobs")) ?? "");
-  await store.put("jobs", JSON.stringify({ ...record, beat: record.beat + 1 }));
   await store.put("b", "1", { lock });
 
-  await store.delete("jobs");
+  await store.breakLock("jobs");
   const next = await store.lock("jobs");
   const put = { kind: "put", key: bytes("b"), value: bytes("2") } as const;
   for (const write of [
@@ -74,7 +71,7 @@ test("a transaction as a function stores values that need a store with revisions
 test("a call with several steps keeps its lock if the caller changes the options meanwhile", async () => {
   using store = new KeyValueClient(connectToOneNode().connection);
   const lock = await store.lock("jobs");
-  await Promise.all([store.put("a", "1"), store.delete("jobs")]);
+  await Promise.all([store.put("a", "1"), store.breakLock("jobs")]);
   const inherited: { lock?: typeof lock } = { lock };
   const options: typeof inherited = Object.create(inherited);
   const calls = [

@@ -3,33 +3,52 @@
  */
 import { addressOf, leaderAccess } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { newStore, Replica, type StateMachine } from "@synod/machines";
+import { newStore, Replica, StoreWithMachines, timeEntryFor, type StateMachine } from "@synod/machines/internal";
+import { encodeStatus, lockCalls, readLockReply, readStatus, type LockReply } from "@synod/store/internal";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { vi } from "vitest";
 import { Connection } from "../src/index.ts";
 import { realTime, type Time } from "../src/base/time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
-/** A connection to a node, and a function that ends the node. */
+/** A connection to a node, and functions that control the node. @param wallClock null for a node that writes no time to its log */
 export function connectToOneNode(
   time: Time = realTime,
-  machine: StateMachine = newStore(),
+  machine: StateMachine = new StoreWithMachines(newStore()),
   generation?: () => number,
+  wallClock: (() => number) | null = Date.now,
 ): {
+  readonly machine: StateMachine;
+  readonly replica: Replica;
+  /** Applies and returns the commands that a leader would propose now. */
+  readonly runDue: () => Uint8Array | undefined;
   readonly connection: Connection;
   readonly closeNode: () => void;
   /** While it is down, the node neither hears nor answers. */
   readonly setDown: (isDown: boolean) => void;
 } {
   let isDown = false;
+  let respond: Parameters<Replica["apply"]>[2] = () => undefined;
   const replica = new Replica({ machine, node: 1 });
+  const apply = (entry: Uint8Array | undefined): Uint8Array | undefined => {
+    if (entry !== undefined) replica.apply(replica.appliedSlot + 1, entry, respond);
+    return entry;
+  };
   const node: ScriptedOptions<multi.Message> = {
     layout: multi.layout,
     addresses: [addressOf("proposer", 1)],
     time,
     take(_to, message, answer) {
       if (isDown) return;
-      const respond = (_client: number, reply: Uint8Array): void =>
-        void (isDown || answer({ kind: "Response", reply }));
-      if (message.kind === "Request") replica.apply(replica.appliedSlot + 1, message.command, respond);
+      respond = (_client, reply) => void (isDown || answer({ kind: "Response", reply }));
+      if (message.kind === "Request") {
+        apply(
+          wallClock === null
+            ? undefined
+            : timeEntryFor(message.command, addressOf("proposer", 1), { wallClock, random: () => 0 }),
+        );
+        apply(message.command);
+      }
       if (message.kind === "Read") replica.query(addressOf("client", 1), message.query, respond);
     },
   };
@@ -37,5 +56,30 @@ export function connectToOneNode(
     node,
     (place) => new Connection({ access: leaderAccess([1]), generation, ...place }),
   );
-  return { connection: client, closeNode: close, setDown: (down) => void (isDown = down) };
+  const runDue = () => apply(replica.due(time.now()));
+  return { machine, replica, runDue, connection: client, closeNode: close, setDown: (down) => void (isDown = down) };
+}
+
+/** The size of the keys, leases and locks of a store. */
+export function sizeOf(machine: StateMachine): number {
+  const [query, reply] = [new ByteWriter(), new ByteWriter()];
+  encodeStatus(query);
+  machine.query(new ByteReader(query.view()), reply);
+  return readStatus(new ByteReader(reply.view())).sizeBytes;
+}
+
+let deadPlaces = 0;
+
+/** Asks for a lock as a client that dies at once. */
+export function leaveDeadPlace({ session }: Connection, name: string, ttlMs: number): Promise<LockReply> {
+  const terms = { id: (deadPlaces += 1), size: 1, ttlMs, holder: "gone" };
+  return session.command(lockCalls.take(new TextEncoder().encode(name), terms), readLockReply);
+}
+
+/** The next command takes effect, but fails with this error. */
+export function loseNextAnswer({ session }: Connection, failure: Error): void {
+  const submit = session.submitCommand.bind(session);
+  vi.spyOn(session, "submitCommand").mockImplementationOnce((encode, decode, _resolve, reject, options) =>
+    submit(encode, decode, () => reject(failure), reject, options),
+  );
 }

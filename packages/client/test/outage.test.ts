@@ -76,9 +76,9 @@ test("a release that is called again after an outage resolves only when the lock
   vi.spyOn(machine, "apply").mockImplementationOnce((...call) => (apply(...call), setDown(true), confirmed.resolve()));
   await answerTo(confirmed.promise);
   await expect(answerTo(lock.release())).rejects.toThrow("timeout");
-  const again = lock.release().then(() => store.get("jobs"));
+  const again = lock.release().then(() => store.breakLock("jobs"));
   setDown(false);
-  expect(await answerTo(again)).toBe(JSON.stringify({ token: lock.token }));
+  expect(await answerTo(again)).toBe(false);
 });
 
 test("a lease whose scope has closed in an outage ends when the cluster is back", async () => {

@@ -1,15 +1,16 @@
 import * as Effect from "effect/Effect";
 import { getEventListeners } from "node:events";
-import { expect, test, vi } from "vitest";
-import { Cancelled, KeyValue, KeyValueClient, LockLost, UnreadableReply, type Held } from "../src/index.ts";
-import { after, answerTo, failureOf, heldTime, pass } from "./client-time.ts";
-import { connectToOneNode } from "./one-node.ts";
+import { expect, test } from "vitest";
+import { Cancelled, KeyValue, KeyValueClient, LockLost, type Held } from "../src/index.ts";
+import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
+import { connectToOneNode, sizeOf } from "./one-node.ts";
 
 const ttlMs = 1000;
 const newStore = (): KeyValueClient => new KeyValueClient(connectToOneNode(heldTime).connection);
 
 test("a semaphore has as many holders as its size, and admits the others in the order of their calls", async () => {
-  using store = newStore();
+  const { connection, machine } = connectToOneNode(heldTime);
+  using store = new KeyValueClient(connection);
   const places: Held[] = [];
   const take = async (size = 2): Promise<Held> => {
     const place = await store.semaphore("uploads", { size, ttlMs });
@@ -36,64 +37,16 @@ test("a semaphore has as many holders as its size, and admits the others in the 
   const tokens = places.map(({ token }) => token);
   expect(tokens).toEqual(tokens.toSorted((one, other) => one - other));
   for (const place of places) await answerTo(place.release());
-  expect(await answerTo(store.count("\0semaphore/"))).toBe(0);
-  expect(await answerTo(store.leases())).toEqual([]);
-});
-
-test.each(["is deleted", "loses its lease"])("a client loses its place when the key of this place %s", async (how) => {
-  using store = newStore();
-  const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
-  await after(2 * ttlMs);
-  expect(place.isHeld).toBe(true);
-  await answerTo<unknown>(how === "is deleted" ? store.delete(place.key) : store.put(place.key, "other"));
-  await after(ttlMs);
-  expect([place.isHeld, place.signal.reason]).toEqual([false, new LockLost({ key: place.key })]);
-});
-
-test("a client loses its place if its key is created again, because it is then at the end of the queue", async () => {
-  using store = newStore();
-  const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
-  const [lease] = await answerTo(store.leases());
-  await answerTo(Promise.all([store.delete(place.key), store.put(place.key, "other", { lease })]));
-  await after(ttlMs);
-  expect(place.signal.reason).toEqual(new LockLost({ key: place.key }));
-});
-
-test("a free place wakes the next client and the one behind it, however many clients wait", async () => {
-  let readings = 0;
-  class CountingClient extends KeyValueClient {
-    override range(...call: Parameters<KeyValueClient["range"]>): ReturnType<KeyValueClient["range"]> {
-      readings += 1;
-      return super.range(...call);
-    }
-  }
-  using store = new CountingClient(connectToOneNode(heldTime).connection);
-  const take = (): Promise<Held> => store.semaphore("uploads", { size: 2, ttlMs: 60_000 });
-  const [first] = [await answerTo(take()), await answerTo(take())];
-  for (let client = 0; client < 50; client++) take().catch(() => undefined);
-  await after(ttlMs);
-  const before = readings;
-  await answerTo(first.release());
-  await after(ttlMs);
-  expect(readings - before).toBe(2);
+  expect(sizeOf(machine)).toBe(0);
 });
 
 test("a client learns that it has lost its place, and the store refuses its writes", async () => {
   using store = newStore();
-  const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs, holder: "one" }));
-  expect(JSON.parse((await answerTo(store.get(place.key))) ?? "")).toMatchObject({ holder: "one" });
-  expect(await failureOf(store.holder(place.key))).toBeInstanceOf(UnreadableReply);
+  const place = await answerTo(store.semaphore("uploads", { size: 1, ttlMs }));
   await answerTo(store.put("a", "1", { lock: place }));
-  const waiting = store.semaphore("uploads", { size: 1, ttlMs });
-  await after(ttlMs);
-  // First that of the waiting client, which would otherwise have a place at once.
-  const leases = (await answerTo(store.leases())).toReversed();
-  for (const lease of leases) await answerTo(store.revokeLease(lease));
+  await answerTo(store.breakLock(place.key));
   const failure = await failureOf(store.put("a", "2", { lock: place }));
-  expect(failure).toEqual(new LockLost({ key: place.key }));
   expect(String(failure)).toContain("the lock semaphore/uploads is lost");
-  // The waiting client has lost its place in the queue, and takes a new one.
-  expect((await answerTo(waiting)).isHeld).toBe(true);
   await after(ttlMs);
   expect([place.isHeld, place.signal.reason]).toEqual([false, new LockLost({ key: place.key })]);
 });
@@ -122,7 +75,7 @@ test("Effect programs have a place until their scope closes", async () => {
   const held = await answerTo(
     Effect.runPromise(Effect.scoped(Effect.map(take, (place) => [place, place.isHeld] as const))),
   );
-  expect([held[1], held[0].isHeld, await answerTo(store.count("\0semaphore/"))]).toEqual([true, false, 0]);
+  expect([held[1], held[0].isHeld, await answerTo(store.breakLock(held[0].key))]).toEqual([true, false, false]);
 });
 
 test("a wait for a place and a renewal that has failed leave no listener on a signal that lives on", async () => {
@@ -135,21 +88,4 @@ test("a wait for a place and a renewal that has failed leave no listener on a si
   await answerTo((await answerTo(waiting)).release());
   expect(await failureOf(store.keepLease(12_345n, { signal }))).toMatchObject({ name: "StoreError" });
   expect(getEventListeners(signal, "abort")).toEqual([]);
-});
-
-test("a place that expires before the call ends is taken again", async () => {
-  using store = newStore();
-  const transact = store.transact.bind(store);
-  vi.spyOn(store, "transact")
-    .mockImplementationOnce(transact)
-    // The process is blocked before it gets the answer to the write that admits it.
-    .mockImplementationOnce((...given) => transact(...given).finally(() => pass(2 * ttlMs)));
-  expect((await answerTo(store.semaphore("uploads", { size: 1, ttlMs }))).isHeld).toBe(true);
-});
-
-test("the lease of a place lasts at least as long as its client relies on it", async () => {
-  using store = newStore();
-  const grants = vi.spyOn(store, "grantLease");
-  await answerTo(store.semaphore("uploads", { size: 1, ttlMs: 1400 }));
-  expect(grants.mock.calls[0]?.[0]).toMatchObject({ ttlSeconds: 2 });
 });

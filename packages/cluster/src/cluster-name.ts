@@ -1,24 +1,24 @@
 /**
- * A replica that starts from slot 1 must begin with the same store as the others: in a cluster of an earlier release, with
- * one without revisions. The name of the cluster tells which, because all its nodes have it, also those that join later.
- * It is a UUID of version 8 (RFC 9562 §5.8), and those of earlier releases are of version 4.
+ * A replica that starts from slot 1 must begin with the same store as the others. The name of the cluster tells which, because
+ * all its nodes have it, also those that join later. It is a UUID of version 8 (RFC 9562 §5.8) with the reserved variant `e`.
+ * In format 4 of the folder it has the usual variant, and in format 3 version 4.
  */
 import { keyValueModule, type MachineModule, type Plan } from "@synod/actors/internal";
 import { randomUUID } from "node:crypto";
 
-const versionAt = 14;
-
 export function newClusterName(): string {
-  const random = randomUUID();
-  return `${random.slice(0, versionAt)}8${random.slice(versionAt + 1)}`;
+  return randomUUID().replace(/-4(...)-./, "-8$1-e");
 }
 
-export function beganWithRevisions(cluster: string): boolean {
-  return /^[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-[\da-f]{4}-[\da-f]{12}$/.test(cluster);
+/** The format of the cluster's folders. They have the same layout, and differ in the store of the first slot. */
+export function formatOf(cluster: string): 3 | 4 | 5 {
+  const [, variant] = /^[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-([\da-f])[\da-f]{3}-[\da-f]{12}$/.exec(cluster) ?? [];
+  return variant === undefined ? 3 : variant === "e" ? 5 : 4;
 }
 
 /** The module of the store with which a cluster begins. @param cluster undefined for a cluster without a folder */
 export function storeModuleOf({ access }: Plan, cluster: string | undefined): MachineModule {
-  const hasRevisions = access.unordered !== true && (cluster === undefined || beganWithRevisions(cluster));
-  return hasRevisions ? { ...keyValueModule, factory: "newStore" } : keyValueModule;
+  const format = cluster === undefined ? 5 : formatOf(cluster);
+  if (access.unordered === true || format === 3) return keyValueModule;
+  return { ...keyValueModule, factory: format === 4 ? "newSecondStore" : "newStore" };
 }

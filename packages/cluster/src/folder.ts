@@ -8,7 +8,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";
 import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
-import { beganWithRevisions, newClusterName } from "./cluster-name.ts";
+import { formatOf, newClusterName } from "./cluster-name.ts";
 import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
@@ -18,8 +18,8 @@ import { unfinishedRecovery } from "./unfinished-recovery.ts";
 /** What the folder of a node contains before its first start. */
 const ownFiles = /^(node-\d+|machine-version|(cluster|generation|places|revoked)\.json)$/;
 
-/** The versions of the folder. They have the same layout, but in version 4 the store has revisions from its first slot. */
-const formats = { earlier: 3, current: 4 };
+/** The versions of the folder that this release reads. */
+const formats = [3, 4, 5];
 
 /** The version of a folder whose nodes have moved to folders of their own. No release starts from such a folder. */
 export const takenApartFormat = 0;
@@ -149,7 +149,7 @@ function makeFolder(path: string, whole: Plan, machine: string, begun: string | 
     );
   }
   const marker = {
-    format: beganWithRevisions(cluster) ? formats.current : formats.earlier,
+    format: formatOf(cluster),
     protocol,
     cluster,
     ...(own === undefined ? {} : { node: own.node }),
@@ -263,7 +263,7 @@ export const readMarker = Effect.fnUntraced(function* (
   if (text === undefined) return undefined;
   // Its schema takes 13 MB of memory, which a new cluster does not need.
   const { parseMarker } = yield* Effect.promise(() => import("./marker.ts"));
-  return yield* parseMarker(where, text, Object.values(formats));
+  return yield* parseMarker(where, text, formats);
 });
 
 export function writeMarker(folder: string, marker: Marker & AnyMarker): void {

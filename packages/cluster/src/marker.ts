@@ -56,7 +56,7 @@ export const parseMarker = Effect.fnUntraced(function* (
     return yield* new ConfigurationError({ message });
   }
   if (!formats.includes(format)) {
-    const detail = `format ${format}; this version reads formats ${formats.join(" and ")}`;
+    const detail = `format ${format}; this version reads formats ${formats.join(", ")}`;
     return yield* Effect.fail(new StorageError("version", where, detail));
   }
   return yield* Schema.decodeUnknownEffect(Schema.fromJsonString(Marker))(text).pipe(corrupt);

@@ -107,3 +107,21 @@ test("format 4 with machines opens whole", async () => {
   await expect.poll(() => done.slice(0, 2)).toEqual(["waiting", "last"]);
   expect(notices).toEqual([]);
 });
+
+/**
+ * One node: a key with a long `ttlMs`, a released lock, a held one, sixty puts, a snapshot, a held place of a semaphore, a key with
+ * a `ttlMs` of a second, and kill -9. In format 4, locks were keys and each `ttlMs` a lease.
+ */
+test.each(["format-4-with-locks", "format-5"])("%s opens whole, its keys expire and its tokens grow", async (name) => {
+  const data = newFolder();
+  cpSync(join(released, name), data, { recursive: true });
+  await using cluster = await Cluster.start({ data, nodes: 1, placement: "node" });
+  const client = cluster.client();
+  const tokens: number[] = JSON.parse((await client.get("tokens", patient)) ?? "");
+  const locks = await Promise.all([client.lock("free"), client.lock("held"), client.semaphore("uploads", { size: 1 })]);
+  for (const { token } of locks) expect(token).toBeGreaterThan(Math.max(...tokens));
+  await expect(client.put("a", "1", { lock: { key: "held", token: tokens[1] ?? 0 } })).rejects.toThrow("is lost");
+  await client.put("sessions/eve", "token", { ttlMs: 1, ...patient });
+  await expect.poll(async () => (await client.keys("sessions/", patient)).keys).toEqual(["sessions/ada"]);
+  expect(Number(await client.get("counter", patient))).toBe(59);
+});

@@ -196,6 +196,5 @@ test("a call with an argument of the wrong type changes nothing", async () => {
   expect(await client.revision(patient)).toBe(before);
   // Digits from the environment count as a number.
   await using _ = await client.lock("stays/lock", { ttlMs: "5000" as never });
-  expect(JSON.parse((await client.get("stays/lock", patient)) ?? "")).toMatchObject({ ttlMs: 5000 });
   expect(await client.barrier("stays/barrier", { size: 1, ttlMs: "5000" as never })).toBeTypeOf("number");
 });

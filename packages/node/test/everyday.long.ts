@@ -104,7 +104,6 @@ describe.each([inOneProcess, overTheNetwork].map((open) => [open.name, open] as 
     await Promise.all(upTo(1000).map((count) => client.put("other session", `${count}`, { ttlMs, ...patient })));
     await expect.poll(() => client.get("other session", patient), soon).toBeUndefined();
     expect(performance.now() - since).toBeGreaterThanOrEqual(ttlMs);
-    await expect.poll(() => client.leases(patient), soon).toHaveLength(1);
   });
 
   test("the largest value is put with a time to live, updated and listed while a node is down", async () => {

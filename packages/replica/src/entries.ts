@@ -127,11 +127,6 @@ export function isOfClient(entry: Uint8Array): boolean {
   return entry[4] !== entryKind.due && entry[4] !== entryKind.check;
 }
 
-/** The first byte of the first command of a request; undefined for other entries. */
-export function firstCommandKind(entry: Uint8Array): number | undefined {
-  return entry[4] === entryKind.request ? entry[requestStartBytes + 4] : undefined;
-}
-
 /**
  * Whether a request contains exactly one entry that only reads. Clients without the permission to write may send such a
  * request.

@@ -5,7 +5,7 @@ export { illFormed, IllFormedText } from "./utf8.ts";
 export { newInterference } from "./interference.ts";
 export { encodeRead, isRead, queriesOf } from "./entries.ts";
 export type { DueCommand, DueHost, NodeFacts } from "./due-commands.ts";
-export { encodeCheck, encodeDue, firstCommandKind, hasCall, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
+export { encodeCheck, encodeDue, hasCall, hasCallOfKind, isOfClient, type Check } from "./entries.ts";
 export { encodeHalted } from "./replies.ts";
 export { messageOf } from "./error-message.ts";
 export { tooLargeToStore } from "./limit-error.ts";

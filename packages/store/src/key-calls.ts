@@ -17,6 +17,8 @@ export interface KeyWrites {
   /** Appends the bytes from `keyEnd` to `end`. @throws StoreError */
   append(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number, end: number): void;
   delete(found: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void;
+  /** Called before a cas writes this value. @throws RefusalError */
+  beforeSwap?(value: Uint8Array): void;
 }
 
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
@@ -69,6 +71,7 @@ export class KeyCalls {
     const isHeld = found !== absent && this.#state.entries.hasValue(found, source, expected, value);
     if (isExpected ? !isHeld : found !== absent) return writeInteger(reply, 0);
     if (this.#refusesSize(keyBytes, end - value, reply)) return;
+    this.#store.beforeSwap?.(source.subarray(value, end));
     this.#store.put(found, source, keyEnd - keyBytes, keyEnd, value, end);
     writeInteger(reply, 1);
   }

@@ -2,16 +2,17 @@
 import { overwrittenPart, ownPart, restoreSteps, runSteps, unnamedWrites } from "@synod/replica/internal";
 import type { DueCommand, DueHost, Recent, StateMachine, Steps, Touch } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { newContents } from "./contents.ts";
+import { newContents, storeVersion, type StoreVersion } from "./contents.ts";
 import { commandKind, replyKind } from "./format/key-value.ts";
 import { readSnapshot } from "./format/snapshot.ts";
+import { expireKeys } from "./leases/expire-keys.ts";
 import { KeyValueState } from "./memory/key-value-state.ts";
 import { migrationOf, type Write } from "./migrations/commands.ts";
-import { EarlierStore } from "./migrations/earlier-store.ts";
-import { upgraded, withRevisions } from "./migrations/upgrades.ts";
+import { storeOf } from "./migrations/earlier-store.ts";
+import { upgraded, withAccounts, withRevisions } from "./migrations/upgrades.ts";
 import { PlainStore } from "./plain-store.ts";
 import { Revisions } from "./revisions/revisions.ts";
-import { Store } from "./store.ts";
+import type { Store } from "./store.ts";
 import { touches } from "./watches/touches.ts";
 
 /** Used by a machine without a replica, which remembers no recent commands. */
@@ -19,16 +20,26 @@ const nothingRecent: Recent = { slot: 0, visit: () => undefined, wait: () => und
 
 export const storeMachine = "kv/1";
 
+const upgrades = new Map<number, typeof upgraded>([
+  [commandKind.begin, withRevisions],
+  [commandKind.earlierUpgrade, withAccounts],
+  [commandKind.upgrade, upgraded],
+]);
+
 export class KeyValueMachine implements StateMachine {
   readonly name = storeMachine;
   #store: Store | PlainStore;
   /** The slot in which the store of an earlier release was replaced. */
   #switchSlot: number | undefined;
 
-  /** @param isCurrent false to begin as the stores of earlier releases did, which their logs require */
-  constructor(isCurrent = false) {
+  /** @param version the one with which the cluster began, which its log requires; 0 for the store without revisions */
+  constructor(version: StoreVersion | 0 = 0) {
     const state = new KeyValueState();
-    this.#store = isCurrent ? new Store(newContents(new Revisions(state, 1), true)) : new PlainStore(state);
+    this.#store = version === 0 ? new PlainStore(state) : storeOf(newContents(new Revisions(state, 1), version));
+  }
+
+  get storeVersion(): StoreVersion | 0 {
+    return this.#store instanceof PlainStore ? 0 : this.#store.contents.version;
   }
 
   /** The number of keys. */
@@ -50,18 +61,35 @@ export class KeyValueMachine implements StateMachine {
     return migrationOf(this.#store);
   }
 
-  apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
+  /** @param nowMs the time in the log, which keys with a time to live need */
+  apply(command: ByteReader, reply: ByteWriter, slot?: number, nowMs = 0): void {
     const kind = command.u8("command kind");
-    if (kind !== commandKind.begin && kind !== commandKind.upgrade)
-      return this.#store.apply(kind, command, reply, slot);
+    const upgrade = kind < commandKind.begin ? undefined : upgrades.get(kind);
+    if (upgrade === undefined) return this.#store.apply(kind, command, reply, slot, nowMs);
     command.end("begin");
-    this.#store = (kind === commandKind.begin ? withRevisions : upgraded)(this.#store, slot);
+    this.#store = upgrade(this.#store, slot);
     this.#switchSlot = slot;
     reply.u8(replyKind.ok);
   }
 
-  query(query: ByteReader, reply: ByteWriter, recent = nothingRecent): void {
-    this.#store.query(query.u8("query kind"), query, reply, recent);
+  query(query: ByteReader, reply: ByteWriter, recent = nothingRecent, nowMs = 0): void {
+    this.#store.query(query.u8("query kind"), query, reply, recent, nowMs);
+  }
+
+  /** The earliest deadline of a key, and the number of keys that have one; undefined if none has. */
+  get deadlines(): { readonly firstMs: number; readonly count: number } | undefined {
+    const leases = this.#store instanceof PlainStore ? undefined : this.#store.contents.revisions.leases;
+    if (leases === undefined || leases.expiringKeys === 0) return undefined;
+    return { firstMs: leases.firstDeadlineMs, count: leases.expiringKeys };
+  }
+
+  /** The time in the log has moved on, by a command of this slot. */
+  passTime(nowMs: number, slot: number): void {
+    if (this.#store instanceof PlainStore || this.storeVersion < 3) return;
+    const { contents } = this.#store;
+    contents.timedSlot = slot;
+    contents.revisions.enter(slot);
+    expireKeys(contents.revisions, nowMs);
   }
 
   readonly due = (host?: DueHost): Iterable<DueCommand> => this.#store.due(host);
@@ -92,12 +120,11 @@ export class KeyValueMachine implements StateMachine {
   *#restore(parts: Iterable<Uint8Array>): Steps {
     const { state, contents } = yield* readSnapshot(parts);
     this.#store.state.entries.close();
-    if (contents === undefined) this.#store = new PlainStore(state);
-    else this.#store = contents.isCurrent ? new Store(contents) : new EarlierStore(contents);
+    this.#store = contents === undefined ? new PlainStore(state) : storeOf(contents);
   }
 
   /**
-   * Continues the revisions and lease ids of a restored store at its new slot, which comes from the clock. They grow at other
+   * Continues the revisions, lease ids and lock tokens of a restored store at its new slot, which comes from the clock. They grow at other
    * rates than slots, so if they kept their distance from the slot, a second restore to another time could lower them.
    *
    * @param skippedSlots how far the new slot is after that of the backup. Without it, they all grow by `slot`
@@ -111,6 +138,7 @@ export class KeyValueMachine implements StateMachine {
     };
     revisions.passOver(stepFrom(revisions.current));
     revisions.leases.renewals += stepFrom(revisions.leases.renewals);
+    revisions.locks.passOver(stepFrom(revisions.locks.clock));
     // A running server for etcd's clients ignores accounts with a lower version than its own. 0 means that there are none.
     if (accounts.version > 0)
       this.#store.contents.accounts = { ...accounts, version: accounts.version + stepFrom(accounts.version) };
@@ -119,7 +147,12 @@ export class KeyValueMachine implements StateMachine {
 
 /** A new store, which has revisions from its first slot. All replicas must apply its commands in the same order. */
 export function newStore(): KeyValueMachine {
-  return new KeyValueMachine(true);
+  return new KeyValueMachine(storeVersion);
+}
+
+/** The store with which the clusters of data folders in format 4 began. */
+export function newSecondStore(): KeyValueMachine {
+  return new KeyValueMachine(2);
 }
 
 /** A new store without revisions, for `generalized` and for the logs of clusters that earlier releases created. */

@@ -1,8 +1,8 @@
 /** The store: passes each command and query to the part that serves it. */
 import { limits } from "@synod/protocol";
-import type { DueCommand, DueHost, NextPart, Recent } from "@synod/replica/internal";
+import { RefusalError, type DueCommand, type DueHost, type NextPart, type Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import type { Contents } from "./contents.ts";
+import { storeVersion, type Contents } from "./contents.ts";
 import { readImport, writeStatus, type StoreStatus } from "./format/administration.ts";
 import { encodeCompact } from "./format/commands.ts";
 import { readIfAccounts } from "./format/if-accounts.ts";
@@ -14,9 +14,11 @@ import { readRange, readTransaction } from "./format/transactions.ts";
 import type { Transaction } from "./format/types.ts";
 import { KeyCalls, type KeyWrites } from "./key-calls.ts";
 import { LeaseCalls } from "./leases/lease-calls.ts";
+import { LockCalls } from "./locks/lock-calls.ts";
 import { absent } from "./memory/key-table.ts";
 import type { KeyValueState } from "./memory/key-value-state.ts";
 import { entryBytes } from "./memory/stored-entries.ts";
+import { refuseEarlierHolder } from "./migrations/earlier-locks.ts";
 import { importChanges } from "./revisions/imports.ts";
 import { maxQuotaBytes, minQuotaBytes } from "./revisions/quota.ts";
 import { pageBytes, Ranges } from "./revisions/ranges.ts";
@@ -28,7 +30,7 @@ import { writeHistory } from "./watches/history.ts";
 import { deletedSince } from "./watches/touches.ts";
 
 /** The format of this store's snapshots. A node also uses this name to report that it can run the store. */
-export const storeFormat = "store 2";
+export const storeFormat = `store ${storeVersion}`;
 
 /** The room for the results of all commands in one request. Replicas remember them, so it is small. */
 const commandResultBytes = 128 * 1024;
@@ -47,6 +49,7 @@ export class Store implements KeyWrites {
   readonly #ranges: Ranges;
   readonly #transactions: Transactions;
   readonly #leases: LeaseCalls;
+  readonly #locks: LockCalls;
   readonly #byKey: ChangesByKey;
   /** The last slot with a write of the accounts or an import. Neither names its parts, and they do more than delete keys. */
   #administeredSlot: number | undefined;
@@ -59,29 +62,42 @@ export class Store implements KeyWrites {
     this.#revisions = revisions;
     this.#ranges = new Ranges(revisions);
     this.#transactions = new Transactions(revisions, this.#ranges);
-    this.#leases = new LeaseCalls(revisions, contents.isCurrent);
+    this.#leases = new LeaseCalls(revisions, contents.version >= 2);
+    this.#locks = new LockCalls(revisions);
     this.#byKey = new ChangesByKey(revisions);
   }
 
-  /** Applies a command after its kind. @throws LimitError, DecodeError; then nothing has changed */
-  apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined): void {
+  /**
+   * Applies a command after its kind.
+   *
+   * @param nowMs the time in the log; 0 if it has none
+   * @throws LimitError, DecodeError; then nothing has changed
+   */
+  apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined, nowMs: number): void {
     this.#revisions.enter(slot);
     if (kind === commandKind.writeAccounts || kind === commandKind.import) this.#administeredSlot = slot;
+    // A new leader may have lost the slot before. An old time would end the key too early.
+    if (kind === commandKind.timedTransaction && (nowMs === 0 || (slot ?? 0) > this.contents.timedSlot + 1))
+      throw new RefusalError(
+        "ttlMs needs the leader's time, which the log lacks here: nothing has changed, so call again",
+      );
     const at = reply.length;
     try {
       if (kind === commandKind.put) this.keys.put(command, reply);
-      else this.#command(kind, command, reply);
+      else if (kind >= commandKind.takeLock && kind <= commandKind.expireLock)
+        this.#locks.apply(kind, command, reply, slot);
+      else this.#command(kind, command, reply, nowMs);
     } catch (failure) {
       refuse(failure, reply, at);
     }
   }
 
   /** Answers a query after its kind. @throws DecodeError */
-  query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
+  query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent, nowMs: number): void {
     const at = reply.length;
     const { examined } = this.#ranges;
     try {
-      this.#query(kind, query, reply, recent);
+      this.#query(kind, query, reply, recent, nowMs);
     } catch (failure) {
       refuse(failure, reply, at);
     }
@@ -95,14 +111,20 @@ export class Store implements KeyWrites {
 
   unnamedWrites(slot: number): Iterable<string> | undefined {
     const first = this.#revisions.firstChangeIn(slot);
-    return first === undefined || slot === this.#administeredSlot ? undefined : deletedSince(this.#revisions, first);
+    return first === undefined || slot === this.#administeredSlot ? undefined : this.#writtenSince(first, slot);
   }
 
-  /** The commands that will be due: compactions of old history, a new quota, and the ends of leases. */
+  *#writtenSince(change: number, slot: number): Generator<string, void> {
+    yield* this.#locks.partsWrittenIn(slot);
+    yield* deletedSince(this.#revisions, change);
+  }
+
+  /** The commands that will be due: compactions of old history, a new quota, and the ends of leases and locks. */
   *due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     if (host !== undefined) this.#revisions.passTime(host.nowMs);
     yield* this.#compactions();
-    if (this.contents.isCurrent) yield* this.#revisions.quota.due(host?.members ?? []);
+    if (this.contents.version >= 2) yield* this.#revisions.quota.due(host?.members ?? []);
+    if (host !== undefined) yield* this.#locks.expiries(host);
     return yield* this.#leases.expiries(host);
   }
 
@@ -128,6 +150,10 @@ export class Store implements KeyWrites {
     this.#revisions.commit();
   }
 
+  beforeSwap(value: Uint8Array): void {
+    refuseEarlierHolder(this.#revisions, value);
+  }
+
   /** Reads a transaction to the end of its call. @throws DecodeError */
   protected readTransaction(call: ByteReader): Transaction {
     const transaction = readTransaction(call);
@@ -140,7 +166,7 @@ export class Store implements KeyWrites {
     reply.integer(this.#revisions.current);
   }
 
-  #command(kind: number, command: ByteReader, reply: ByteWriter): void {
+  #command(kind: number, command: ByteReader, reply: ByteWriter, nowMs: number): void {
     const revisions = this.#revisions;
     switch (kind) {
       case commandKind.append:
@@ -152,9 +178,10 @@ export class Store implements KeyWrites {
       case commandKind.get:
         return this.keys.get(command, reply);
       case commandKind.transaction:
+      case commandKind.timedTransaction:
       case commandKind.pagedTransaction: {
-        const pagedEnd = kind === commandKind.pagedTransaction ? commandResultBytes : undefined;
-        return this.#transact(this.readTransaction(command), reply, pagedEnd);
+        const pagedEnd = kind === commandKind.transaction ? undefined : commandResultBytes;
+        return this.#transact(this.readTransaction(command), reply, pagedEnd, nowMs);
       }
       case commandKind.grant:
         this.#leases.grant(command, reply);
@@ -163,7 +190,7 @@ export class Store implements KeyWrites {
         this.#leases.renew(command, reply);
         return this.endLeaseReply(reply);
       case commandKind.ifAccounts:
-        return this.#command(this.#requireAccounts(command), command, reply);
+        return this.#command(this.#requireAccounts(command), command, reply, nowMs);
       case commandKind.writeAccounts:
         return this.#writeAccounts(command, reply);
       case commandKind.import:
@@ -194,7 +221,7 @@ export class Store implements KeyWrites {
     reply.integer(revisions.current);
   }
 
-  #query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
+  #query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent, nowMs: number): void {
     switch (kind) {
       case queryKind.get:
         return this.keys.get(query, reply);
@@ -212,24 +239,30 @@ export class Store implements KeyWrites {
         const transaction = this.readTransaction(query);
         if (mayWrite(transaction)) throw new DecodeError("transaction", at, "no writes in a query");
         const pagedEnd = kind === queryKind.pagedTransaction ? reply.length + pageBytes : undefined;
-        return this.#transact(transaction, reply, pagedEnd);
+        return this.#transact(transaction, reply, pagedEnd, nowMs);
       }
       case queryKind.history:
         return writeHistory(this.#revisions, this.#ranges, this.#byKey, query, recent, reply);
       case queryKind.lease:
-        this.#leases.describe(query, reply, recent);
+        this.#leases.describe(query, reply, recent, nowMs);
         return this.endLeaseReply(reply);
       case queryKind.leaseKeys:
-        return this.#leases.pageKeys(query, reply);
+        return this.#leases.pageKeys(query, reply, nowMs);
+      case queryKind.lock:
+        return this.#locks.look(query, reply, recent);
       case queryKind.leases:
         return this.#leases.list(query, reply);
       case queryKind.laterLeases:
         return this.#leases.pageIds(query, reply);
+      case queryKind.firstDeadline:
+        query.end("first deadline");
+        reply.u8(replyKind.time);
+        return reply.integer(this.#revisions.leases.firstDeadlineMs);
       case queryKind.status:
         query.end("status");
         return writeStatus(reply, this.#status());
       case queryKind.ifAccounts:
-        return this.#query(this.#requireAccounts(query), query, reply, recent);
+        return this.#query(this.#requireAccounts(query), query, reply, recent, nowMs);
       case queryKind.accounts:
         return this.#accounts(query, reply, recent);
       default:
@@ -238,10 +271,10 @@ export class Store implements KeyWrites {
   }
 
   /** @param pagedEnd the offset in the reply from which results are left out; undefined if the client cannot read pages */
-  #transact(transaction: Transaction, reply: ByteWriter, pagedEnd: number | undefined): void {
+  #transact(transaction: Transaction, reply: ByteWriter, pagedEnd: number | undefined, nowMs: number): void {
     reply.u8(replyKind.transaction);
     const room = { end: pagedEnd ?? reply.length + limits.answerBytes, isPaged: pagedEnd !== undefined };
-    this.#transactions.apply(transaction, reply, room);
+    this.#transactions.apply(transaction, reply, room, nowMs);
   }
 
   #range(query: ByteReader, reply: ByteWriter): void {
@@ -300,9 +333,9 @@ export class Store implements KeyWrites {
   }
 
   #status(): StoreStatus {
-    const { isCurrent, imported } = this.contents;
+    const { version, imported } = this.contents;
     const { current: revision, compacted, sizeBytes, log, quota, isFull } = this.#revisions;
-    const quotaBytes = isCurrent ? quota.sizeBytes : 0;
+    const [isCurrent, quotaBytes] = [version === storeVersion, version >= 2 ? quota.sizeBytes : 0];
     return { isCurrent, revision, compacted, sizeBytes, historyBytes: log.sizeBytes, quotaBytes, isFull, imported };
   }
 

@@ -238,7 +238,7 @@ test("the accounts do not share the memory of their command", () => {
 });
 
 test.each<[string, (snapshot: Buffer) => unknown, string]>([
-  ["a later version", (snapshot) => snapshot.writeUInt32LE(3, 4), "1 or 2, got 3"],
+  ["a later version", (snapshot) => snapshot.writeUInt32LE(4, 4), "1 to 3, got 4"],
   ["a key twice", (snapshot) => snapshot.write("one", snapshot.indexOf("two")), "each key once"],
   // The number of the change follows the key, the empty value, three revisions and the lease.
   [

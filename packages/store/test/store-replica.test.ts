@@ -352,13 +352,13 @@ test.each<[string, Write[], string[]]>([
   ["a slot with several writes", [revoke, put("e", ""), deleteRange("d", "e")], ["a", "c", "d", "e"]],
   ["a deletion that its slot compacts", [revoke, put("x", ""), (command) => encodeCompact(command, 7)], ["a", "c"]],
 ])("%s wakes only the long polls of its keys", (_, commands, told) => {
-  const node = new Node(new KeyValueMachine(true));
+  const node = new Node(new KeyValueMachine(3));
   node.write((command) => encodeGrant(command, 5n, 60), put("a", "", 5n), put("b", ""), put("c", "", 5n), put("d", ""));
   expect(wake(node, ["a", "b", "c", "d", "e"], commands)).toEqual({ told, runs: told.length });
 });
 
 test("the deletion of thousands of keys wakes all long polls", () => {
-  const node = new Node(new KeyValueMachine(true));
+  const node = new Node(new KeyValueMachine(3));
   node.write(...Array.from({ length: 5000 }, (_, index) => put(`k${index}`, "")));
   expect(wake(node, ["k0", "k999", "x"], [deleteRange("k", "l")])).toEqual({ told: ["k0", "k999"], runs: 3 });
 });
@@ -370,14 +370,14 @@ test("a put for the case that a comparison fails wakes the long poll of its key"
       success: [],
       failure: [{ kind: "put", key: bytes("a"), value: bytes("") }],
     });
-  expect(wake(new Node(new KeyValueMachine(true)), ["a"], [write]).told).toEqual(["a"]);
+  expect(wake(new Node(new KeyValueMachine(3)), ["a"], [write]).told).toEqual(["a"]);
 });
 
 test("an import wakes the long poll of its key", () => {
   const record = { key: bytes("a"), value: bytes(""), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
   const write: Write = (command) =>
     encodeImport(command, { source: "s", through: 2, changes: [{ kind: "put", record }] });
-  expect(wake(new Node(new KeyValueMachine(true)), ["a"], [write]).told).toEqual(["a"]);
+  expect(wake(new Node(new KeyValueMachine(3)), ["a"], [write]).told).toEqual(["a"]);
 });
 
 test("an upgrade wakes the long poll of the key that held the accounts", () => {
@@ -387,7 +387,7 @@ test("an upgrade wakes the long poll of the key that held the accounts", () => {
 });
 
 test("a write of the accounts wakes their long poll", () => {
-  const node = new Node(new KeyValueMachine(true));
+  const node = new Node(new KeyValueMachine(3));
   expect(node.ask((query) => encodeAccounts(query, 0), String)).toBeUndefined();
   node.write((command) => encodeWriteAccounts(command, { version: 0, bytes: bytes("{}") }));
   expect(node.answers).toHaveLength(1);

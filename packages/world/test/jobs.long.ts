@@ -6,12 +6,12 @@ import { simulate, simulationOf } from "../src/simulate.ts";
 
 const seeds = Array.from({ length: 100 }, (_, index) => index + 1);
 
-test("some ordinary seeds have queues and schedules, keep all rules, and repeat exactly", () => {
+test("some ordinary seeds have queues, schedules and deadlines, keep all rules, and repeat exactly", () => {
   const runs = [];
   for (const seed of seeds) {
     const run = simulate({ seed, seconds: 2, membersChange: false, longValues: false });
     expect(run.violation).toBeUndefined();
-    if ("jobs-started" in run.reached && "runs-started" in run.reached) runs.push(run);
+    if (["jobs-started", "runs-started", "keys-expired"].every((name) => name in run.reached)) runs.push(run);
     if (runs.length === 2) break;
   }
   expect(runs).toHaveLength(2);

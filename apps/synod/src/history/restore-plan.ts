@@ -96,17 +96,13 @@ async function endedLeases(steps: readonly Step[], { hasLease }: PlanRules): Pro
   return ended;
 }
 
-/** The records that `client.lock` writes for a free lock, a new one, and one that has a holder. */
-const lockRecord = /^\{"token":\d+(,"made":"\w+"|,"id":"\w+"(,"holder":".*")?,"ttlMs":[\d.]+,"beat":\d+)?\}$/;
-
 /**
- * An earlier version of a lock would make a former holder valid again. The keys of etcd's locks and elections, of semaphores
- * and of registrations end with the id of their lease.
+ * An earlier version of such a key would make a former holder valid again. The keys of etcd's locks and elections, of barriers and
+ * of registrations end with the id of their lease.
  */
 function isLock(record: KeyRecord | undefined): boolean {
-  if (record === undefined) return false;
-  const { key, value, lease } = record;
-  if (lease === 0n) return value[0] === "{".charCodeAt(0) && lockRecord.test(nameOf(value));
+  if (record === undefined || record.lease === 0n) return false;
+  const { key, lease } = record;
   const id = BigInt.asIntN(64, lease).toString(16);
   return nameOf(key).endsWith(`/${id}`) || (key[0] === 0 && nameOf(key).endsWith(`\0 ${id}`));
 }

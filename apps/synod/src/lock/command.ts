@@ -48,9 +48,7 @@ function commandFor(verb: string, description: string, shortDescription: string)
   return Command.make(
     verb,
     {
-      name: Argument.String("NAME").pipe(
-        Argument.withDescription("The key of the lock. Use this key for nothing else"),
-      ),
+      name: Argument.String("NAME").pipe(Argument.withDescription("The name of the lock")),
       command: Argument.String("COMMAND").pipe(
         Argument.withDescription("The program to run and its arguments: everything after NAME and the flags"),
         Argument.variadic({ min: 1 }),

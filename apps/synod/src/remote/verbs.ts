@@ -39,6 +39,15 @@ export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
       }
     },
   },
+  "break-lock": {
+    usage: "break-lock NAME",
+    help: "takes a lock or an election away from its holder; prints 1 if it had one, otherwise 0",
+    words: 1,
+    run: async (cluster, [name = ""], options) => {
+      using client = cluster.client();
+      return await client.breakLock(name, options);
+    },
+  },
   transfer: {
     usage: "transfer NODE",
     help: "makes another member the leader",

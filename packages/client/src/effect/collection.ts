@@ -3,7 +3,7 @@ import type * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
 import { ChangesMissed, InvalidValue, type LockLost } from "../errors.ts";
 import type { Collection, CollectionChange, CollectionEntry, Defined, ListOptions } from "../key-value/collection.ts";
-import type { PutOptions } from "../key-value/expiring-put.ts";
+import type { PutOptions } from "../key-value/write-options.ts";
 import type { WatchOptions } from "../key-value/watch-types.ts";
 import { isFailure, type Failure, type Reading } from "./call.ts";
 import { plainWrite, refusable, write, type StoreFailure, type Write, type Writing } from "./store.ts";

@@ -11,10 +11,9 @@ import { BarrierMissed, ChangesMissed, type LockLost } from "../errors.ts";
 import type { BarrierOptions } from "../key-value/barrier.ts";
 import type { KeyValueClient } from "../key-value/key-value.ts";
 import type { EntryPage, KeyPage, PageOptions } from "../key-value/pages.ts";
-import type { Lock, LockOptions } from "../key-value/lock.ts";
+import type { Lock, LockOptions, SemaphoreOptions } from "../key-value/lock.ts";
 import type { LockHolder } from "../key-value/lock-holder.ts";
 import type { Registration, RegistrationOptions } from "../key-value/registration.ts";
-import type { SemaphoreOptions } from "../key-value/semaphore.ts";
 import type { Held } from "../key-value/tenure.ts";
 import type { Change, WatchOptions } from "../key-value/watching.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
@@ -107,9 +106,11 @@ export class KeyValue extends Context.Service<
       value: string | Uint8Array,
       options?: Omit<RegistrationOptions, "signal">,
     ): Effect.Effect<Registration, StoreFailure, Scope.Scope>;
+    /** Takes a lock away from its holder, and returns whether it had one. */
+    breakLock(key: string): Effect.Effect<boolean, Failure>;
     /** The current holder of a lock; undefined when it is free. */
     holder(key: string): Effect.Effect<LockHolder | undefined, Failure>;
-    /** An election. Its leader is the holder of the lock with this key. */
+    /** An election. Its leader is the holder of the lock with this name. */
     election(key: string): ElectionEffects;
     /** Counts the keys that begin with `prefix`. */
     count(prefix?: string | Uint8Array, options?: Reading): Effect.Effect<number, Failure>;
@@ -152,6 +153,7 @@ export class KeyValue extends Context.Service<
       }),
     register: (name, value, options) =>
       heldInScope((signal) => client.register(name, value, { ...options, signal }), storeCall),
+    breakLock: (key) => call((signal) => client.breakLock(key, { signal })),
     holder: (key) => call((signal) => client.holder(key, { signal })),
     election: (key) => ({
       campaign: (options) => heldInScope((signal) => client.lock(key, { ...options, signal }), call),

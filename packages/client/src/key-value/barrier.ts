@@ -5,11 +5,11 @@
  */
 import type { KeyRecord } from "@synod/machines";
 import { admit, afterEarlierSteps, lasting, type CallOptions } from "../base/admission.ts";
+import { showValue } from "../base/numbers.ts";
 import { encodeValue } from "../base/texts.ts";
 import { BarrierMissed, SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, releaseOnAbort, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
-import { requireSize } from "./semaphore.ts";
 import type { StoreClient } from "./store.ts";
 
 export interface BarrierOptions extends LockOptions {
@@ -112,6 +112,14 @@ async function numberOf(
     if (record === undefined) throw new BarrierMissed({ key: name });
     if (record.version !== 1) return read(record).number;
     from = revision + 1;
+  }
+}
+
+/** Programs in JavaScript may leave the options out. @throws RangeError */
+export function requireSize(options: { readonly size: number } | undefined): void {
+  const size = options?.size;
+  if (!(Number.isSafeInteger(size) && Number(size) > 0)) {
+    throw new RangeError(`size: expected an integer from 1, got ${showValue(size)}`);
   }
 }
 

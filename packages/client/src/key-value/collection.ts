@@ -7,12 +7,11 @@ import { requireWanted } from "../base/shared-call.ts";
 import { leavable } from "../base/leavable.ts";
 import { promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
-import { putOptions, type PutOptions } from "./expiring-put.ts";
 import { readValue, writeValue } from "./json-values.ts";
 import type { EntryPage, PageOptions } from "./pages.ts";
 import type { Changed, UpdatedStore, Updates } from "./updates.ts";
 import { watchOptions, type Change, type WatchOptions } from "./watch-types.ts";
-import { storeOptions, type WriteOptions } from "./write-options.ts";
+import { putOptions, storeOptions, type PutOptions, type WriteOptions } from "./write-options.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

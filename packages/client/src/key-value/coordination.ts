@@ -1,25 +1,22 @@
 /**
  * The part of the client with which programs coordinate: locks, elections, semaphores, barriers and registries.
  */
+import type { CallOptions } from "../base/admission.ts";
 import type { Connection } from "../session/connection.ts";
-import { requireKnown, signalOption } from "../base/known-options.ts";
+import { queryOptions, requireKnown, signalOption } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
-import { passBarrier, type BarrierOptions } from "./barrier.ts";
+import { passBarrier, requireSize, type BarrierOptions } from "./barrier.ts";
 import { Election } from "./election.ts";
-import type { LeasedStore } from "./leased-key.ts";
+import { prefixOf, type LeasedStore } from "./leased-key.ts";
 import { holderOf, type HolderOptions, type LockHolder } from "./lock-holder.ts";
-import { lockOptions, type Lock, type LockOptions } from "./lock.ts";
-import { ttlOf } from "./lock-record.ts";
-import { lockStoreOf, type LockStore } from "./lock-store.ts";
+import { breakLock, lockOptions, takeLock, type Lock, type LockOptions, type SemaphoreOptions } from "./lock.ts";
+import type { LockLink } from "./lock-queue.ts";
 import { Registration, type RegistrationOptions } from "./registration.ts";
-import { takePlace, type SemaphoreOptions } from "./semaphore.ts";
 import { StoreClient } from "./store.ts";
-import { takeLock } from "./take-lock.ts";
-import type { Held } from "./tenure.ts";
+import { ttlOf, type Held } from "./tenure.ts";
 
 export class CoordinationClient extends StoreClient {
   readonly #connection: Connection;
-  #lockStore: LockStore | undefined;
 
   constructor(connection: Connection) {
     super(connection);
@@ -29,7 +26,7 @@ export class CoordinationClient extends StoreClient {
   /**
    * Takes a lock as soon as it is free. Waiting clients get it in the order in which they called. The client keeps it
    * until `release`, or until it has not reached the cluster for `ttlMs`; then the `signal` of the lock fires, and
-   * another client may take it. Rejects with UnreadableReply when the key contains something other than a lock, with
+   * another client may take it. Locks are apart from the keys, so any name will do. Rejects with
    * Cancelled when the signal fires, and as `cas` does.
    *
    * @example
@@ -38,7 +35,16 @@ export class CoordinationClient extends StoreClient {
    */
   async lock(key: string, options?: LockOptions): Promise<Lock> {
     requireKnown("lock", options, lockOptions);
-    return promiseOf(takeLock(this.#locks, this.#connection.time, key, { ...options, ttlMs: ttlOf(options?.ttlMs) }));
+    return promiseOf(takeLock(this.#link, key, { ...options, size: 1, ttlMs: ttlOf(options?.ttlMs) }));
+  }
+
+  /**
+   * Takes a lock away from its holder, and resolves with whether it had one. The next client gets it at once. The store refuses the
+   * former holder's writes with `{ lock }`, but that client learns of its loss only up to a third of its `ttlMs` later.
+   */
+  async breakLock(key: string, options?: CallOptions): Promise<boolean> {
+    requireKnown("breakLock", options, queryOptions);
+    return promiseOf(breakLock(this.#link, key, options));
   }
 
   /**
@@ -48,11 +54,11 @@ export class CoordinationClient extends StoreClient {
    */
   async holder(key: string, options?: HolderOptions): Promise<LockHolder | undefined> {
     requireKnown("holder", options, signalOption);
-    return promiseOf(holderOf(this.#locks, this.#connection.time, key, options?.signal));
+    return promiseOf(holderOf(this.#link, key, options?.signal));
   }
 
   /**
-   * An election. Its leader is the holder of the lock with this key.
+   * An election. Its leader is the holder of the lock with this name.
    *
    * @example
    * const election = store.election("billing/leader");
@@ -61,13 +67,13 @@ export class CoordinationClient extends StoreClient {
    */
   election(key: string): Election {
     const lock = (name: string, options?: LockOptions): Promise<Lock> => this.lock(name, options);
-    return new Election({ key, store: this.#locks, time: this.#connection.time, lock });
+    return new Election({ key, link: this.#link, lock });
   }
 
   /**
    * Takes one of the `size` places of a semaphore as soon as one is free: a lock that several clients can have at the
    * same time. Waiting clients get places in the order in which they called. The client keeps its place as long as it
-   * would keep a lock. Rejects with Cancelled when the signal fires, and as `grantLease` does.
+   * would keep a lock. Rejects as `lock` does.
    *
    * @example
    * await using place = await store.semaphore("uploads", { size: 3 });
@@ -75,7 +81,8 @@ export class CoordinationClient extends StoreClient {
    */
   async semaphore(key: string, options: SemaphoreOptions): Promise<Held> {
     requireKnown("semaphore", options, { size: true, ...lockOptions });
-    return takePlace(this.#leased, key, options);
+    requireSize(options);
+    return promiseOf(takeLock(this.#link, prefixOf("semaphore", key), { ...options, ttlMs: ttlOf(options.ttlMs) }));
   }
 
   /**
@@ -112,9 +119,8 @@ export class CoordinationClient extends StoreClient {
   }
 
   /** @throws WrongService if the protocol has no revisions */
-  get #locks(): LockStore {
-    const connection = this.#connection;
-    connection.requireRevisions();
-    return (this.#lockStore ??= lockStoreOf(connection.session, () => connection.isClosed, connection.generation));
+  get #link(): LockLink {
+    this.#connection.requireRevisions();
+    return this.#connection;
   }
 }

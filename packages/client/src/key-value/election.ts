@@ -6,14 +6,12 @@ import { leavable } from "../base/leavable.ts";
 import { requireKnown, signalOption } from "../base/known-options.ts";
 import { holderOf, tellHoldersUntil, type HolderOptions, type LockHolder } from "./lock-holder.ts";
 import type { Lock, LockOptions } from "./lock.ts";
-import type { LockStore } from "./lock-store.ts";
+import type { LockLink } from "./lock-queue.ts";
 import { eachOf, promiseOf } from "../base/routine.ts";
-import type { Time } from "../base/time.ts";
 
 export interface ElectionOptions {
   readonly key: string;
-  readonly store: LockStore;
-  readonly time: Time;
+  readonly link: LockLink;
   readonly lock: (key: string, options?: LockOptions) => Promise<Lock>;
 }
 
@@ -45,8 +43,8 @@ export class Election {
   /** The client that is the leader; undefined when there is none. Answers like `holder`. */
   async leader(options?: HolderOptions): Promise<LockHolder | undefined> {
     requireKnown("leader", options, signalOption);
-    const { key, store, time } = this.#options;
-    return promiseOf(holderOf(store, time, key, options?.signal));
+    const { key, link } = this.#options;
+    return promiseOf(holderOf(link, key, options?.signal));
   }
 
   /** Reports the present leader, and then each new one; undefined if no client leads. Ends when this client closes. */
@@ -56,7 +54,7 @@ export class Election {
   }
 
   async *#tell(signal: AbortSignal): AsyncGenerator<LockHolder | undefined, void, void> {
-    const { key, store, time } = this.#options;
-    for await (const { by } of eachOf(tellHoldersUntil(store, time, key, signal))) yield by;
+    const { key, link } = this.#options;
+    for await (const { by } of eachOf(tellHoldersUntil(link, key, signal))) yield by;
   }
 }

@@ -23,15 +23,29 @@ import { requireWanted } from "../base/shared-call.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
 import { CoordinationClient } from "./coordination.ts";
-import { encodeWhere, readRevision } from "./lock-store.ts";
 import { eachAs, type Telling } from "../base/routine.ts";
-import { appendLocked, casByRevision, casLocked, deleteLocked, putLocked } from "./locked-writes.ts";
+import { appendLocked, casByRevision, casLocked, deleteLocked, putByTransaction } from "./locked-writes.ts";
 import { Collection } from "./collection.ts";
-import { putExpiring, putOptions, type PutOptions } from "./expiring-put.ts";
-import { entryPage, keyPage, pageOptions, type EntryPage, type KeyPage, type PageOptions } from "./pages.ts";
+import {
+  encodeWhere,
+  entryPage,
+  keyPage,
+  pageOptions,
+  readRevision,
+  type EntryPage,
+  type KeyPage,
+  type PageOptions,
+} from "./pages.ts";
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
-import { ownOptions, requireLock, storeOptions, type WriteOptions } from "./write-options.ts";
+import {
+  ownOptions,
+  putOptions,
+  requireLock,
+  storeOptions,
+  type PutOptions,
+  type WriteOptions,
+} from "./write-options.ts";
 import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
@@ -57,7 +71,7 @@ export class KeyValueClient extends CoordinationClient {
       if (rejection !== undefined) return rejection;
     }
     if (options?.ttlMs !== undefined || options?.lease !== undefined) return this.#putExpiring(key, value, options);
-    if (options?.lock !== undefined) return putLocked(this, key, value, options);
+    if (options?.lock !== undefined) return putByTransaction(this, key, value, options);
     if (!this.#connection.hasRevisions)
       return this.#write(key, (command) => encodePut(command, key, value), readOk, options);
     return this.#connection.session.command((command) => encodePut(command, key, value), readOk, options);
@@ -65,7 +79,7 @@ export class KeyValueClient extends CoordinationClient {
 
   async #putExpiring(key: string | Uint8Array, value: string | Uint8Array, options: PutOptions): Promise<void> {
     this.#connection.requireLeases();
-    return putExpiring(this, key, value, options);
+    return putByTransaction(this, key, value, options);
   }
 
   /** A store without revisions has only short keys. */
@@ -177,7 +191,7 @@ export class KeyValueClient extends CoordinationClient {
 
   /**
    * Stores what `change` makes of the present value, which is undefined if the key does not exist, and resolves with it. If
-   * `change` returns undefined or throws, the key stays as it is. The key keeps its lease.
+   * `change` returns undefined or throws, the key stays as it is. The key keeps its lease or deadline.
    *
    * If another client writes the key meanwhile, `change` runs again, so it should have no other effects. `deadlineMs` applies
    * to each read and write; use a `signal` to limit the whole call.

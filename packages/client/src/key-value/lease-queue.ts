@@ -2,11 +2,10 @@
  * A queue of clients in the store. Each client has an entry: a key that consists of the queue's prefix and the id of the
  * client's lease, and that is deleted when this lease ends. The entries are in the order of their creation.
  *
- * Semaphores, barriers and registries are such queues, and so are etcd's locks and elections.
+ * Barriers and registries are such queues, and so are etcd's locks and elections.
  */
-import { StoreError, type KeyRange, type KeyRecord, type RevisionChanges, type Transaction } from "@synod/machines";
+import { StoreError, type KeyRange, type RevisionChanges, type Transaction } from "@synod/machines";
 import type { Operation } from "@synod/machines/internal";
-import { abortedBy } from "../base/abort-listeners.ts";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { ChangesOptions } from "./changes.ts";
@@ -33,15 +32,6 @@ export interface JoinedEntry extends QueueEntry {
 export interface EntryReply {
   readonly exists: boolean;
   readonly revision: number;
-}
-
-export interface Turns {
-  /** How many clients have their turn at the same time. */
-  readonly size: number;
-  /** Whether the client of an entry has not taken its turn yet. No client overtakes it. */
-  readonly isWaiting?: (record: KeyRecord) => boolean;
-  /** Ends the waiting without an error, for a client that knows that it has lost its entry. */
-  readonly lost?: AbortSignal;
 }
 
 export class LeaseQueue {
@@ -109,27 +99,19 @@ export class LeaseQueue {
   }
 
   /**
-   * Resolves when fewer than `size` entries are older. The entry itself may have ended meanwhile, so the client has its
-   * turn only if `confirm` or `write` then finds it.
+   * Resolves when no entry is older. The entry itself may have ended meanwhile, so the client has its turn only if `confirm` or
+   * `write` then finds it.
    */
-  async waitForTurn({ token }: QueueEntry, { size, isWaiting, lost }: Turns, options: CallOptions): Promise<void> {
-    const ends = [lost, options.signal];
-    const older = {
-      ...this.#range,
-      maxCreateRevision: token - 1,
-      order: { by: "createRevision", descending: true },
-      limit: size,
-      keysOnly: true,
-    } as const;
-    while (lost?.aborted !== true) {
+  async waitForTurn({ token }: QueueEntry, options: CallOptions): Promise<void> {
+    const order = { by: "createRevision", descending: true } as const;
+    const older = { ...this.#range, maxCreateRevision: token - 1, order, limit: 1, keysOnly: true };
+    for (;;) {
       const { records, revision } = await this.#store.range(older, options);
       const [last] = records;
       if (last === undefined) return;
-      const from = revision + 1;
-      // Most clients watch only the entry before their own, so that a change wakes few of them.
-      if (isWaiting?.(last) === true) await this.#nextChange({ key: last.key, from }, ends);
-      else if (records.length < size) return;
-      else await this.#nextChange({ ...(size === 1 && { key: last.key }), only: "delete", from }, ends);
+      // Each client watches only the entry before its own, so that a change wakes one of them.
+      const deletions = this.changes({ key: last.key, only: "delete", from: revision + 1, signal: options.signal });
+      for await (const { changes } of deletions) if (changes.length > 0) break;
     }
   }
 
@@ -164,16 +146,6 @@ export class LeaseQueue {
       yield* this.#store.changes({ ...(key === undefined ? this.#range : { key }), ...options });
     } catch (failure) {
       if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
-    }
-  }
-
-  /** Resolves when there may have been a change. */
-  async #nextChange(watched: Watched, ends: readonly (AbortSignal | undefined)[]): Promise<void> {
-    const over = abortedBy(...ends);
-    try {
-      for await (const { changes } of this.changes({ ...watched, signal: over.signal })) if (changes.length > 0) return;
-    } finally {
-      over.abort();
     }
   }
 

@@ -11,9 +11,8 @@ import type { Time } from "../base/time.ts";
 import { SessionExpired } from "../errors.ts";
 import { LeaseQueue, type QueueEntry } from "./lease-queue.ts";
 import type { LockOptions } from "./lock.ts";
-import { ttlOf } from "./lock-record.ts";
 import type { StoreClient } from "./store.ts";
-import { Tenure, type Held } from "./tenure.ts";
+import { Tenure, ttlOf, type Held } from "./tenure.ts";
 
 /** Where the keys are. */
 export interface LeasedStore {
@@ -141,11 +140,6 @@ export class LeasedKey implements Held {
     return this.release();
   }
 
-  /** The same fields as those of a lock. */
-  toJSON(): object {
-    return { key: this.key, token: this.token };
-  }
-
   /**
    * Returns false if another client has deleted the key or taken its lease, or if a recovery or restore has lost its last write. The lease
    * lasts nevertheless.
@@ -179,7 +173,7 @@ export function releaseOnAbort(signal: AbortSignal | undefined, key: LeasedKey):
 }
 
 /**
- * The beginning of the keys of all clients that use, for example, the same semaphore. Its first byte is unusual, so that
+ * The beginning of the keys of all clients that use, for example, the same barrier. Its first byte is unusual, so that
  * these keys do not appear among others. Zero bytes of the name are doubled, so that no prefix is the beginning of another.
  */
 export function prefixOf(kind: string, name: string): string {

@@ -1,14 +1,10 @@
-/**
- * Finds the holder of a lock. The key still names a holder that has died, so a holder counts only once it has written
- * to the key again.
- */
+/** Finds the holder of a lock. The queue still has a holder that has died, so a holder counts only once it has renewed its place. */
+import { lockCalls } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
+import { nextOf, type Routine, type Telling } from "../base/routine.ts";
 import { Cancelled, Closed } from "../errors.ts";
-import { leastTtlMs, readRecord, Sightings } from "./lock-record.ts";
-import { textAt, type LockStore } from "./lock-store.ts";
-import { nextOf, run, type Routine, type Telling } from "../base/routine.ts";
-import type { Time } from "../base/time.ts";
-import { writtenOrAfter } from "./written-or-after.ts";
+import { LockQueue, type LockLink } from "./lock-queue.ts";
+import { minTtlMs } from "./tenure.ts";
 
 export interface LockHolder {
   /** The option `holder` of the client that took the lock. */
@@ -27,52 +23,42 @@ export interface HolderOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** While the lock is free, there is no need to check again: a write ends the wait. */
-const longestMs = 24 * 60 * 60 * 1000;
-
 /** Reports the holder of a lock, and then each change of it. */
-export function* tellHolders(store: LockStore, time: Time, key: string, signal?: AbortSignal): Telling<Holding> {
-  const asking = lasting(signal);
-  const sightings = new Sightings();
-  let last: { readonly text: string | undefined } | undefined;
+export function* tellHolders(link: LockLink, name: string, signal?: AbortSignal): Telling<Holding> {
+  const { time } = link;
+  const queue = new LockQueue(link, name);
+  let last: { readonly renewal: number; readonly generation: number | undefined } | undefined;
   /** The token of the last reported holder; 0 when the lock was free. */
   let told: number | undefined;
   for (;;) {
     const askedAt = time.now();
-    const { slot, text } = yield* textAt(store, key, asking);
-    const { id, holder, token } = readRecord(key, text);
-    // An earlier text that has come back is no sign of life.
-    if (sightings.forgetUnlessOf(store.generation?.())) last = undefined;
-    const seenAt = time.now();
-    const restMs = sightings.restMs(key, text, askedAt, seenAt);
-    if (restMs === 0) {
-      // Records that the lock is free, so that the next question need not wait as long.
-      if (text !== undefined && id !== undefined) run(store.cas(key, text, JSON.stringify({ token })), ignore, ignore);
-      if (told !== 0) yield { by: undefined };
-      told = 0;
-    } else if (last !== undefined && last.text !== text) {
-      if (told !== token) yield { by: { holder, token } };
-      told = token;
-    }
-    // After a slow reader, a change of the text may be old, and its writer dead.
-    last = time.now() - seenAt < leastTtlMs ? { text } : undefined;
-    if (last === undefined) continue;
-    yield* writtenOrAfter(restMs === 0 ? longestMs : restMs, store, time, key, { from: slot + 1, signal });
+    const reply = yield* queue.query(lockCalls.look(queue.name, 0), lasting(signal));
+    const { holder, token = 0, renewal = 0 } = reply.front ?? {};
+    const [seenAt, deadAt, generation] = [time.now(), queue.deadAt(reply), link.generation?.()];
+    // The answer shows nothing about a time after the question, and this process may have been blocked since.
+    const isDead = askedAt >= deadAt;
+    if (isDead) queue.expireFront();
+    // A restore renews all places, which is no sign of life.
+    const isAlive = last !== undefined && last.generation === generation && last.renewal !== renewal;
+    const present = isDead || token === 0 ? 0 : isAlive ? token : told;
+    if (present !== told) yield { by: present === 0 ? undefined : { holder, token } };
+    told = present;
+    // After a slow reader, a renewal may be old, and its client dead.
+    last = time.now() - seenAt < minTtlMs ? { renewal, generation } : undefined;
+    if (last !== undefined) yield* queue.news(0, reply, isDead ? Infinity : deadAt, signal);
   }
 }
 
 /** The current holder of a lock. */
-export function* holderOf(store: LockStore, time: Time, key: string, signal?: AbortSignal): Routine<Holding["by"]> {
-  return (yield* nextOf(tellHolders(store, time, key, signal)))?.by;
+export function* holderOf(link: LockLink, name: string, signal?: AbortSignal): Routine<Holding["by"]> {
+  return (yield* nextOf(tellHolders(link, name, signal)))?.by;
 }
 
 /** The same as `tellHolders`, which ends when the client closes or the signal fires. */
-export function* tellHoldersUntil(store: LockStore, time: Time, key: string, signal: AbortSignal): Telling<Holding> {
+export function* tellHoldersUntil(link: LockLink, name: string, signal: AbortSignal): Telling<Holding> {
   try {
-    yield* tellHolders(store, time, key, signal);
+    yield* tellHolders(link, name, signal);
   } catch (failure) {
     if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
   }
 }
-
-const ignore = (): void => undefined;

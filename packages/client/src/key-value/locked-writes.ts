@@ -1,17 +1,26 @@
 /**
- * The plain writes as transactions, which can compare the token of a lock, or a revision in place of a large value.
+ * The plain writes as transactions, which can compare the token of a lock or a revision, and let a key expire.
  */
 import { keyData, largeValueData, type Comparison } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
+import { showValue } from "../base/numbers.ts";
 import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";
 import type { Changed, Updates } from "./updates.ts";
-import { requireLock, type WriteOptions } from "./write-options.ts";
+import { requireLock, type PutOptions, type WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
 
-export async function putLocked(store: StoreClient, key: Data, value: Data, options: WriteOptions): Promise<void> {
-  await store.transact({ success: [putOf(key, value)] }, options);
+export async function putByTransaction(store: StoreClient, key: Data, value: Data, options: PutOptions): Promise<void> {
+  const { ttlMs, lease, lock, ...rest } = options;
+  const put = { ...putOf(key, value), ttlMs, lease: lease === undefined ? undefined : idOf(lease) };
+  await store.transact({ success: [put] }, { ...rest, lock });
+}
+
+function idOf(lease: PutOptions["lease"]): bigint {
+  const id: unknown = typeof lease === "object" ? lease?.id : lease;
+  if (typeof id === "bigint") return id;
+  throw new TypeError(`lease: expected what grantLease returns, or its id as a bigint, got ${showValue(lease)}`);
 }
 
 /** Resolves with the new length in bytes. */
@@ -68,6 +77,6 @@ export function casByRevision(
   }, options);
 }
 
-export function putOf(key: Data, value: Data) {
+function putOf(key: Data, value: Data) {
   return { kind: "put", key: keyData(sound("key", key)), value: largeValueData(sound("value", value)) } as const;
 }

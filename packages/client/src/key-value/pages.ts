@@ -1,7 +1,8 @@
 /** The calls that list keys page by page. */
-import { encodeEntries, encodeKeys } from "@synod/machines/internal";
+import { encodeEntries, encodeKeys, readEntries } from "@synod/machines/internal";
 import { limits } from "@synod/protocol";
 import { readEntriesAs, readKeysAs } from "@synod/store/internal";
+import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { QueryOptions } from "../base/admission.ts";
 import type { Known } from "../base/known-options.ts";
 import { showValue } from "../base/numbers.ts";
@@ -68,4 +69,13 @@ export async function entryPage<Data extends string | Uint8Array>(
 function mostOf(limit: number = limits.listedKeys): number {
   if (Number.isInteger(limit) && limit > 0) return Math.min(limit, limits.listedKeys);
   throw new RangeError(`limit: expected an integer from 1, got ${showValue(limit)}`);
+}
+
+/** Writes a query for the revision of the next write. `readRevision` reads the answer. */
+export function encodeWhere(query: ByteWriter): void {
+  encodeEntries(query, "", undefined, 0);
+}
+
+export function readRevision(reply: ByteReader): number {
+  return readEntries(reply).slot + 1;
 }

@@ -57,7 +57,16 @@ const orderOptions: Known<NonNullable<RangeRequest["order"]>> = { by: true, desc
 const transactionOptions: Known<TransactionRequest> = { compare: true, success: true, failure: true };
 const comparisonOptions: Known<ComparisonRequest> = { ...keysOptions, target: true, is: true, operand: true };
 const operationOptions: { readonly [Each in OperationRequest as Each["kind"]]: Known<Each> } = {
-  put: { kind: true, key: true, value: true, lease: true, previous: true, keepValue: true, keepLease: true },
+  put: {
+    kind: true,
+    key: true,
+    value: true,
+    lease: true,
+    ttlMs: true,
+    previous: true,
+    keepValue: true,
+    keepLease: true,
+  },
   delete: { kind: true, ...keysOptions, previous: true },
   range: { kind: true, ...rangeOptions },
   transaction: { kind: true, transaction: true },
@@ -128,9 +137,9 @@ function operationOf(request: OperationRequest): Operation {
   switch (request.kind) {
     case "put": {
       // A spread would cost more than all the checks.
-      const { lease, previous, keepValue, keepLease } = request;
+      const { lease, ttlMs, previous, keepValue, keepLease } = request;
       const value = keepValue === true ? new Uint8Array(0) : largeValueData(sound("value", copyOf(request.value)));
-      return { kind: "put", key: bytesOf("key", request.key), value, lease, previous, keepValue, keepLease };
+      return { kind: "put", key: bytesOf("key", request.key), value, lease, ttlMs, previous, keepValue, keepLease };
     }
     case "delete":
       return { kind: "delete", previous: request.previous, ...keyRangeOf(request) };

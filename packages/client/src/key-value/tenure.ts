@@ -1,16 +1,28 @@
 /**
- * The time in which a client holds a lock, or a place of a semaphore. The client confirms regularly that it is alive.
+ * The time in which a client holds a lock, a place of a semaphore, or a key with a lease. The client confirms regularly that it is alive.
  * When it cannot do this in time, another client may have taken the lock, so the tenure ends.
  */
 import { lasting, type CallOptions } from "../base/admission.ts";
-import { run, Wait, type Routine } from "../base/routine.ts";
+import { showValue } from "../base/numbers.ts";
+import { run, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import { Closed, LockLost, NoQuorum, Overloaded, SessionExpired, Timeout } from "../errors.ts";
-import { beatsOfTtl } from "./lock-record.ts";
+
+export const minTtlMs = 1000;
+const maxTtlMs = 24 * 60 * 60 * 1000;
+/** The number of times that a client renews its place within its `ttlMs`. */
+export const beatsOfTtl = 3;
+
+/** Digits in a string count, because settings often come from the environment. @throws RangeError */
+export function ttlOf(given: unknown = 10_000): number {
+  const ttlMs = typeof given === "string" ? Number(given) : given;
+  if (typeof ttlMs === "number" && ttlMs >= minTtlMs && ttlMs <= maxTtlMs) return ttlMs;
+  throw new RangeError(`ttlMs: expected milliseconds from ${minTtlMs} to ${maxTtlMs}, got ${showValue(given)}`);
+}
 
 /** A lock, or a place of a semaphore, that a client holds. */
 export interface Held extends AsyncDisposable {
-  /** Its key in the store. */
+  /** Its name, for `{ lock: { key, token } }`. */
   readonly key: string;
   /** A fencing token, which grows with each holder: pass `{ lock }` with a write, or the token to another database. */
   readonly token: number;
@@ -29,8 +41,8 @@ export interface TenureOptions {
   readonly since: number;
   readonly time: Time;
   readonly isClosed: () => boolean;
-  /** Confirms it. Returns whether the client still holds it, or undefined if the answer is not known yet. */
-  readonly confirm: (options: CallOptions) => Routine<boolean | undefined>;
+  /** Confirms it. Returns whether the client still holds it. */
+  readonly confirm: (options: CallOptions) => Routine<boolean>;
 }
 
 /** After these errors, the client tries to confirm it again. */
@@ -46,7 +58,7 @@ export class Tenure {
   /** No other client takes its place before this time. */
   #until: number;
   #nextBeat: number;
-  #beating: Wait | undefined;
+  #isBeating = false;
   #isLost = false;
 
   constructor(options: TenureOptions) {
@@ -70,12 +82,6 @@ export class Tenure {
     return this.#isLost;
   }
 
-  /** Ends it because the client releases it. Returns when no confirmation is under way any more. */
-  *end(): Routine<void> {
-    this.stop();
-    while (this.#beating !== undefined) yield this.#beating;
-  }
-
   lose(reason: unknown = new LockLost({ key: this.#options.key })): void {
     if (this.signal.aborted) return;
     this.#isLost = true;
@@ -94,12 +100,9 @@ export class Tenure {
     const now = time.now();
     if (isClosed()) return this.lose(new Closed());
     if (now >= this.#until) return this.lose();
-    if (now < this.#nextBeat || this.#beating !== undefined) return;
-    const beating = (this.#beating = new Wait());
-    const over = (): void => {
-      this.#beating = undefined;
-      beating.end();
-    };
+    if (now < this.#nextBeat || this.#isBeating) return;
+    this.#isBeating = true;
+    const over = (): void => void (this.#isBeating = false);
     run(this.#beat(now), over, over);
   }
 
@@ -107,7 +110,6 @@ export class Tenure {
     const { confirm, ttlMs } = this.#options;
     try {
       const lasts = yield* confirm({ ...lasting(this.signal), deadlineMs: this.#until - now });
-      if (lasts === undefined) return;
       // The user may already have seen that it is not held, and would then never release it.
       if (!lasts || !this.isHeld) return this.lose();
       this.#until = now + ttlMs;

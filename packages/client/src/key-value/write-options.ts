@@ -1,13 +1,12 @@
 /**
- * Writes that only the holder of a lock may make. The value of a lock's key begins with the token of its holder, so one
- * transaction compares the token and writes. Thus the store itself refuses a client that has lost the lock and does not
- * know it yet.
+ * Writes that only the holder of a lock may make. One transaction compares the token and writes. Thus the store itself refuses a
+ * client that has lost the lock and does not know it yet.
  */
-import type { Comparison, Transaction } from "@synod/machines";
+import type { LeaseRecord, Transaction } from "@synod/machines";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, type Known } from "../base/known-options.ts";
 import { showValue } from "../base/numbers.ts";
-import { encodeKey, encodeValue } from "../base/texts.ts";
+import { encodeKey } from "../base/texts.ts";
 
 /** The name of a lock, and the token of its holder. */
 export interface LockToken {
@@ -28,6 +27,15 @@ export interface WriteOptions extends CallOptions {
  */
 export const storeOptions: Known<QueryOptions & WriteOptions> = { ...queryOptions, lock: true };
 
+export interface PutOptions extends WriteOptions {
+  /** Deletes the key after this many milliseconds, unless it is put again. Time in which the cluster is down counts. */
+  readonly ttlMs?: number | undefined;
+  /** Deletes the key when this lease ends. Takes a lease or its id. */
+  readonly lease?: bigint | Pick<LeaseRecord, "id"> | undefined;
+}
+
+export const putOptions: Known<PutOptions> = { ttlMs: true, lease: true, ...storeOptions };
+
 /** A copy for a call with several steps, during which the caller may change its object. It includes getters and inherited options. */
 export function ownOptions(options: WriteOptions | undefined): WriteOptions {
   const { deadlineMs, signal, lock } = options ?? {};
@@ -35,19 +43,10 @@ export function ownOptions(options: WriteOptions | undefined): WriteOptions {
 }
 
 /** A transaction that runs the given one only if the lock has this holder. @throws RangeError */
-export function underLock(lock: LockToken, transaction: Transaction): Transaction {
-  return { compare: comparisonsOf(lock), success: [{ kind: "transaction", transaction }], failure: [] };
-}
-
-/** Comparisons that are true as long as the lock has this holder. @throws RangeError */
-function comparisonsOf({ key, token }: LockToken): readonly Comparison[] {
+export function underLock({ key, token }: LockToken, transaction: Transaction): Transaction {
   if (!Number.isSafeInteger(token)) throw new RangeError(`lock.token: expected an integer, got ${showValue(token)}`);
-  // Only the records of this holder are between these two values.
-  const range = { key: encodeKey(key), target: "value" } as const;
-  return [
-    { ...range, is: "greater", operand: encodeValue(`{"token":${token},"id":`) },
-    { ...range, is: "less", operand: encodeValue(`{"token":${token},"id;`) },
-  ];
+  const compare = [{ key: encodeKey(key), target: "lock", is: "equal", operand: Math.max(token, 0) }] as const;
+  return { compare, success: [{ kind: "transaction", transaction }], failure: [] };
 }
 
 export const nothingToDo: Transaction = { compare: [], success: [], failure: [] };

@@ -1,4 +1,5 @@
 /** Writes a copy to another etcd. */
+import { isDeadline } from "@synod/client/internal";
 import type { Accounts } from "../auth/accounts.ts";
 import { GrpcError, type EtcdErrorName } from "../errors.ts";
 import {
@@ -51,6 +52,8 @@ export function etcdLeases(etcd: EtcdConnection): LeaseTarget {
         TTL: ttlSeconds,
       });
       if (await unless("leaseExists", grant)) return true;
+      // A deadline has less time left at each export.
+      if (isDeadline(id)) return false;
       const there = (await leaseIn(etcd, id))?.ttlSeconds ?? ttlSeconds;
       if (there === ttlSeconds || (there > ttlSeconds && there <= maxRaisedSeconds)) return false;
       throw new Error(`etcd and the cluster have different leases with the id ${hexOf(id)}: revoke one of them`);

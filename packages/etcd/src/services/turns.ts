@@ -57,7 +57,7 @@ export async function takeTurn(
     }
     // The request is stored, and the wait may be long. Behind a proxy, large requests that wait for this share would block renewals.
     call.releaseShare?.();
-    await asked(queue.waitForTurn(entry, { size: 1 }, { ...options, signal }));
+    await asked(queue.waitForTurn(entry, { ...options, signal }));
     // The user may have lost its permission while it waited.
     const { exists, revision } = await asked(queueOf(await backing.storeFor(call), name).confirm(entry, options));
     return exists ? { ...entry, lease, revision } : undefined;

@@ -1,5 +1,6 @@
-/** Decides when the leader writes its time to the log although no command needs it: for timers. */
+/** Decides when the leader writes its time to the log although no command needs it: for timers, and for the deadlines of keys. */
 import type { DueCommand } from "@synod/replica/internal";
+import type { KeyValueMachine } from "@synod/store";
 import { writeTime, type TimeSource } from "./log-time.ts";
 import type { MachineState } from "./running-machine.ts";
 
@@ -18,7 +19,11 @@ export class DueTimes {
   }
 
   /** @param logMs the time in the log */
-  *due(states: ReadonlyMap<string, MachineState>, logMs: number): Generator<DueCommand, undefined> {
+  *due(
+    states: ReadonlyMap<string, MachineState>,
+    deadlines: KeyValueMachine["deadlines"],
+    logMs: number,
+  ): Generator<DueCommand, undefined> {
     const source = this.#source;
     const clockMs = source.wallClock();
     for (const [name, { timers }] of states) {
@@ -26,10 +31,15 @@ export class DueTimes {
       if (timer === undefined || timer.at > Math.max(logMs, clockMs)) continue;
       yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, source) };
     }
+    // Many keys take several commands, so the name changes with their number.
+    if (deadlines !== undefined && deadlines.firstMs <= Math.max(logMs, clockMs)) {
+      const name = `deadline ${deadlines.firstMs} of ${deadlines.count} keys`;
+      yield { name, afterMs: 0, write: (command) => writeTime(command, source) };
+    }
     // After a leader's clock was far ahead, timers would stand still until the true time has caught up. So the time goes on
     // in steps. These are slower than a clock, so that the two meet again.
     this.#compare(logMs - clockMs);
-    if (!this.#isAhead || ![...states.values()].some(({ timers }) => timers.size > 0)) return undefined;
+    if (!this.#isAhead || !(deadlines || [...states.values()].some(({ timers }) => timers.size > 0))) return undefined;
     const step = { wallClock: () => logMs + stepMs, random: source.random };
     yield { name: `step after ${logMs}`, afterMs: stepMs, write: (command) => writeTime(command, step) };
     return undefined;

@@ -1,5 +1,6 @@
 /** The time and the randomness that the leader has written to the log. */
-import { encodeDue, firstCommandKind, type PartsReader } from "@synod/replica/internal";
+import { encodeDue, hasCallOfKind, isOfClient, type PartsReader } from "@synod/replica/internal";
+import { commandKind } from "@synod/store/internal";
 import { twoTo32, type ByteWriter } from "@synod/wire/internal";
 import { callKind, encodeTime } from "./calls.ts";
 
@@ -14,12 +15,11 @@ export function writeTime(command: ByteWriter, { wallClock, random }: TimeSource
   encodeTime(command, wallClock(), Math.floor(random() * 2 ** 53));
 }
 
-/**
- * The entry that a leader proposes before a request for defined machines; undefined for any other request. Clients send
- * the commands of machines in requests of their own.
- */
+const timedKinds: ReadonlySet<number> = new Set([callKind.command, commandKind.timedTransaction]);
+
+/** The entry that a leader proposes before a request that needs the time; undefined for any other request. */
 export function timeEntryFor(request: Uint8Array, proposer: number, source: TimeSource): Uint8Array | undefined {
-  if (firstCommandKind(request) !== callKind.command) return undefined;
+  if (!isOfClient(request) || !hasCallOfKind(request, true, timedKinds)) return undefined;
   return encodeDue(proposer, [(command) => writeTime(command, source)]);
 }
 

@@ -2,7 +2,7 @@
  * The state machine of a cluster: the store, and the defined machines beside it. The log says from which slot on which
  * version of a machine runs, so a command never runs with another version than the one for which it was chosen.
  *
- * Until the first machine begins, a snapshot is that of the store. From then on:
+ * Until the log has a machine or a time, a snapshot is that of the store. From then on:
  *
  *     0xfffffffd u32 | 1 u32 | time integer | seed 2 u32 | count u32 | (name text | pieces) for each machine | the store
  */
@@ -10,7 +10,7 @@ import { isExhaustion, MachineError, PartsReader, partsOf, RefusalError } from "
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
 import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/replica/internal";
 import { failedMigrationSlot, unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
-import { storeFormat, storeMachine, type KeyValueMachine } from "@synod/store/internal";
+import { queryKind, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import { backupRecord, dueBackupReport, type BackupRecord, type BackupReport } from "../backup-record.ts";
 import { dueMark, revisionTimes, type TimeMark } from "../revision-times.ts";
@@ -135,7 +135,7 @@ export class StoreWithMachines implements StateMachine {
       case callKind.activate:
         return this.#activate(command, slot ?? 0);
       default:
-        return this.store.apply(command, reply, slot);
+        return this.store.apply(command, reply, slot, this.#time.now);
     }
   }
 
@@ -143,12 +143,19 @@ export class StoreWithMachines implements StateMachine {
     const kind = query.source[query.offset];
     if (kind === callKind.query) this.#query(query, reply, recent);
     else if (kind === callKind.version) this.#version(query, reply, recent);
-    else this.store.query(query, reply, recent);
+    else if (kind !== queryKind.lease && kind !== queryKind.ifAccounts)
+      this.store.query(query, reply, recent, this.#time.now);
+    // The time in the log stands still while nothing needs it, so the clock tells better how long a key has left.
+    else this.store.query(query, reply, recent, Math.max(this.#time.now, this.#host.wallClock()));
   }
 
   readonly touches = (command: ByteReader, touch: Touch): void => {
     const kind = command.source[command.offset];
-    if (kind === callKind.time) return this.#timed.machines.forEach((name) => touch(partOf(name), true));
+    if (kind === callKind.time) {
+      this.#timed.machines.forEach((name) => touch(partOf(name), true));
+      // Keys may have expired.
+      return this.store.storeVersion >= 3 ? touch(undefined, true) : undefined;
+    }
     if (kind !== callKind.command && kind !== callKind.activate) return this.store.touches(command, touch);
     command.u8("kind");
     touch(partOf(command.text("machine")), true);
@@ -166,7 +173,7 @@ export class StoreWithMachines implements StateMachine {
 
   snapshot(mayOverwrite = false): IterableIterator<Uint8Array> {
     const store = this.store.snapshot(mayOverwrite);
-    if (!this.hasMachines) return store;
+    if (!this.hasMachines && this.#time.now === 0) return store;
     const start = new ByteWriter();
     start.u32(mark);
     start.u32(formatVersion);
@@ -200,9 +207,9 @@ export class StoreWithMachines implements StateMachine {
 
   *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     yield* this.store.due(host);
-    if (this.store.format !== storeFormat) return undefined;
+    if (this.store.storeVersion < 2) return undefined;
     yield* this.#nextVersions.due(this.#states, host ?? { nowMs: 0, members: [] });
-    yield* this.#times.due(this.#states, this.#time.now);
+    yield* this.#times.due(this.#states, this.store.deadlines, this.#time.now);
     yield* dueKeys(this.revoked, this.unrecordedKeys);
     yield* dueBackupReport(this.backup, this.backupReport, host?.members ?? []);
     return yield* dueMark(this.marks, this.store.revisions, this.#host);
@@ -221,7 +228,7 @@ export class StoreWithMachines implements StateMachine {
     const [name, running, version] = [command.text("machine"), command.u32("running"), command.u32("version")];
     const old = this.#states.get(name);
     // The command may have been proposed twice, or by a replica that was behind.
-    if (this.store.format !== storeFormat || running !== (old?.version ?? 0)) throw new RefusalError("it is not due");
+    if (this.store.storeVersion < 2 || running !== (old?.version ?? 0)) throw new RefusalError("it is not due");
     const code = this.#versions.find(name, version);
     if (code === undefined) throw lacksCode(name, version);
     this.#nextVersions.forgetTrials();
@@ -240,9 +247,10 @@ export class StoreWithMachines implements StateMachine {
 
   #passTime(command: ByteReader, slot: number): void {
     command.u8("kind");
-    if (!this.hasMachines) throw new RefusalError("no machine needs the time");
+    if (!this.hasMachines && this.store.storeVersion < 3) throw new RefusalError("no machine needs the time");
     const atMs = command.integer("time");
     this.#time.advance(atMs, command.integer("seed"));
+    this.store.passTime(this.#time.now, slot);
     this.lastDate = { slot, revision: Infinity, atMs };
     if (this.#timed.slot !== slot) this.#timed = { slot, machines: new Set() };
     for (const [name, { timers }] of this.#states) {
@@ -286,7 +294,7 @@ export class StoreWithMachines implements StateMachine {
   }
 
   #obstacleTo(name: string, version: number): RunningVersion["obstacle"] {
-    return this.store.format === storeFormat ? this.#nextVersions.obstacleTo(name, version) : earlierStore;
+    return this.store.storeVersion >= 2 ? this.#nextVersions.obstacleTo(name, version) : earlierStore;
   }
 
   #running(name: string): RunningMachine {

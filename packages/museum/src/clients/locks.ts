@@ -1,29 +1,11 @@
 /**
- * Bugs of locks: writing to the key of a lock without permission, and failing to distinguish one holder from another.
+ * Bugs of locks: freeing the lock of another client, and failing to distinguish one holder from another.
  */
-import { takeLock, type LockStore } from "@synod/client/internal/routines";
+import { breakLock, takeLock } from "@synod/client/internal/routines";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 
 const options: Exhibit["options"] = { locksAndWatches: true, nodes: 3, faults: ["partition", "delay"] };
-
-/** Whether the value of a lock's key means that nobody holds the lock. */
-const isFree = (text: string): boolean => /^{"token":\d+}$/.test(text);
-
-/** Access to the keys of locks. Values for which `isBlind` returns true are written whatever the key contains. */
-function writingBlindly(store: LockStore, isBlind: (text: string) => boolean): LockStore {
-  return {
-    ...store,
-    *cas(key, expected, value, given) {
-      let there = expected;
-      while (!(yield* store.cas(key, there, value, given))) {
-        if (!isBlind(value)) return false;
-        there = yield* store.get(key, given);
-      }
-      return true;
-    },
-  };
-}
 
 const freedBlindly: Exhibit = {
   name: "lock-freed-blindly",
@@ -32,9 +14,24 @@ const freedBlindly: Exhibit = {
     "Spring Integration's lock first checked that the entry in Redis was its own, and then removed it in a second " +
     "step. If the lock expired in between and another client took it, that client's entry was removed, and a third " +
     "client could take the lock as well. The comparison and the change must be one step. In this exhibit, a client " +
-    "overwrites any entry.",
+    "removes any holder.",
   source: "spring-projects/spring-integration issue 8699 (2023)",
-  simulation: multiWith({ lockStore: (store) => writingBlindly(store, isFree) }),
+  simulation: multiWith({
+    *takeLock(link, ...asked) {
+      const lock = yield* takeLock(link, ...asked);
+      return {
+        key: lock.key,
+        token: lock.token,
+        get isHeld() {
+          return lock.isHeld;
+        },
+        *free() {
+          yield* lock.free();
+          yield* breakLock(link, lock.key);
+        },
+      };
+    },
+  }),
   options,
 };
 
@@ -48,11 +45,11 @@ const tokenOfTheClock: Exhibit = {
     "may have the lower token, and its writes are refused.",
   source: "a mistake made for this museum",
   simulation: multiWith({
-    *takeLock(store, time, ...asked) {
-      const lock = yield* takeLock(store, time, ...asked);
+    *takeLock(link, ...asked) {
+      const lock = yield* takeLock(link, ...asked);
       return {
         key: lock.key,
-        token: Math.floor(time.now()),
+        token: Math.floor(link.time.now()),
         get isHeld() {
           return lock.isHeld;
         },

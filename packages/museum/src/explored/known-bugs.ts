@@ -98,10 +98,7 @@ const partsLeftOut: Readonly<Partial<Record<string, string>>> = {
     ["snapshots", "replica", "replication"],
     "the explored cluster has no state machine and takes no snapshots",
   ),
-  ...recordOf(
-    ["session", "comesBack", "lockStore", "takeLock", "watch"],
-    "the explored cluster has no clients' sessions",
-  ),
+  ...recordOf(["session", "comesBack", "takeLock", "watch"], "the explored cluster has no clients' sessions"),
 };
 
 const noEnd = "it counts repeated messages, so its cluster has infinitely many states";

@@ -41,7 +41,7 @@ export interface StoreStatus {
   readonly isCurrent: boolean;
   readonly revision: number;
   readonly compacted: number;
-  /** The size of the present keys and leases, and that of the history. */
+  /** The size of the present keys, leases and locks, and that of the history. */
   readonly sizeBytes: number;
   readonly historyBytes: number;
   /** 0 for none. */
@@ -83,6 +83,17 @@ export function readStatus(reply: ByteReader): StoreStatus {
       ? { source: reply.text("source"), offset: reply.integer("offset"), through: reply.integer("through") }
       : undefined,
   };
+}
+
+/** A query for the earliest deadline of any key. Answered by `readFirstDeadline`. */
+export function encodeFirstDeadline(query: ByteWriter): void {
+  query.u8(queryKind.firstDeadline);
+}
+
+/** In milliseconds since 1970; Infinity if no key has a deadline. @throws StoreError, DecodeError */
+export function readFirstDeadline(reply: ByteReader): number {
+  expectReply(reply, "time");
+  return reply.integer("deadline") || Infinity;
 }
 
 /** @param isSet whether an operator has chosen the number */

@@ -46,11 +46,20 @@ export const commandKind = {
   retain: 17,
   /** A transaction whose large results are left out of the reply. The client reads them afterwards. */
   pagedTransaction: 21,
-  upgrade: 22,
+  /** Switches to version 2 of the store. Only earlier releases have proposed it. */
+  earlierUpgrade: 22,
   writeAccounts: 25,
   setQuota: 26,
   keepHistory: 27,
   import: 28,
+  upgrade: 36,
+  /** A paged transaction that gives a key a time to live. The leader writes its time to the log before it. */
+  timedTransaction: 37,
+  takeLock: 38,
+  confirmLock: 39,
+  leaveLock: 40,
+  breakLock: 41,
+  expireLock: 42,
   ifAccounts: 60,
 } as const;
 /** A get and a transaction can be a command or a query. As a query, a transaction must not write. */
@@ -69,6 +78,8 @@ export const queryKind = {
   accounts: 24,
   leaseKeys: 29,
   laterLeases: 35,
+  lock: 43,
+  firstDeadline: 44,
   ifAccounts: commandKind.ifAccounts,
 } as const;
 export const replyKind = {
@@ -90,6 +101,8 @@ export const replyKind = {
   accounts: 17,
   accountsWritten: 18,
   imported: 19,
+  lock: 20,
+  time: 21,
 } as const;
 
 /** The next command to examine: its slot, and its position in the slot. */

@@ -11,7 +11,7 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { commandKind } from "./key-value.ts";
 import { expectReply, operationReply, readOperationReply } from "./replies.ts";
 import { writeTransaction } from "./transactions.ts";
-import type { OperationReply, Transaction } from "./types.ts";
+import type { Operation, OperationReply, Transaction } from "./types.ts";
 import { whole } from "./whole.ts";
 
 export const leftOutReply = 4;
@@ -31,10 +31,18 @@ export interface PagedReply {
   readonly replies: readonly (OperationReply | LeftOut | ({ readonly kind: "transaction" } & PagedReply))[];
 }
 
+function needsTime({ success, failure }: Transaction): boolean {
+  return success.some(hasTtl) || failure.some(hasTtl);
+}
+
+function hasTtl(each: Operation): boolean {
+  return each.kind === "put" ? each.ttlMs !== undefined : each.kind === "transaction" && needsTime(each.transaction);
+}
+
 /** A command, or a query if it does not write. Answered by `readPagedReply`. @throws LimitError, RangeError */
 export function encodePagedTransaction(command: ByteWriter, transaction: Transaction): void {
   whole(command, () => {
-    command.u8(commandKind.pagedTransaction);
+    command.u8(needsTime(transaction) ? commandKind.timedTransaction : commandKind.pagedTransaction);
     writeTransaction(command, transaction);
   });
 }

@@ -5,10 +5,11 @@
  *
  * With revisions:
  *
- *     0xfffffffe u32 | 2 u32 | first, current and compacted revision, changes, bytes and seconds to keep, last renewal: an integer each
+ *     0xfffffffe u32 | 3 u32 | first, current and compacted revision, changes, bytes and seconds to keep, last renewal: an integer each
  *     quota, 1 if it is set, inherited quota, refused bytes, 1 if there is a history for etcd, its seconds and bytes: an integer each
  *     version of the accounts integer | accounts bytes
  *     1 integer if there was an import | its source text | its offset, through, revision: an integer each
+ *     last slot with a time, clock of the locks: an integer each | count u32 | (name text | count u32 | places, as in `locks.ts`) for each lock
  *     count u32 | (lease number | seconds to live, renewal: an integer each) for each lease
  *     count u32 of the changes that are remembered
  *     version for each key | 0xffffffff u32
@@ -17,7 +18,8 @@
  *     version    key bytes | value bytes | created, modified, version: an integer each | lease number
  *                | which of the changes has written it, from 1 u32; 0 for none
  *
- * Version 1, which an earlier store writes, lacks the lines from the quota to the import. Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
+ * Version 2 lacks the locks, and version 1 also the lines from the quota to the import.
+ * Keys are sorted by shard, and within a shard by their bytes. Changes are sorted by revision.
  */
 import { limits } from "@synod/protocol";
 import { ByteWriter, setIntegerAt } from "@synod/wire/internal";
@@ -44,8 +46,6 @@ import {
 const lastEntry = 0xffffffff;
 /** Replaces the length of a key at the beginning of a snapshot with revisions. */
 const revisionsMark = 0xfffffffe;
-const formatVersion = 2;
-const earlierVersion = 1;
 
 /** How many entries are sorted at a time for a snapshot. */
 const stepKeys = 16 * 1024;
@@ -128,10 +128,14 @@ function writeStart(contents: Contents, writer: ByteWriter): void {
   const { first, current, compacted, retained, leases } = contents.revisions;
   const { changes, sizeBytes, seconds = 0 } = retained;
   writer.u32(revisionsMark);
-  writer.u32(contents.isCurrent ? formatVersion : earlierVersion);
+  writer.u32(contents.version);
   for (const number of [first, current, compacted, changes, sizeBytes, seconds, leases.renewals])
     writer.integer(number);
-  if (contents.isCurrent) writeSettings(contents, writer);
+  if (contents.version >= 2) writeSettings(contents, writer);
+  if (contents.version >= 3) {
+    writer.integer(contents.timedSlot);
+    contents.revisions.locks.write(writer);
+  }
   writer.u32(leases.size);
 }
 
@@ -251,11 +255,11 @@ function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): vo
 
 function* readContents(reader: StepReader, state: KeyValueState): Steps<Contents> {
   const version = reader.u32("version of the revisions");
-  if (version !== formatVersion && version !== earlierVersion)
-    throw reader.error("version of the revisions", `${earlierVersion} or ${formatVersion}, got ${version}`);
+  if (version !== 1 && version !== 2 && version !== 3)
+    throw reader.error("version of the revisions", `1 to 3, got ${version}`);
   const [first, current, compacted] = [reader.integer("first"), reader.integer("current"), reader.integer("compacted")];
   const revisions = new Revisions(state, first, current, compacted);
-  const contents = newContents(revisions, version === formatVersion);
+  const contents = newContents(revisions, version);
   revisions.keep({
     changes: reader.integer("changes to keep"),
     sizeBytes: reader.integer("bytes to keep"),
@@ -263,7 +267,11 @@ function* readContents(reader: StepReader, state: KeyValueState): Steps<Contents
   });
   const { leases } = revisions;
   leases.renewals = reader.integer("last renewal");
-  if (contents.isCurrent) readSettings(reader, contents);
+  if (version >= 2) readSettings(reader, contents);
+  if (version >= 3) {
+    contents.timedSlot = reader.integer("slot of the time");
+    revisions.locks.read(reader);
+  }
   for (let left = reader.u32("count of leases"); left > 0; left--) {
     const [low, high] = [reader.u32("lease"), reader.u32("lease")];
     leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));

@@ -3,7 +3,7 @@
  *
  *     transaction    count u32 | comparisons | count u32 | operations on success | count u32 | operations on failure
  *     comparison     key range | target u8 | relation u8 | operand: bytes for a value, else a number
- *     put            0 u8 | key bytes | value bytes | flags u8 | lease number
+ *     put            0 u8 | key bytes | value bytes | flags u8 | lease number, or milliseconds to live
  *     delete         1 u8 | key range | flags u8
  *     range          2 u8 | range request
  *     transaction    3 u8 | transaction
@@ -16,9 +16,9 @@
  */
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { keyData, largeValueData } from "./data.ts";
-import type { Comparison, KeyRange, Operation, OrderBy, RangeRequest, Transaction } from "./types.ts";
+import type { Comparison, KeyRange, Operation, OrderBy, PutOperation, RangeRequest, Transaction } from "./types.ts";
 
-export const targets = ["value", "version", "createRevision", "modRevision", "lease"] as const;
+export const targets = ["value", "version", "createRevision", "modRevision", "lease", "lock"] as const;
 export const relations = ["equal", "notEqual", "greater", "less"] as const;
 export const orders = [
   "key",
@@ -29,13 +29,15 @@ export const orders = [
 ] as const satisfies readonly OrderBy[];
 
 const operationKind = { put: 0, delete: 1, range: 2, transaction: 3 } as const;
-const putFlag = { previous: 1, keepValue: 2, keepLease: 4 } as const;
+const putFlag = { previous: 1, keepValue: 2, keepLease: 4, hasTtl: 8 } as const;
 const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4, isContinued: 8, isUncounted: 16 } as const;
 
 /** The limit for transactions within transactions. More levels could exhaust the stack of a replica. */
 const maxNested = 128;
 /** The largest number of operations in a transaction, including nested ones. */
 const maxOperations = 4096;
+/** The longest lease that etcd grants, so that a key can be exported to it. */
+const maxTtlMs = 9_000_000_000_000;
 
 /** The number of operations that were read so far. */
 interface Taken {
@@ -106,15 +108,16 @@ function writeOperation(writer: ByteWriter, operation: Operation, depth: number)
   writer.u8(operationKind[operation.kind]);
   switch (operation.kind) {
     case "put": {
-      const { key, value, lease = 0n, previous, keepValue, keepLease } = operation;
+      const { key, value, lease = 0n, ttlMs, previous, keepValue, keepLease } = operation;
       writer.bytes(keyData(key));
       writer.bytes(keepValue === true ? new Uint8Array(0) : largeValueData(value));
       writer.u8(
         bit(putFlag.previous, previous, "previous") |
           bit(putFlag.keepValue, keepValue, "keepValue") |
-          bit(putFlag.keepLease, keepLease, "keepLease"),
+          bit(putFlag.keepLease, keepLease, "keepLease") |
+          (ttlMs === undefined ? 0 : putFlag.hasTtl),
       );
-      return writeNumber(writer, lease, "lease");
+      return writeNumber(writer, ttlMs === undefined ? lease : wholeTtlOf(operation), "lease");
     }
     case "delete":
       writeKeyRange(writer, operation);
@@ -126,6 +129,12 @@ function writeOperation(writer: ByteWriter, operation: Operation, depth: number)
   }
 }
 
+function wholeTtlOf({ ttlMs, lease, keepLease }: PutOperation): bigint {
+  if (lease || keepLease) throw new TypeError("put: expected ttlMs or lease, got both");
+  if (typeof ttlMs === "number" && ttlMs > 0 && ttlMs <= maxTtlMs) return BigInt(Math.ceil(ttlMs));
+  throw new RangeError(`ttlMs: expected a number above 0 and up to ${maxTtlMs}, got the ${typeof ttlMs} ${ttlMs}`);
+}
+
 function readOperation(reader: ByteReader, depth: number, taken: Taken): Operation {
   const at = reader.offset;
   const kind = reader.u8("operation");
@@ -134,6 +143,7 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
       const key = reader.bytes("key");
       const value = reader.bytes("value");
       const flag = reader.u8("flags");
+      const [number, hasTtl] = [readNumber(reader, "lease"), (flag & putFlag.hasTtl) !== 0];
       return {
         kind: "put",
         key,
@@ -141,7 +151,8 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
         previous: (flag & putFlag.previous) !== 0,
         keepValue: (flag & putFlag.keepValue) !== 0,
         keepLease: (flag & putFlag.keepLease) !== 0,
-        lease: readNumber(reader, "lease"),
+        lease: hasTtl ? 0n : number,
+        ttlMs: hasTtl ? Number(number) : undefined,
       };
     }
     case operationKind.delete:

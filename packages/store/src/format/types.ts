@@ -20,7 +20,7 @@ export interface KeyRecord {
   readonly modRevision: number;
   /** The number of writes since the key was created, including the first. */
   readonly version: number;
-  /** The lease of the key; 0n for none. The key is deleted when the lease ends. */
+  /** The lease of the key, or an id that stands for its deadline; 0n for none. The key is deleted when the lease ends. */
   readonly lease: bigint;
 }
 
@@ -53,11 +53,11 @@ export interface RangeReply {
   readonly count: number;
 }
 
-export type ComparisonTarget = "value" | "version" | "createRevision" | "modRevision" | "lease";
+export type ComparisonTarget = "value" | "version" | "createRevision" | "modRevision" | "lease" | "lock";
 
 /**
  * A comparison must be true for every key of the range. For a missing key, all revisions, the version and the lease are
- * 0, and a comparison of its value is always false.
+ * 0, and a comparison of its value is always false. The target `lock` is equal if a holder of the lock named `key` has this token.
  */
 export type Comparison = KeyRange & {
   readonly target: ComparisonTarget;
@@ -72,11 +72,13 @@ export interface PutOperation {
   readonly value: Uint8Array;
   /** The lease of the key; 0n or undefined for none. The key is deleted when the lease ends. */
   readonly lease?: bigint | undefined;
+  /** Gives the key a deadline this many milliseconds from now, in place of a lease. */
+  readonly ttlMs?: number | undefined;
   /** Whether to return the previous record. */
   readonly previous?: boolean | undefined;
   /** Keeps the present value and ignores `value`. The key must exist. */
   readonly keepValue?: boolean | undefined;
-  /** Keeps the present lease of the key. The key must exist. */
+  /** Keeps the present lease or deadline of the key. The key must exist. */
   readonly keepLease?: boolean | undefined;
 }
 

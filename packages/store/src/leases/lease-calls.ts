@@ -8,14 +8,14 @@ import { StoreError } from "../format/store-error.ts";
 import { readNumber, writeNumber } from "../format/transactions.ts";
 import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
+import { deadlineMs, isDeadline } from "./deadlines.ts";
+import { EntrySet } from "./entry-set.ts";
 import { inKeyOrder } from "./key-order.ts";
 import { expiryOf, type Lease } from "./leases.ts";
 
-/** Each put with a time to live gets one of these refusals, and the stack trace of a new error would cost more than the put. */
-const leaseExists = new StoreError("leaseExists");
-const noLease = new StoreError("noLease");
-
 const maxPageIds = 32_768;
+
+type Described = Pick<Lease, "id" | "ttlSeconds" | "entries">;
 
 /** Each method reads a call after its kind. @throws StoreError, DecodeError; then nothing has changed */
 export class LeaseCalls {
@@ -46,7 +46,7 @@ export class LeaseCalls {
     if (ttlSeconds < 1) throw new DecodeError("seconds to live", at, "at least 1");
     command.end("grant");
     const { leases } = this.#revisions;
-    if (leases.get(asked) !== undefined) throw leaseExists;
+    if (leases.get(asked) !== undefined) throw new StoreError("leaseExists");
     this.#revisions.requireRoom(leaseBytes);
     const id = asked === 0n ? leases.freeId : asked;
     // The count passes the ids that were skipped, or the next grant could return this id again.
@@ -78,20 +78,22 @@ export class LeaseCalls {
     if (lease?.renewal === renewal) this.#end(lease);
   }
 
-  describe(query: ByteReader, reply: ByteWriter, recent: Recent): void {
+  describe(query: ByteReader, reply: ByteWriter, recent: Recent, nowMs: number): void {
     const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
     query.end("lease");
+    const deadline = this.#deadline(id, nowMs);
+    if (deadline !== undefined) return this.#write(deadline, withKeys, reply, deadline.ageMs);
     const lease = this.#lease(id);
     const ageMs = this.#revisions.leases.times.ageMs(lease) ?? recent.ageMs?.(expiryOf(lease));
     this.#write(lease, withKeys, reply, ageMs);
   }
 
   /** Answers with the next keys of a lease that has too many for one answer. */
-  pageKeys(query: ByteReader, reply: ByteWriter): void {
+  pageKeys(query: ByteReader, reply: ByteWriter, nowMs: number): void {
     const [id, after] = [readNumber(query, "lease"), query.flag("behind a key") ? query.bytes("key") : undefined];
     query.end("keys of a lease");
     const { state } = this.#revisions;
-    const later = inKeyOrder(state, this.#lease(id).entries, after);
+    const later = inKeyOrder(state, (this.#deadline(id, nowMs) ?? this.#lease(id)).entries, after);
     reply.u8(replyKind.keys);
     const moreAt = reply.length;
     reply.u8(0);
@@ -122,8 +124,17 @@ export class LeaseCalls {
 
   #lease(id: bigint): Lease {
     const lease = this.#revisions.leases.get(id);
-    if (lease === undefined) throw noLease;
+    if (lease === undefined) throw new StoreError("noLease");
     return lease;
+  }
+
+  /** A deadline that is still to come, as a lease for the rest of its time. */
+  #deadline(id: bigint, nowMs: number): (Described & { readonly ageMs: number }) | undefined {
+    const { leases } = this.#revisions;
+    const restMs = isDeadline(id) && leases.get(id) === undefined ? deadlineMs(id) - nowMs : 0;
+    if (restMs <= 0) return undefined;
+    const ttlSeconds = Math.ceil(restMs / 1000);
+    return { id, ttlSeconds, entries: leases.waiting.get(id) ?? new EntrySet(), ageMs: 1000 * ttlSeconds - restMs };
   }
 
   #end(lease: Lease): void {
@@ -137,7 +148,7 @@ export class LeaseCalls {
   }
 
   /** @param ageMs the time since the last renewal */
-  #write(lease: Lease, withKeys: boolean, reply: ByteWriter, ageMs = 0): void {
+  #write(lease: Described, withKeys: boolean, reply: ByteWriter, ageMs = 0): void {
     reply.u8(replyKind.lease);
     writeNumber(reply, lease.id, "lease");
     reply.integer(lease.ttlSeconds);
@@ -147,7 +158,7 @@ export class LeaseCalls {
   }
 
   /** Stops when the replica will refuse the answer as too large. The client then asks for pages. */
-  #writeKeys({ entries }: Lease, reply: ByteWriter): void {
+  #writeKeys({ entries }: Described, reply: ByteWriter): void {
     const { state } = this.#revisions;
     const maxLength = reply.length + limits.answerBytes;
     for (const entry of inKeyOrder(state, entries)) {

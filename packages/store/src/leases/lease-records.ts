@@ -1,5 +1,5 @@
 /**
- * The leases as a snapshot stores them, in the order of their ids. Each key with a time to live has its own lease, so there can be too
+ * The leases as a snapshot stores them, in the order of their ids. There can be too
  * many to sort and encode in one step. The records are in blocks of limited size, so a change moves only a few of them.
  *
  *     record    id | seconds to live | renewal: 8 bytes each
@@ -58,6 +58,12 @@ export class LeaseRecords {
       }
     }
     return count;
+  }
+
+  /** All ids, in order. */
+  *ids(): Generator<bigint, undefined> {
+    for (const block of this.#blocks) for (let at = 0; at < block.usedBytes; at += recordBytes) yield idAt(block, at);
+    return undefined;
   }
 
   /** A copy of all records, block by block. */

@@ -1,3 +1,4 @@
+import { deadlineMs, isDeadline } from "./deadlines.ts";
 import { EntrySet } from "./entry-set.ts";
 import { LeaseRecords } from "./lease-records.ts";
 import { LeaseTimes, type TimedLease } from "./lease-times.ts";
@@ -19,8 +20,11 @@ export class Leases {
   readonly times = new LeaseTimes<Lease>();
   readonly records = new LeaseRecords();
   readonly #byId = new Map<bigint, Lease>();
-  /** The entries of imported keys whose lease does not exist. They join it if it is granted. */
+  /** The entries of keys with a deadline, and of imported keys whose lease does not exist. They join it if it is granted. */
   readonly waiting = new Map<bigint, EntrySet>();
+  /** The ids in `waiting` that are deadlines, and the number of their keys. */
+  readonly deadlines = new LeaseRecords();
+  expiringKeys = 0;
   /** The number of the last renewal of any lease. */
   renewals = 0;
   /** The number of leases. Each put reads it. */
@@ -28,6 +32,11 @@ export class Leases {
 
   get(id: bigint): Lease | undefined {
     return this.#byId.get(id);
+  }
+
+  /** 0 if no key has a deadline. */
+  get firstDeadlineMs(): number {
+    return deadlineMs(this.deadlines.ids().next().value ?? 0n);
   }
 
   /** All leases. Their order differs between replicas. */
@@ -49,7 +58,7 @@ export class Leases {
     this.#byId.set(id, lease);
     this.size = this.#byId.size;
     this.records.set(id, ttlSeconds, renewal);
-    this.waiting.delete(id);
+    if (this.waiting.delete(id)) this.#countDeadline(id, -entries.size);
     this.times.renewed(lease);
   }
 
@@ -69,14 +78,24 @@ export class Leases {
   attach(id: bigint, entry: number): void {
     if (id === 0n) return;
     const lease = this.#byId.get(id);
-    if (lease !== undefined) lease.entries.add(entry);
-    else this.waiting.set(id, (this.waiting.get(id) ?? new EntrySet()).add(entry));
+    if (lease !== undefined) return void lease.entries.add(entry);
+    this.waiting.set(id, (this.waiting.get(id) ?? new EntrySet()).add(entry));
+    this.#countDeadline(id, 1);
   }
 
   detach(id: bigint, entry: number): void {
     this.#byId.get(id)?.entries.delete(entry);
     const waiting = this.waiting.get(id);
-    if (waiting?.delete(entry) === true && waiting.size === 0) this.waiting.delete(id);
+    if (waiting?.delete(entry) !== true) return;
+    if (waiting.size === 0) this.waiting.delete(id);
+    this.#countDeadline(id, -1);
+  }
+
+  #countDeadline(id: bigint, keys: number): void {
+    if (!isDeadline(id)) return;
+    this.expiringKeys += keys;
+    if (this.waiting.has(id)) this.deadlines.set(id, 0, 0);
+    else this.deadlines.delete(id);
   }
 }
 

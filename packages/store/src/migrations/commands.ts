@@ -4,6 +4,7 @@
  */
 import { utf8 } from "@synod/replica/internal";
 import { byteString, type ByteReader, type ByteWriter } from "@synod/wire/internal";
+import { storeVersion } from "../contents.ts";
 import { readStatus, encodeStatus } from "../format/administration.ts";
 import { encodeCompact, encodeRange, encodeTransaction, readRangePage } from "../format/commands.ts";
 import { commandKind, readOk } from "../format/key-value.ts";
@@ -22,7 +23,7 @@ export function encodeUpgrade(command: ByteWriter): void {
 
 /** The next commands, for the host of a replica to propose; none if the store is converted. */
 export function migrationOf(store: Store | PlainStore): readonly Write[] {
-  if (store instanceof PlainStore || !store.contents.isCurrent) return [encodeUpgrade];
+  if (store instanceof PlainStore || store.contents.version < storeVersion) return [encodeUpgrade];
   const { state, contents } = store;
   const found = state.find(accountsKey, 0, 0);
   if (found === absent) return [];

@@ -1,18 +1,38 @@
-/**
- * The store with revisions as the first release with them has it: without accounts, quota, imports and long keys. It only
- * replays logs, so it must apply each command exactly as that release did, and remember the same replies.
- */
+/** The stores of earlier releases. They only replay logs, so they must apply each command exactly as their release did. */
 import { limits } from "@synod/protocol";
 import { RefusalError, type Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { commandKind, queryKind } from "../format/key-value.ts";
 import { StoreError } from "../format/store-error.ts";
 import type { KeyRange, Transaction } from "../format/types.ts";
+import type { Contents } from "../contents.ts";
 import { Store } from "../store.ts";
 
 const maxNested = 16;
 
-export class EarlierStore extends Store {
+/** The store that runs this version of the contents. */
+export function storeOf(contents: Contents): Store {
+  return new { 1: FirstStore, 2: SecondStore, 3: Store }[contents.version](contents);
+}
+
+/** Without locks and deadlines. A later client may have sent such commands, and they were refused. */
+class SecondStore extends Store {
+  override readonly format: string = "store 2";
+
+  override apply(kind: number, command: ByteReader, reply: ByteWriter, slot: number | undefined): void {
+    if (kind >= commandKind.timedTransaction && kind <= commandKind.expireLock) throw refusal();
+    super.apply(kind, command, reply, slot, 0);
+  }
+
+  protected override readTransaction(call: ByteReader): Transaction {
+    const transaction = super.readTransaction(call);
+    if (comparesLock(transaction)) throw refusal();
+    return transaction;
+  }
+}
+
+/** Also without accounts, quota, imports and long keys. */
+class FirstStore extends SecondStore {
   override readonly format = "revisions";
   override readonly maxKeyBytes = limits.keyBytes;
 
@@ -23,7 +43,7 @@ export class EarlierStore extends Store {
 
   override query(kind: number, query: ByteReader, reply: ByteWriter, recent: Recent): void {
     if (kind === queryKind.pagedTransaction || kind === queryKind.accounts) throw refusal();
-    super.query(kind, query, reply, recent);
+    super.query(kind, query, reply, recent, 0);
   }
 
   protected override readTransaction(call: ByteReader): Transaction {
@@ -39,6 +59,11 @@ export class EarlierStore extends Store {
 
 function refusal(): RefusalError {
   return new RefusalError(new StoreError("earlierStore").message);
+}
+
+function comparesLock({ compare, success, failure }: Transaction): boolean {
+  if (compare.some(({ target }) => target === "lock")) return true;
+  return [...success, ...failure].some((each) => each.kind === "transaction" && comparesLock(each.transaction));
 }
 
 function isWithinLimits({ compare, success, failure }: Transaction, depth: number): boolean {

@@ -1,12 +1,12 @@
-/** The two steps from the stores of earlier releases to the current one. Each happens at one slot on all replicas. */
+/** The steps from the stores of earlier releases to the current one. Each happens at one slot on all replicas. */
 import { RefusalError, utf8 } from "@synod/replica/internal";
 import { byteString } from "@synod/wire/internal";
 import { newContents, type Contents } from "../contents.ts";
 import { absent } from "../memory/key-table.ts";
 import { defaultQuotaBytes } from "../revisions/quota.ts";
 import { Revisions } from "../revisions/revisions.ts";
-import { Store } from "../store.ts";
-import { EarlierStore } from "./earlier-store.ts";
+import type { Store } from "../store.ts";
+import { storeOf } from "./earlier-store.ts";
 import { PlainStore } from "../plain-store.ts";
 
 /** The highest slot in which the revisions of an empty store begin at 1. */
@@ -24,19 +24,25 @@ export function withRevisions(store: Store | PlainStore, slot: number | undefine
   if (slot === undefined) throw new RefusalError("the store has revisions only where all replicas apply in one order");
   // Until now clients saw slots instead of revisions, so revisions begin above them.
   const first = store.state.size === 0 && slot <= newStoreSlots ? 1 : slot;
-  return new EarlierStore(newContents(new Revisions(store.state, first), false));
+  return storeOf(newContents(new Revisions(store.state, first), 1));
 }
 
 /** Makes a store current. @throws RefusalError */
 export function upgraded(store: Store | PlainStore, slot: number | undefined): Store {
+  const earlier = withAccounts(store, slot);
+  return earlier.contents.version >= 3 ? earlier : storeOf({ ...earlier.contents, version: 3 });
+}
+
+/** Makes version 2 of a store. @throws RefusalError */
+export function withAccounts(store: Store | PlainStore, slot: number | undefined): Store {
   const earlier = withRevisions(store, slot);
-  if (earlier.contents.isCurrent) return earlier;
+  if (earlier.contents.version >= 2) return earlier;
   const { revisions } = earlier.contents;
-  const contents = newContents(revisions, true);
+  const contents = newContents(revisions, 2);
   revisions.enter(slot);
   moveAccounts(contents);
   revisions.quota.set({ quotaBytes: defaultQuotaBytes, isQuotaSet: false }, 2 * revisions.sizeBytes);
-  return new Store(contents);
+  return storeOf(contents);
 }
 
 /** Any value counts as the accounts, because a value that cannot be read may have replaced them. */

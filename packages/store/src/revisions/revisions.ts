@@ -16,6 +16,7 @@ import type { ChangePlace } from "../format/key-value.ts";
 import { absent } from "../memory/key-table.ts";
 import type { KeyValueState } from "../memory/key-value-state.ts";
 import { Leases } from "../leases/leases.ts";
+import { Locks } from "../locks/locks.ts";
 import type { Recent } from "@synod/replica/internal";
 import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
@@ -23,13 +24,14 @@ import { completeStamp, newStamp, type Stamp } from "../memory/versions.ts";
 
 export const defaultRetention: Retention = { changes: 100_000, sizeBytes: 32 * 1024 * 1024 };
 
-/** What a lease counts for in the size of the store. */
+/** What a lease, or the deadline of a key, counts for in the size of the store. */
 export const leaseBytes = 256;
 
 export class Revisions {
   readonly state: KeyValueState;
   readonly log: ChangesLog;
   readonly leases = new Leases();
+  readonly locks = new Locks();
   /** The revision of everything that existed when the revisions began. */
   readonly first: number;
   readonly quota = new Quota();
@@ -82,9 +84,10 @@ export class Revisions {
     return this.#written > 0 ? this.#current + 1 : this.#current;
   }
 
-  /** The size of the present keys and leases. */
+  /** The size of the present keys, leases and locks. */
   get sizeBytes(): number {
-    return this.state.entries.sizeBytes + leaseBytes * this.leases.size;
+    const { state, leases, locks } = this;
+    return state.entries.sizeBytes + leaseBytes * (leases.size + leases.expiringKeys) + locks.sizeBytes;
   }
 
   /** What `retain` has set, what the server for etcd's clients has set, and the limits that follow from both. */
@@ -210,7 +213,7 @@ export class Revisions {
     if (found === absent) return this.#created(this.state.add(bytes, keyStart, keyEnd, value, valueStart, valueEnd));
     const replaced = this.state.entries.supersede(found, value, valueStart, valueEnd, stamp);
     this.log.addPut(stamp.modified, replaced);
-    // An imported key may have a lease that does not exist.
+    // A key may have a deadline, or an imported lease that does not exist.
     const mayChangeLease = this.leases.size > 0 || this.leases.waiting.size > 0 || leaseLow !== 0 || leaseHigh !== 0;
     if (mayChangeLease) this.#changeLease(found, replaced, leaseLow, leaseHigh);
     return found;

@@ -1,11 +1,13 @@
 /** Applies transactions. Everything in a transaction is checked first, so that a refused one changes nothing. */
 import { limits } from "@synod/protocol";
-import type { ByteWriter } from "@synod/wire";
+import { byteString, type ByteWriter } from "@synod/wire/internal";
+import { deadlineId, deadlineMs, isDeadline } from "../leases/deadlines.ts";
+import { refuseEarlierHolder } from "../migrations/earlier-locks.ts";
 import { absent } from "../memory/key-table.ts";
 import { tooLargeToStore } from "@synod/replica/internal";
 import { writeLeftOut } from "../format/paged-transactions.ts";
 import type { Ranges } from "./ranges.ts";
-import type { Revisions } from "./revisions.ts";
+import { leaseBytes, type Revisions } from "./revisions.ts";
 import { StoreError } from "../format/store-error.ts";
 import { numberOf } from "../format/transactions.ts";
 import { operationReply } from "../format/replies.ts";
@@ -40,6 +42,8 @@ export class Transactions {
   readonly #revisions: Revisions;
   readonly #ranges: Ranges;
   readonly #stamp = newStamp();
+  /** The time in the log; 0 if it has none. */
+  #nowMs = 0;
 
   constructor(revisions: Revisions, ranges: Ranges) {
     this.#revisions = revisions;
@@ -47,7 +51,8 @@ export class Transactions {
   }
 
   /** @throws StoreError, LimitError when it is refused */
-  apply(transaction: Transaction, reply: ByteWriter, room: Room): void {
+  apply(transaction: Transaction, reply: ByteWriter, room: Room, nowMs: number): void {
+    this.#nowMs = nowMs;
     requireSingleWrites(transaction);
     const chosen = this.#choose(transaction);
     this.#require(chosen);
@@ -68,6 +73,8 @@ export class Transactions {
 
   #holds(comparison: Comparison): boolean {
     const { target, is, operand } = comparison;
+    if (target === "lock")
+      return isRelated(is, this.#revisions.locks.isHeld(byteString(comparison.key), Number(operand)) ? 0 : NaN);
     let isEmpty = true;
     for (const entry of this.#ranges.now(comparison)) {
       isEmpty = false;
@@ -78,7 +85,7 @@ export class Transactions {
   }
 
   /** Negative when the entry has a lower value than the operand, positive when it has a higher one. */
-  #compare(entry: number, target: Comparison["target"], operand: Comparison["operand"]): number {
+  #compare(entry: number, target: Exclude<Comparison["target"], "lock">, operand: Comparison["operand"]): number {
     const { entries } = this.#revisions.state;
     if (typeof operand === "object") return entries.versions.compareValue(entries.place(entry), operand);
     const stamp = this.#stamp;
@@ -109,7 +116,9 @@ export class Transactions {
     if ((keepValue === true || keepLease === true) && state.find(key, 0, key.length) === absent) {
       throw new StoreError("noKey");
     }
-    if (lease !== 0n && keepLease !== true && leases.get(lease) === undefined) throw new StoreError("noLease");
+    if (key[0] === 0) refuseEarlierHolder(this.#revisions, value);
+    if (lease === 0n || keepLease === true || leases.get(lease) !== undefined) return;
+    if (!isDeadline(lease) || deadlineMs(lease) <= this.#nowMs) throw new StoreError("noLease");
   }
 
   /** @throws StoreError if the transaction adds more than the quota allows */
@@ -118,19 +127,27 @@ export class Transactions {
     const operations = operationsOf(chosen);
     let maxBytes = 0;
     for (const each of operations)
-      if (each.kind === "put") maxBytes += entryBytes + each.key.length + each.value.length;
+      if (each.kind === "put") maxBytes += entryBytes + leaseBytes + each.key.length + each.value.length;
     if (this.#revisions.hasRoom(maxBytes)) return;
     let addedBytes = 0;
     for (const operation of operations) {
-      if (operation.kind !== "put" || operation.keepValue === true) continue;
-      const { key, value } = operation;
+      if (operation.kind !== "put") continue;
+      const { key, value, lease = 0n, ttlMs, keepValue } = operation;
       const found = state.find(key, 0, key.length);
+      if ((ttlMs !== undefined || isDeadline(lease)) && !isDeadline(this.#leaseOf(found))) addedBytes += leaseBytes;
+      if (keepValue === true) continue;
       addedBytes += value.length + (found === absent ? entryBytes + key.length : -state.entries.valueBytes(found));
     }
     if (addedBytes <= 0 || this.#revisions.hasRoom(addedBytes)) return;
     const deleted = new Set(operations.flatMap((each) => (each.kind === "delete" ? [...this.#ranges.now(each)] : [])));
     for (const entry of deleted) addedBytes -= state.entries.bytesOf(entry);
     this.#revisions.requireRoom(addedBytes);
+  }
+
+  #leaseOf(entry: number): bigint {
+    if (entry === absent) return 0n;
+    this.#revisions.readStamp(this.#revisions.state.entries.place(entry), this.#stamp);
+    return numberOf(this.#stamp.leaseLow, this.#stamp.leaseHigh);
   }
 
   #run({ succeeded, operations, nested }: Chosen, reply: ByteWriter, room: Room): void {
@@ -166,18 +183,16 @@ export class Transactions {
   }
 
   #put(operation: PutOperation, reply: ByteWriter): void {
-    const { key, lease = 0n, previous, keepValue, keepLease } = operation;
+    const { key, ttlMs, previous, keepValue, keepLease } = operation;
     const { state } = this.#revisions;
     const found = state.find(key, 0, key.length);
     const isTold = previous === true && found !== absent;
     reply.u8(isTold ? 1 : 0);
     if (isTold) this.#ranges.writeRecord(state.entries.place(found), reply);
-    let leaseLow = lease === 0n ? 0 : Number(lease & 0xffffffffn);
-    let leaseHigh = lease === 0n ? 0 : Number(lease >> 32n);
-    if (keepLease === true) {
-      this.#revisions.readStamp(state.entries.place(found), this.#stamp);
-      ({ leaseLow, leaseHigh } = this.#stamp);
-    }
+    const given = ttlMs === undefined ? (operation.lease ?? 0n) : deadlineId(this.#nowMs + ttlMs);
+    const lease = keepLease === true ? this.#leaseOf(found) : given;
+    const leaseLow = lease === 0n ? 0 : Number(lease & 0xffffffffn);
+    const leaseHigh = lease === 0n ? 0 : Number(lease >> 32n);
     const value = keepValue === true ? state.entries.value(found) : operation.value;
     this.#revisions.put(found, key, 0, key.length, value, 0, value.length, leaseLow, leaseHigh);
   }

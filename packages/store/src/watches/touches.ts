@@ -8,14 +8,20 @@ import type { Transaction } from "../format/types.ts";
 import type { KeyCalls } from "../key-calls.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 
-/** These commands do not name the keys that they write. */
+/** These commands do not name the parts that they write. */
 const writingKinds: ReadonlySet<number> = new Set([
   commandKind.begin,
+  commandKind.earlierUpgrade,
   commandKind.upgrade,
   commandKind.revoke,
   commandKind.expire,
   commandKind.writeAccounts,
   commandKind.import,
+  commandKind.takeLock,
+  commandKind.confirmLock,
+  commandKind.leaveLock,
+  commandKind.breakLock,
+  commandKind.expireLock,
 ]);
 
 /** Each key is a part of the state. @throws DecodeError */
@@ -23,7 +29,11 @@ export function touches(keys: KeyCalls, command: ByteReader, touch: Touch): void
   const first = command.u8("command kind");
   const kind = first === commandKind.ifAccounts ? readIfAccounts(command).kind : first;
   if (kind <= commandKind.get) return touch(byteString(keys.readKey(command)), kind !== commandKind.get);
-  if (kind !== commandKind.transaction && kind !== commandKind.pagedTransaction) {
+  if (
+    kind !== commandKind.transaction &&
+    kind !== commandKind.pagedTransaction &&
+    kind !== commandKind.timedTransaction
+  ) {
     return touch(undefined, writingKinds.has(kind));
   }
   transactionTouches(readTransaction(command), touch);
@@ -39,7 +49,7 @@ function transactionTouches(transaction: Transaction, touch: Touch): void {
   }
 }
 
-/** The keys that were deleted from a change on. The end of a lease and the delete of a range do not name them. */
+/** The keys that were deleted from a change on. An expiry and the delete of a range do not name them. */
 export function* deletedSince({ log, state }: Revisions, first: number): Generator<string, void> {
   for (let change = first; change < log.next; change++) {
     if (log.isDeletion(change)) yield byteString(state.entries.versions.key(log.before(change)));

@@ -52,6 +52,15 @@ export class LockChecker {
     this.#report("locks", `${who} both believe to hold ${key}`);
   }
 
+  /** A client asks the store whether its token is that of the holder. @returns a function to call with the answer */
+  compares({ key, token }: HeldLock, holder: string): (isHeld: boolean) => void {
+    const latest = this.#given.get(key) ?? 0;
+    return (isHeld) => {
+      if (isHeld && token < latest)
+        this.#report("locks", `the store accepts token ${token} of ${holder}, although ${key} has had ${latest}`);
+    };
+  }
+
   /** A write with the token of a lock arrives at the resource. @returns whether the resource accepts it */
   writes({ key, token }: HeldLock, holder: string): boolean {
     const fence = this.#fences.get(key);

@@ -1,10 +1,11 @@
-/** Runs of Multi-Paxos whose clients use a queue and a schedule instead of the store. */
+/** Runs of Multi-Paxos whose clients use what needs the time in the log: a queue, a schedule, and keys with a deadline. */
 import { firstBuiltInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf, type MultiProtocol } from "../protocols/multi/multi.ts";
 import { keyValueWorkload } from "../workloads/key-value.ts";
+import { DeadlinePerson } from "./deadline-person.ts";
 import { Instance } from "./instance.ts";
 import type { JobPersonOptions } from "./job-person.ts";
 import { Producer } from "./producer.ts";
@@ -63,13 +64,12 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
   let made = 0;
   return {
     ...cast,
-    people: 1 + randomness.integer(2, 3),
+    people: 2 + randomness.integer(2, 3),
     // A run that is shrunk to one client has an instance, because no job would end without one.
     newPerson(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
-      return ++made === 2
-        ? (producer = new Producer(options))
-        : new Instance({ ...options, schedule, everyMs, report });
+      if (++made === 3) return new DeadlinePerson({ ...options, report, skewMs });
+      return made === 2 ? (producer = new Producer(options)) : new Instance({ ...options, schedule, everyMs, report });
     },
     finalCheck(history) {
       cast.finalCheck(history);

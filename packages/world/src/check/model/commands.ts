@@ -58,6 +58,7 @@ export type Command =
   | { kind: "remove" | "get"; key: string }
   | { kind: "cas"; key: string; expected: string | undefined; value: string }
   | { kind: "begin" }
+  | { kind: "lock" }
   | { kind: "compact"; revision: number }
   | { kind: "grant"; id: bigint; ttlSeconds: number }
   | { kind: "revoke" | "renew"; id: bigint }
@@ -127,7 +128,7 @@ export function readCommand(command: Uint8Array): Command {
         value: bytes.rest(),
       };
     case 9:
-    case 22:
+    case 36:
       return { kind: "begin" };
     case 10:
     case 21:
@@ -141,6 +142,12 @@ export function readCommand(command: Uint8Array): Command {
       return { kind: kind === 14 ? "revoke" : "renew", id: bytes.number(8) };
     case 16:
       return { kind: "expire", id: bytes.number(8), renewal: bytes.small(8) };
+    case 38:
+    case 39:
+    case 40:
+    case 41:
+    case 42:
+      return { kind: "lock" };
     default:
       throw new RangeError(`the model knows no command of kind ${kind}`);
   }

@@ -120,6 +120,8 @@ export class StoreModel {
     const held = "key" in command ? this.get(command.key)?.value : undefined;
     if (!("key" in command) && command.kind !== "begin" && this.revision === 0) return { refusal: "noRevisions" };
     switch (command.kind) {
+      // Locks are apart from the keys.
+      case "lock":
       case "get":
         return {};
       case "set":

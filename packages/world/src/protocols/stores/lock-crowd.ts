@@ -1,7 +1,7 @@
 /** The clients of a run that hold locks and watch keys, in addition to the usual ones. */
 import type { Access, ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
-import { lockStoreOf, takeLock, watch, type LockStore, type Routine } from "@synod/client/internal/routines";
+import { takeLock, watch, type LockLink, type Routine } from "@synod/client/internal/routines";
 import { LockChecker } from "../../check/locks.ts";
 import { WatchChecker } from "../../check/watches.ts";
 import type { Person, PersonSurroundings, Setting } from "../../protocol.ts";
@@ -16,12 +16,11 @@ const prefixes = ["", "a", "done/", "lock/"];
 
 /** The functions that these clients use. All are real, unless an exhibit of the museum replaces one. */
 export interface LockParts {
-  lockStore(store: LockStore): LockStore;
   takeLock(...asked: Parameters<typeof takeLock>): Routine<UsedLock>;
   watch: typeof watch;
 }
 
-export const realLockParts: LockParts = { lockStore: (store) => store, takeLock, watch };
+export const realLockParts: LockParts = { takeLock, watch };
 
 export interface LockCrowdOptions {
   readonly setting: Setting;
@@ -44,15 +43,20 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
   const locks = new LockChecker(report);
   const written = checkers.recordWrites();
   const count = (name: string): void => reached.count(name);
-  const newStore = (process: ClientProcess): LockStore =>
-    parts.lockStore(lockStoreOf(checkers.watchedSession(process.session), () => process.isOver));
+  const newLink = (process: ClientProcess): LockLink => ({
+    session: checkers.watchedSession(process.session),
+    time: process.time,
+    get isClosed() {
+      return process.isOver;
+    },
+  });
   const newLockPerson: NewPerson = (surroundings, askReplica) =>
     new LockPerson({
       surroundings,
       access: access(),
       askReplica,
       checker: locks,
-      newStore,
+      newLink,
       takeLock: parts.takeLock,
       reached: count,
     });

@@ -3,12 +3,14 @@
  * the lock's token. It may pause or end while it holds the lock, and its writes may arrive long after that.
  */
 import { Cancelled } from "@synod/client";
-import { run, type Lock, type LockStore, type Routine, type takeLock } from "@synod/client/internal/routines";
+import { run, type Lock, type LockLink, type Routine, type takeLock } from "@synod/client/internal/routines";
+import { encodeCas, encodePagedTransaction, readInteger, readPagedReply } from "@synod/store/internal";
 import type { LockChecker } from "../../check/locks.ts";
 import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
 import type { ClientProcess } from "./client-process.ts";
 
 const keys = ["lock/a", "lock/b"];
+const ignore = (): void => undefined;
 /** These times to live are shorter than in real programs, so that many clients lose a lock within seconds. */
 const ttlMs = { least: 200, most: 1200 };
 /** The possible delays of its writes to the resource, in milliseconds. */
@@ -19,8 +21,8 @@ export type UsedLock = Pick<Lock, "key" | "token" | "isHeld" | "free">;
 
 export interface LockPersonOptions extends ProcessPersonOptions {
   readonly checker: LockChecker;
-  /** Gives access to the keys of locks, through the session of a process. */
-  readonly newStore: (process: ClientProcess) => LockStore;
+  /** Gives access to the locks, through the session of a process. */
+  readonly newLink: (process: ClientProcess) => LockLink;
   readonly takeLock: (...asked: Parameters<typeof takeLock>) => Routine<UsedLock>;
   readonly reached: (name: string) => void;
 }
@@ -28,13 +30,13 @@ export interface LockPersonOptions extends ProcessPersonOptions {
 export class LockPerson extends ProcessPerson {
   satisfied = false;
   readonly #options: LockPersonOptions;
-  #store: LockStore;
+  #link: LockLink;
   #written = 0;
 
   constructor(options: LockPersonOptions) {
     super(options);
     this.#options = options;
-    this.#store = options.newStore(this.process);
+    this.#link = options.newLink(this.process);
   }
 
   get waitsFor(): string {
@@ -48,17 +50,16 @@ export class LockPerson extends ProcessPerson {
 
   #take(): void {
     const { randomness, manners, struck } = this.surroundings;
-    const { process } = this;
     const isLast = this.isFinishing;
     const giving = new AbortController();
     if (!isLast && randomness.chance(manners.fickleness)) {
       struck("fickleness");
       this.after(randomness.integer(0, 1000), () => giving.abort());
     }
-    const options = { ttlMs: randomness.integer(ttlMs.least, ttlMs.most), signal: giving.signal };
+    const options = { size: 1, ttlMs: randomness.integer(ttlMs.least, ttlMs.most), signal: giving.signal };
     const key = randomness.pick(keys);
     run(
-      this.#options.takeLock(this.#store, process.time, key, options, randomness.next),
+      this.#options.takeLock(this.#link, key, options, randomness.next),
       (lock) => this.#holds(lock, isLast),
       (failure) => {
         if (!(failure instanceof Cancelled)) throw failure;
@@ -82,9 +83,28 @@ export class LockPerson extends ProcessPerson {
   /** Writes a key that is never written again. If a watch misses this change, it never reports the key. */
   #writeOnce(): void {
     const { address } = this.surroundings;
-    this.#written += 1;
-    const ignore = (): void => undefined;
-    run(this.#store.cas(`done/${address}/${this.#written}`, undefined, "1"), ignore, ignore);
+    const key = `done/${address}/${(this.#written += 1)}`;
+    this.#link.session.submitCommand(
+      (command) => encodeCas(command, key, undefined, "1"),
+      readInteger,
+      ignore,
+      ignore,
+      undefined,
+    );
+  }
+
+  /** Makes the comparison of a write with `{ lock }`. */
+  #compare(lock: UsedLock): void {
+    const key = new TextEncoder().encode(lock.key);
+    const compare = [{ key, target: "lock", is: "equal", operand: lock.token }] as const;
+    const answered = this.#options.checker.compares(lock, this.name);
+    this.#link.session.submitQuery(
+      (query) => encodePagedTransaction(query, { compare, success: [], failure: [] }),
+      readPagedReply,
+      ({ succeeded }) => answered(succeeded),
+      ignore,
+      undefined,
+    );
   }
 
   /** Uses the lock several times, and then releases it, or continues after it is lost, as real programs do. */
@@ -98,11 +118,12 @@ export class LockPerson extends ProcessPerson {
     const { name } = this;
     after(randomness.integer(0, randomness.pick(delays)) * 1000, () => {
       reached(checker.writes(lock, name) ? "fenced-writes" : "fenced-writes-refused");
+      this.#compare(lock);
     });
     if (!this.isFinishing && randomness.chance(manners.departure)) {
       struck("departure");
       this.startAnew();
-      this.#store = this.#options.newStore(this.process);
+      this.#link = this.#options.newLink(this.process);
       return over();
     }
     if (randomness.chance(0.1)) this.process.pause(randomness.integer(0, 2 * ttlMs.most));

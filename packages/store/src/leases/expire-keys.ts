@@ -1,0 +1,22 @@
+import type { Revisions } from "../revisions/revisions.ts";
+import { deadlineMs } from "./deadlines.ts";
+import { inKeyOrder } from "./key-order.ts";
+
+/** One command deletes at most this many keys, so that other calls go on. */
+const maxExpired = 10_000;
+
+/** Deletes the keys whose deadline has come, in one revision. If there are many, the next call continues. */
+export function expireKeys(revisions: Revisions, nowMs: number): void {
+  const { leases, state } = revisions;
+  const ended: number[] = [];
+  for (const id of leases.deadlines.ids()) {
+    const entries = leases.waiting.get(id);
+    if (entries === undefined || deadlineMs(id) > nowMs || ended.length === maxExpired) break;
+    // Entries have other numbers on each replica, so the keys decide which ones go first.
+    for (const entry of ended.length + entries.size <= maxExpired ? entries : inKeyOrder(state, entries))
+      if (ended.push(entry) === maxExpired) break;
+  }
+  const { entries } = state;
+  revisions.deleteAll(ended.sort((one, other) => entries.versions.byKey(entries.place(one), entries.place(other))));
+  revisions.commit();
+}
