@@ -32,7 +32,7 @@ export default defineConfig({
     setupFiles: "tools/before-each-file.ts",
     // All cores: one would be left idle otherwise, half of a small machine.
     maxWorkers: "100%",
-    // Without collection of WebAssembly code, by which Node 24 now and then aborts as threads end: nodejs/node issue 64500.
+    // Threads strip types with WebAssembly. Node 24 may abort if one ends while that code is collected: nodejs/node issue 64500.
     execArgv: [`--conditions=${condition}`, "--no-wasm-code-gc"],
     sequence: { sequencer: LongOnesFirst },
     // Against tests that never end; how fast a machine is decides no test.

@@ -9,8 +9,6 @@ if (major < 22 || (major === 22 && minor < 19)) {
 
 function setV8Flags() {
   const { setFlagsFromString } = process.getBuiltinModule("node:v8");
-  // Node 24 sometimes aborts if a thread ends while WebAssembly code is collected: nodejs/node issue 64500.
-  setFlagsFromString("--no-wasm-code-gc");
   // New buffers count as growth of the heap. By default, V8 would collect all garbage after every 8 MB of large values.
   setFlagsFromString("--heap-growing-percent=150");
 }

@@ -27,7 +27,7 @@ test.each([
      printTag();
      ${action};
      printTag();
-     setFlagsFromString("--no-wasm-code-gc --heap-growing-percent=150");
+     setFlagsFromString("--heap-growing-percent=150");
      printTag();`,
   );
   const printed = execFileSync(process.execPath, ["-r", "./preload.cjs", "bin/synod.js"], { cwd, encoding: "utf8" });

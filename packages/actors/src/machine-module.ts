@@ -10,7 +10,11 @@ export const keyValueModule: MachineModule = { url: "synod:key-value", factory: 
 
 /** Rejects with the error of the import. */
 export function importMachine({ url }: MachineModule): Promise<Readonly<Record<string, unknown>>> {
-  return url === keyValueModule.url ? import("./key-value-machine.ts") : import(asBuilt(url));
+  if (url === keyValueModule.url) return import("./key-value-machine.ts");
+  // The module, or one that it imports, may be in TypeScript. Node strips types with WebAssembly, and Node 24 may abort if a thread
+  // ends while that code is collected: nodejs/node issue 64500.
+  process.getBuiltinModule("node:v8").setFlagsFromString("--no-wasm-code-gc");
+  return import(asBuilt(url));
 }
 
 /**

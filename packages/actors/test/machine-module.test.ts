@@ -2,7 +2,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect, onTestFinished, test } from "vitest";
+import v8 from "node:v8";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { importMachine, keyValueModule } from "../src/internal.ts";
 
 /** A module named ledger.ts, in a folder that has only these files. Each exports its own name. */
@@ -24,4 +25,12 @@ test("an error about a missing machine contains the given name", async () => {
 
 test("the key-value store needs no file", async () => {
   expect(await importMachine(keyValueModule)).toHaveProperty(keyValueModule.factory);
+});
+
+test("a user's machine turns off the collection of WebAssembly code, by which Node may abort", async () => {
+  using setFlags = vi.spyOn(v8, "setFlagsFromString");
+  await importMachine(keyValueModule);
+  expect(setFlags).not.toHaveBeenCalled();
+  await imported("ledger.ts");
+  expect(setFlags).toHaveBeenCalledWith("--no-wasm-code-gc");
 });

@@ -35,5 +35,4 @@ export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
 export { visible } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
-export { crc32c } from "@synod/wire";
 export { isDeadline } from "@synod/store/internal";

@@ -4,7 +4,7 @@
  *     file    frames, and then zeros
  *     frame   length u56 | padding u8, in its lowest 3 bits | record | padding
  */
-import { crc32c } from "@synod/client/internal";
+import { crc32c } from "@synod/wire";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { decode, MalformedMessage } from "../protobuf/decode.ts";
