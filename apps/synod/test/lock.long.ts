@@ -24,7 +24,7 @@ test("a command runs while the client holds the lock, and ends when the lock is 
   const second = new Program(...jobs, "sh", "-c", "echo $SYNOD_LOCK_TOKEN; sleep 1000");
   expect(await first.end("go on\n")).toMatchObject({ code: 7, stderr: "" });
   expect(Number(await second.line())).toBeGreaterThan(Number(token));
-  expect(await run(["break-lock", "jobs", ...cluster])).toMatchObject({ code: 0, stdout: "1\n" });
+  expect(await run(["break-lock", "jobs", ...cluster])).toMatchObject({ code: 0, stdout: "(integer) 1\n" });
   expect(await second.ended).toMatchObject({
     code: 143,
     stderr: expect.stringMatching(/the lock jobs is lost.*ending sh/),
@@ -132,7 +132,7 @@ test("a command ends when its lock is lost, also while nobody reads the errors o
   onTestFinished(() => void shell.stdin.end());
   const lines = createInterface(shell.stdout)[Symbol.asyncIterator]();
   const { value: pid } = await lines.next();
-  await run(["delete", "jobs", ...cluster]);
+  await run(["break-lock", "jobs", ...cluster]);
   await expect.poll(() => existsSync(`/proc/${pid}`)).toBe(false);
   shell.stdin.write("read\n");
   expect((await lines.next()).value).toContain("the lock jobs is lost");

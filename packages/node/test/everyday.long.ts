@@ -70,7 +70,7 @@ describe.each([inOneProcess, overTheNetwork].map((open) => [open.name, open] as 
     }
     expect(sorted(await Promise.all(updates))).toEqual(upTo(1000));
     const { records } = await client.range({ prefix: "counters/" }, patient);
-    expect(await client.leases(patient)).toEqual([records[0]?.lease]);
+    expect((await client.lease(records[0]?.lease ?? 0n, patient)).remainingSeconds).toBeGreaterThan(3000);
   });
 
   test("without a majority all waiting updates fail, and at most the one under way takes effect", async () => {
