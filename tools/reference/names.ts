@@ -47,6 +47,8 @@ export const hiddenMembers: ReadonlySet<string> = new Set([
   "commit",
   "free",
   "over",
+  "refusal",
+  "cause",
   "options",
   "_tag",
   "message",

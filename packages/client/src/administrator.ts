@@ -238,9 +238,10 @@ function givenUp({ refusal, requested }: Asked, afterMs: number): ChangeRefused 
 }
 
 function errorOf({ reason: code, reachable, needed }: Refusal, requested: RequestedChange): ChangeRefused {
-  const reason = changeRefusals[code] ?? `for reason ${code}`;
-  const isSilent = reason === "the new node has not answered" && "add" in requested;
-  return new ChangeRefused({ reason: isSilent ? adviceFor(requested.add) : reason, reachable, needed });
+  const refusal = changeRefusals[code];
+  const isSilent = refusal === "the new node has not answered" && "add" in requested;
+  const reason = isSilent ? adviceFor(requested.add) : (refusal ?? `for reason ${code}`);
+  return new ChangeRefused({ reason, refusal, reachable, needed });
 }
 
 function adviceFor(node: number): string {

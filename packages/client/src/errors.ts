@@ -2,6 +2,7 @@
  * The errors of a command. After each of them except `CommandRefused`, the command may have taken effect, or may still
  * do so, unless it was never sent.
  */
+import type { ChangeRefusal } from "@synod/protocol/internal";
 import type { Refusal } from "@synod/machines";
 import * as Data from "effect/Data";
 
@@ -236,13 +237,15 @@ export class Closed extends Data.TaggedError("Closed") {
 export class ChangeRefused extends Data.TaggedError("ChangeRefused")<{
   /** The reason. */
   readonly reason: string;
+  /** The leader's code for the reason; undefined if the change was refused before it got there. */
+  readonly refusal?: ChangeRefusal | undefined;
   /** How many new members answer, and how many are needed; 0 if the reason is a different one. */
   readonly reachable?: number;
   readonly needed?: number;
 }> {
   override get message(): string {
     const { reason, reachable = 0, needed = 0 } = this;
-    if (reason.startsWith("the node is an auxiliary"))
+    if (this.refusal === "the node is an auxiliary, and auxiliaries cannot change")
       return `refused: ${reason}; if a witness has lost its data, stop all nodes and run synod recover`;
     return `refused: ${reason}${needed === 0 ? "" : `: ${reachable} of ${needed} needed`}`;
   }

@@ -275,6 +275,7 @@ export class Node implements AsyncDisposable {
     if (ask === "peer" && this.#peer !== undefined)
       return JSON.stringify({ id, answer: await this.#peer.answer(question) });
     const refuse = (why: string): string => JSON.stringify({ id, refused: `node ${this.config.node} ${why}` });
+    if (ask === "peer") return refuse("was started without peers");
     if (ask !== "backup") return refuse(`does not know the question ${nameSaid(ask)}`);
     if (may !== "administer") return refuse("gives backups only to clients with the `administer` permission");
     try {

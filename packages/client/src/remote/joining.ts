@@ -61,9 +61,11 @@ export async function whileCopying<Done>(
       try {
         return await change(options);
       } catch (failure) {
+        const refusal = failure instanceof ChangeRefused ? failure.refusal : undefined;
         const isAboutCopy =
           failure instanceof Timeout ||
-          (failure instanceof ChangeRefused && /new node|does not answer/.test(failure.reason));
+          refusal === "the new node has not answered" ||
+          refusal === "the new node has not caught up in time";
         if (!isAboutCopy) throw failure;
         if (options.deadlineMs === undefined && advancesUntil >= since && halt?.isFinal !== true) continue;
         throw halt === undefined ? failure : new ChangeRefused({ reason: `the new node has halted: ${halt.why}` });

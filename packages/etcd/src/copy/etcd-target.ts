@@ -1,7 +1,7 @@
 /** Writes a copy to another etcd. */
 import { isDeadline } from "@synod/client/internal";
 import type { Accounts } from "../auth/accounts.ts";
-import { GrpcError, type EtcdErrorName } from "../errors.ts";
+import { codes, GrpcError, type EtcdErrorName } from "../errors.ts";
 import {
   AuthRoleGetResponse,
   AuthRoleGrantPermissionRequest,
@@ -134,7 +134,10 @@ export async function addAccounts(etcd: EtcdConnection, { users, roles }: Accoun
 
 /** Names the largest key if etcd refuses the size of a request. */
 function withKey(failure: unknown, records: readonly KeyRecord[]): unknown {
-  if (!(failure instanceof GrpcError) || !/too large|larger than max/.test(failure.message)) return failure;
+  if (!(failure instanceof GrpcError)) return failure;
+  // gRPC itself refuses a message that is much too large.
+  const isOfGrpc = failure.code === codes.resourceExhausted && failure.reason === undefined;
+  if (!isOfGrpc && failure.reason !== "requestTooLarge") return failure;
   const [largest] = records.toSorted((one, other) => other.value.length - one.value.length);
   const key = JSON.stringify(new TextDecoder().decode(largest?.key.subarray(0, 200)));
   const advice = `the value of ${key} has ${largest?.value.length} bytes: start etcd with a larger --max-request-bytes`;

@@ -10,7 +10,7 @@ import {
   endpointOfNode,
   identityOf,
   lookups,
-  nameSaid,
+  printable,
   showPlace,
 } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
@@ -97,7 +97,7 @@ async function ask(
       },
       said(_, text) {
         const { id, answer, refused } = Object(readJson(text));
-        if (id === 1) resolve(answerOf(answer) ?? whyUnanswered(refused));
+        if (id === 1) resolve(answerOf(answer) ?? (typeof refused === "string" ? printable(refused) : "its answer cannot be read"));
       },
       refused: (_, why) => resolve(why.message),
       closed: (_, why) => resolve(why),
@@ -112,11 +112,6 @@ async function ask(
     clearTimeout(timer);
     transport.close();
   }
-}
-
-function whyUnanswered(refused: unknown): string {
-  if (typeof refused !== "string") return "its answer cannot be read";
-  return refused.includes("does not know the question") ? "it was started without peers" : nameSaid(refused);
 }
 
 /** Answers other peers until the result is closed. Rejects when the port is in use. */
