@@ -190,7 +190,7 @@ test("what a silent store does not report is a problem", () => {
 test("the remedy for a node that does not answer fits its certificate and its protocol", () => {
   const downIn = (nodes: readonly SeenNode[]) => diagnose(findings(nodes)).problems.find(({ kind }) => kind === "down");
   const why = "node 3 is not connected: it shows a certificate that has expired";
-  expect(downIn([up(1), up(2), { ...down(3), why }])).toMatchObject({
+  expect(downIn([up(1), up(2), { ...down(3), why, isAboutCertificate: true }])).toMatchObject({
     problem: expect.stringContaining(why),
     remedy: expect.stringContaining("synod certificate renew"),
   });
@@ -202,7 +202,9 @@ test("the remedy for a node that does not answer fits its certificate and its pr
 test("nodes with refused certificates are not taken for lost, and peers are told of their secret", () => {
   const why = "it shows a certificate that another authority has signed";
   const alone = up(1, { all: { leader: 0 }, isPeer: true });
-  const { problems } = diagnose(findings([alone, { ...down(2), why }, { ...down(3), why }]));
+  const { problems } = diagnose(
+    findings([alone, { ...down(2), why, isAboutCertificate: true }, { ...down(3), why, isAboutCertificate: true }]),
+  );
   expect(problems.map(({ remedy }) => remedy)).toEqual([
     expect.stringContaining("Correct the certificates first"),
     expect.stringContaining("the same secret"),
@@ -223,7 +225,7 @@ test("a main that was left out cannot stand in for the only main", () => {
     { kind: "down", nodes: [1], remedy: expect.stringContaining("synod recover") },
   ]);
   // A main whose certificate is refused still runs, so a recovery would make a second cluster.
-  const refused = { ...down(1), why: "it shows a certificate that has expired" };
+  const refused = { ...down(1), why: "it shows a certificate that has expired", isAboutCertificate: true };
   const { problems } = diagnose(findings([refused, up(2, { all }), witness()]));
   expect(problems.filter(({ remedy }) => remedy.includes("synod recover"))).toEqual([]);
 });

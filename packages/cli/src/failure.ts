@@ -8,7 +8,10 @@ import * as Runtime from "effect/Runtime";
 import * as CliError from "effect/cli/CliError";
 import { showError } from "@synod/client/internal/prompt";
 
-export class ProgramError extends Data.TaggedError("ProgramError")<{ readonly message: string }> {
+export class ProgramError extends Data.TaggedError("ProgramError")<{
+  readonly message: string;
+  readonly cause?: unknown;
+}> {
   override get [CliError.userMessage](): string {
     return showError(this.message);
   }

@@ -3,6 +3,8 @@ import { ChangeRefused } from "../src/errors.ts";
 import { whileCopying } from "../src/remote/joining.ts";
 import type { RoleState } from "../src/status.ts";
 
+const refusal = "the new node has not caught up in time";
+
 afterEach(() => void vi.useRealTimers());
 
 test.each([
@@ -26,8 +28,7 @@ test.each([
   };
   const change = async (): Promise<string> => {
     await vi.advanceTimersByTimeAsync(30_000);
-    if (copySeconds < 100 || seconds() < 100)
-      throw new ChangeRefused({ reason: "the new node has not caught up in time" });
+    if (copySeconds < 100 || seconds() < 100) throw new ChangeRefused({ reason: refusal, refusal });
     return `done at ${seconds()}`;
   };
   const outcome = whileCopying(change, roles, {}, globalThis).catch(() => `failed at ${seconds()}`);
@@ -52,7 +53,7 @@ test.each([
   };
   const change = async (): Promise<void> => {
     await vi.advanceTimersByTimeAsync(30_000);
-    if (count < 100) throw new ChangeRefused({ reason: "the new node has not caught up in time" });
+    if (count < 100) throw new ChangeRefused({ reason: refusal, refusal });
   };
   await expect(whileCopying(change, roles, {}, globalThis)).rejects.toThrow("has halted: it lacks its code");
 });

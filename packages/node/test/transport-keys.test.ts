@@ -1,7 +1,8 @@
 /** A `NetworkTransport` with invalid keys. These tests are here because this package makes certificates. */
 import { AsnConvert } from "@peculiar/asn1-schema";
 import * as asn1 from "@peculiar/asn1-x509";
-import { endpointOfNode, keyIdOf, NetworkTransport, Trust, type TlsKeys } from "@synod/transports/internal/network";
+import { certificateFaultOf, endpointOfNode, keyIdOf, Trust } from "@synod/transports/internal/network";
+import { NetworkTransport, type TlsKeys } from "@synod/transports/network";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
@@ -18,12 +19,25 @@ const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: (
 
 async function pair(tls: TlsKeys) {
   const refusals: string[] = [];
-  const events = { refused: (_place: string, why: Error) => void refusals.push(why.message) };
+  const faults: unknown[] = [];
+  const events = {
+    refused(_place: string, why: Error) {
+      refusals.push(why.message);
+      faults.push(certificateFaultOf(why));
+    },
+  };
   const listener = new NetworkTransport({ endpoint: endpointOfNode(1), instance: "1", tls: keys, gate });
   const caller = new NetworkTransport({ endpoint: endpointOfNode(2), instance: "2", tls, gate, events });
   onTestFinished(() => [listener, caller].forEach((end) => end.close()));
   const place = await listener.listen({ host: "127.0.0.1", port: 0 });
-  return { listener, caller, place, refusals, connected: () => expect.poll(() => caller.connected.size).toBe(1) };
+  return {
+    listener,
+    caller,
+    place,
+    refusals,
+    faults,
+    connected: () => expect.poll(() => caller.connected.size).toBe(1),
+  };
 }
 
 test("an address is dialled again after an attempt with invalid keys", async () => {
@@ -47,6 +61,16 @@ test("a caller tells a server of another authority nothing, even if the process 
   await expect.poll(() => refusals.length + receivedBytes).toBeGreaterThan(0);
   caller.close();
   expect(receivedBytes).toBe(0);
+});
+
+test.each([
+  ["otherAuthority", others],
+  ["invalid", { ...keysFromSecret(secret), authority: keys.authority }],
+])("a caller learns the code %s, whichever end refuses a certificate", async (fault, tls) => {
+  const { listener, caller, place, faults } = await pair(tls);
+  listener.revoke([keyIdOf(new X509Certificate(tls.certificate ?? ""))]);
+  caller.dial(place);
+  await expect.poll(() => faults[0]).toBe(fault);
 });
 
 test("ends connect in a process that limits its other connections to TLS 1.2", async () => {

@@ -3,6 +3,7 @@ import { commitNothing, NotAnswered, Timeout, type ConnectOptions, type RemoteCl
 import { showJson, visible } from "@synod/client/internal/prompt";
 import type { NodeStatus } from "@synod/node";
 import { errorMessage } from "@synod/storage/internal";
+import { certificateFaultOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
@@ -14,7 +15,7 @@ import { print } from "@synod/cli/output";
 import { storeOf } from "../history/past.ts";
 import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
 import { diagnose, type Diagnosis } from "./diagnose.ts";
-import { isAboutCertificate, named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
+import { named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
 
 async function examine(cluster: RemoteCluster, { tls }: ConnectOptions): Promise<Findings> {
   const [commitFailure, before, store] = await Promise.all([
@@ -42,7 +43,9 @@ async function askNode(cluster: RemoteCluster, node: number, address: string): P
       return { node, address, status: Array.isArray(Object(answer).roles) ? (answer as NodeStatus) : undefined };
     } catch (failure) {
       if (!(failure instanceof NotAnswered)) throw failure;
-      if (performance.now() >= untilMs) return { node, address, status: undefined, why: failure.message };
+      if (performance.now() < untilMs) continue;
+      const isAboutCertificate = certificateFaultOf(failure) !== undefined;
+      return { node, address, status: undefined, why: failure.message, isAboutCertificate };
     }
   }
 }
@@ -73,9 +76,9 @@ interface Asked extends Place {
 
 const checkCluster = Effect.fnUntraced(function* ({ ignore, json: asJson, ...flags }: Asked) {
   const settings = yield* settingsOf(flags);
-  const cluster = yield* Effect.mapError(connectWith(settings), ({ message }) => {
+  const cluster = yield* Effect.mapError(connectWith(settings), ({ message, cause }) => {
     // The nodes run, and have said what is wrong with the certificate.
-    if (isAboutCertificate(message)) return new ProgramError({ message });
+    if (certificateFaultOf(cause) !== undefined) return new ProgramError({ message });
     const remedy = "check these addresses, and start the nodes; if all are lost, follow docs/drills.md";
     return new ProgramError({ message: `${message}; ${remedy}` });
   });

@@ -10,6 +10,8 @@ export interface SeenNode {
   readonly status: NodeStatus | undefined;
   /** Why it does not answer. */
   readonly why?: string;
+  /** Whether that is because one end does not accept the certificate of the other. */
+  readonly isAboutCertificate?: boolean;
 }
 
 export interface AnsweringNode extends SeenNode {
@@ -64,9 +66,4 @@ export function nodesIn(node: AnsweringNode, field: string): readonly number[] {
 /** "node 1", "nodes 1, 3". */
 export function named(nodes: readonly number[]): string {
   return `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")}`;
-}
-
-/** Whether a connection has failed because one end does not accept the certificate of the other. */
-export function isAboutCertificate(why: string): boolean {
-  return /shows a certificate|certificate of .* was revoked/.test(why);
 }

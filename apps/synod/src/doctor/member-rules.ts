@@ -3,7 +3,7 @@ import { witnessesOf } from "@synod/client/internal";
 import { expectedMembers, membersOf, reportsViews } from "@synod/client/internal/prompt";
 import { limits } from "@synod/protocol";
 import { stalledSyncMs } from "@synod/protocol/internal";
-import { highestOf, isAboutCertificate, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
+import { highestOf, named, nodesIn, roleOf, valuesOf } from "./findings.ts";
 import type { AnsweringNode, Problem, SeenNode } from "./findings.ts";
 
 export interface Members {
@@ -53,7 +53,7 @@ export function* quorumProblems(members: Members, commitFailure: string | undefi
   const damaged = answering
     .filter((node) => roleOf(node, "acceptor")["state"] === "recovering")
     .map(({ node }) => node);
-  const isRefused = members.silent.some(({ why = "" }) => isAboutCertificate(why));
+  const isRefused = members.silent.some(({ isAboutCertificate }) => isAboutCertificate);
   const voteless = voting.filter((node) => leftOut.includes(node));
   const isLeaderHidden = members.silent.some(({ node }) =>
     answering.some(
@@ -183,8 +183,8 @@ function isFixed({ answering, witnesses }: Members): boolean {
 
 export function* downProblems(members: Members): Generator<Problem> {
   const { answering, silent } = members;
-  for (const { node, address, why } of silent) {
-    if (why !== undefined && isAboutCertificate(why)) {
+  for (const { node, address, why, isAboutCertificate } of silent) {
+    if (isAboutCertificate === true) {
       const remedy = answering.some(({ status }) => status.isPeer === true)
         ? "Give all peers and this command the same secret, or valid certificates of one authority. Its log says more."
         : "Give it a valid certificate with synod certificate renew, and a new key if its key was revoked. Its log says more.";

@@ -31,7 +31,9 @@ export function connectWith(settings: ConnectOptions): Effect.Effect<RemoteClust
       catch: (failure) => failure,
     }).pipe(
       Effect.catch((failure) =>
-        failure instanceof Unreachable ? new ProgramError({ message: failure.message }) : Effect.die(failure),
+        failure instanceof Unreachable
+          ? new ProgramError({ message: failure.message, cause: failure })
+          : Effect.die(failure),
       ),
     ),
     (cluster) => Effect.promise(() => cluster.close()),

@@ -215,7 +215,7 @@ export class NodeGate implements Gate {
     throw new Refused(`it belongs to the cluster ${nameSaid(cluster)}, this node belongs to ${this.#options.cluster}`);
   }
 
-  #clientOf(about: Hello["about"], { certificate, unbelieved, isLocal }: Peer): KnownClient {
+  #clientOf(about: Hello["about"], { certificate, unbelieved, certificateFault, isLocal }: Peer): KnownClient {
     const { tls, tokens } = this.#options;
     if (about["cluster"] !== undefined) this.#checkCluster(about["cluster"]);
     if (isLocal === true) return { name: `node ${this.#options.node}`, may: "administer" };
@@ -232,7 +232,7 @@ export class NodeGate implements Gate {
     if (typeof token !== "string") {
       const wanted = "show a certificate of the cluster's authority, or a token";
       const why = unbelieved === undefined ? wanted : `the caller shows ${unbelieved}`;
-      throw new Refused(why, { reason: "identity" });
+      throw new Refused(why, { reason: "identity", certificateFault });
     }
     const shown = sha256Of(token);
     const known = tokens.find(({ sha256 }) => timingSafeEqual(shown, Buffer.from(sha256, "hex")));

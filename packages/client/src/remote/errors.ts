@@ -4,9 +4,11 @@ import * as Data from "effect/Data";
 export class Unreachable extends Data.TaggedError("Unreachable")<{
   /** The answer of each endpoint. */
   readonly message: string;
+  readonly cause?: unknown;
 }> {}
 
 /** The node that was asked does not answer the question, or the client may not ask it. */
 export class NotAnswered extends Data.TaggedError("NotAnswered")<{
   readonly message: string;
+  readonly cause?: unknown;
 }> {}

@@ -10,6 +10,7 @@ import {
   clientsOfProcess,
   drawClientNumbers,
   endpointOfNode,
+  certificateFaultOf,
   EndpointTaken,
   networkEndpointOf,
   parsePlace,
@@ -68,7 +69,7 @@ export class ClientNetwork {
   readonly #gate: ClientGate;
   readonly #transport: NetworkTransport;
   readonly #congestion = new Congestion(() => performance.now());
-  readonly #failures = new Map<string, string>();
+  readonly #failures = new Map<string, Error>();
   readonly #refusal = new RefusalWarning();
   readonly #firstNumber = drawClientNumbers(Math.random);
   #host: ClientHost<{ readonly kind: string }> | undefined;
@@ -125,7 +126,7 @@ export class ClientNetwork {
         receiving: (_, sinceMs) => this.#congestion.receivedPart(sinceMs),
         said: (endpoint, text) => this.#hear(nodeOf(endpoint), text),
         refused: (place, why) => {
-          this.#failures.set(place, why.message);
+          this.#failures.set(place, why);
           const isShutOut =
             this.#gate.known !== undefined && why instanceof Refused && this.#transport.connected.size === 0;
           // The clients of a node or a peer have a log of their own.
@@ -261,7 +262,8 @@ export class ClientNetwork {
       this.#dialFirst();
     });
     if (!(await this.#until(() => this.#gate.known !== undefined || this.#taken, deadlineMs))) {
-      throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures) });
+      const cause = [...this.#failures.values()].find(certificateFaultOf);
+      throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures), cause });
     }
     if (this.#taken || this.#gate.known === undefined) return false;
     this.#layout = await loadLayout(this.#gate.known.protocol);
@@ -349,8 +351,8 @@ function readObject(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function showFailures(endpoints: readonly string[], failures: ReadonlyMap<string, string>): string {
-  const each = endpoints.map((endpoint) => `${endpoint}: ${failures.get(endpoint) ?? "no answer"}`);
+function showFailures(endpoints: readonly string[], failures: ReadonlyMap<string, Error>): string {
+  const each = endpoints.map((endpoint) => `${endpoint}: ${failures.get(endpoint)?.message ?? "no answer"}`);
   return `no node of the cluster can be reached: ${each.join("; ")}`;
 }
 

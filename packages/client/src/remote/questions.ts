@@ -14,7 +14,7 @@ interface Open {
 
 export class Questions {
   readonly #say: (node: number, text: string) => boolean;
-  readonly #lastFailureOf: ((node: number) => string | undefined) | undefined;
+  readonly #lastFailureOf: ((node: number) => Error | undefined) | undefined;
   readonly #open = new Map<number, Open>();
   readonly #arrivals = new Map<number, number>();
   #last = 0;
@@ -23,7 +23,7 @@ export class Questions {
    * @param say sends a text to a node; returns false when the node is not connected
    * @param lastFailureOf why the last attempt to connect to a node has failed
    */
-  constructor(say: (node: number, text: string) => boolean, lastFailureOf?: (node: number) => string | undefined) {
+  constructor(say: (node: number, text: string) => boolean, lastFailureOf?: (node: number) => Error | undefined) {
     this.#say = say;
     this.#lastFailureOf = lastFailureOf;
   }
@@ -42,7 +42,7 @@ export class Questions {
         this.#open.set(id, { node, resolve, reject, stopWaiting });
         if (this.#say(node, JSON.stringify({ id, ask, ...about }))) return;
         const failure = this.#lastFailureOf?.(node);
-        this.#fail(id, `node ${node} is not connected${failure === undefined ? "" : `: ${failure}`}`);
+        this.#fail(id, `node ${node} is not connected${failure === undefined ? "" : `: ${failure.message}`}`, failure);
       });
     } finally {
       signal?.removeEventListener("abort", cancel);
@@ -77,8 +77,8 @@ export class Questions {
     for (const id of this.#open.keys()) this.#fail(id, "the client has closed");
   }
 
-  #fail(id: number, message: string): void {
-    this.#end(id)?.reject(new NotAnswered({ message }));
+  #fail(id: number, message: string, cause?: Error): void {
+    this.#end(id)?.reject(new NotAnswered({ message, cause }));
   }
 
   #end(id: number): Open | undefined {

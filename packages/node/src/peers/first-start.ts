@@ -1,6 +1,6 @@
 /** The first start of a peer on a recovered folder. It begins the new cluster, unless it finds one that may have newer writes. */
 import type { Founder } from "@synod/protocol/internal";
-import { hasOtherAuthority, readPlace, showPlace, type Place } from "@synod/transports/internal/network";
+import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import { givesWay, mayReturn } from "./generations.ts";
 import type { PeerFolder } from "./peer-folder.ts";
 import type { PeerAnswer } from "./peer-state.ts";
@@ -35,7 +35,7 @@ export async function beginOrGiveWay(start: FirstStart): Promise<string | undefi
     );
     return undefined;
   }
-  const hidden = [...listed, ...asked].find(({ answer }) => typeof answer === "string" && hasOtherAuthority(answer));
+  const hidden = [...listed, ...asked].find(({ hasOtherAuthority }) => hasOtherAuthority);
   if (hidden !== undefined)
     return `the old cluster may still run at ${showAsked(hidden)}, so the recovered one does not begin; give all peers the same secret, or stop that peer`;
   if (all.some(mayReturn)) return "the old cluster has only just lost its majority, which may return";

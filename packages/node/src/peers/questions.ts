@@ -6,6 +6,7 @@ import { addressOf } from "@synod/protocol";
 import { errorMessage } from "@synod/storage/internal";
 import { NetworkTransport, Refused, type Peer, type Place, type TlsKeys } from "@synod/transports/network";
 import {
+  certificateFaultOf,
   drawClientNumbers,
   endpointOfNode,
   identityOf,
@@ -15,6 +16,7 @@ import {
 } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
+import { types } from "node:util";
 import { answerOf, readJson, type Caller, type PeerAnswer } from "./peer-state.ts";
 
 /** How long each step may take, in milliseconds: the DNS, the three round trips that open a connection, and the answer. */
@@ -26,6 +28,8 @@ export interface Asked {
   /** The entry itself, unless its name has several addresses. */
   readonly place: Place;
   readonly answer: PeerAnswer | string;
+  /** Whether there is no answer because the two ends have different authorities or secrets. */
+  readonly hasOtherAuthority?: boolean;
 }
 
 export function showAsked({ place, answer }: Asked): string {
@@ -58,12 +62,12 @@ export async function askAll(
 ): Promise<readonly Asked[]> {
   const askEntry = async (entry: Place): Promise<readonly Asked[]> => {
     const route = routeTo(entry);
-    if (route !== entry) return [{ entry, place: entry, answer: await ask(route, tls, questionFor(entry), revoked) }];
+    if (route !== entry) return [{ entry, place: entry, ...(await ask(route, tls, questionFor(entry), revoked)) }];
     const hosts = await hostsOf(entry.host);
     if (typeof hosts === "string") return [{ entry, place: entry, answer: hosts }];
     const places = hosts.length === 1 && peers.length > 1 ? [entry] : hosts.map((host) => ({ host, port: entry.port }));
     return Promise.all(
-      places.map(async (place) => ({ entry, place, answer: await ask(place, tls, questionFor(entry), revoked) })),
+      places.map(async (place) => ({ entry, place, ...(await ask(place, tls, questionFor(entry), revoked)) })),
     );
   };
   return (await Promise.all(peers.map(askEntry))).flat();
@@ -83,8 +87,8 @@ async function ask(
   tls: TlsKeys | undefined,
   question: Question,
   revoked: readonly string[],
-): Promise<PeerAnswer | string> {
-  const { promise, resolve } = Promise.withResolvers<PeerAnswer | string>();
+): Promise<Pick<Asked, "answer" | "hasOtherAuthority">> {
+  const { promise, resolve } = Promise.withResolvers<PeerAnswer | string | Error>();
   const transport: NetworkTransport = new NetworkTransport({
     endpoint: addressOf("client", drawClientNumbers(Math.random)),
     instance: randomUUID(),
@@ -97,9 +101,10 @@ async function ask(
       },
       said(_, text) {
         const { id, answer, refused } = Object(readJson(text));
-        if (id === 1) resolve(answerOf(answer) ?? (typeof refused === "string" ? printable(refused) : "its answer cannot be read"));
+        if (id === 1)
+          resolve(answerOf(answer) ?? (typeof refused === "string" ? printable(refused) : "its answer cannot be read"));
       },
-      refused: (_, why) => resolve(why.message),
+      refused: (_, why) => resolve(why),
       closed: (_, why) => resolve(why),
     },
   });
@@ -107,7 +112,9 @@ async function ask(
   transport.revoke(revoked);
   transport.dial(place);
   try {
-    return await promise;
+    const answer = await promise;
+    if (!types.isNativeError(answer)) return { answer };
+    return { answer: answer.message, hasOtherAuthority: certificateFaultOf(answer) === "otherAuthority" };
   } finally {
     clearTimeout(timer);
     transport.close();

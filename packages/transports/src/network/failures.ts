@@ -26,27 +26,31 @@ const certificates: Words = {
   CERT_NOT_YET_VALID: "a certificate that is not valid yet (CERT_NOT_YET_VALID): do the clocks agree?",
 };
 
-const ofOtherAuthority = "a certificate signed by another authority";
+/** Why one end does not accept a certificate. "invalid" stands for expired, revoked and so on. */
+export type CertificateFault = "otherAuthority" | "invalid";
 
-/** @param code Node's code for the problem */
-export function describeCertificate(code: string): string {
-  return (
-    certificates[code] ?? `${ofOtherAuthority} (${code}): does it belong to another cluster, or have another secret?`
-  );
+/** Undefined unless a connection has failed because of the certificate of either end. Also looks at the causes of the error. */
+export function certificateFaultOf(failure: unknown): CertificateFault | undefined {
+  const { certificateFault: fault, cause } = Object(failure);
+  if (fault === "otherAuthority" || fault === "invalid") return fault;
+  return cause === undefined ? undefined : certificateFaultOf(cause);
 }
 
-/** Whether this reason for a failed connection says that the other end has another authority, or another secret. */
-export function hasOtherAuthority(why: string): boolean {
-  return why.includes(ofOtherAuthority);
+/** @param code Node's code for the problem */
+export function describeCertificate(code: string): { readonly shown: string; readonly fault: CertificateFault } {
+  const known = certificates[code];
+  if (known !== undefined) return { shown: known, fault: "invalid" };
+  const hint = "does it belong to another cluster, or have another secret?";
+  return { shown: `a certificate signed by another authority (${code}): ${hint}`, fault: "otherAuthority" };
 }
 
 export function explainDialled(failure: Error): Error {
   const code = codeOf(failure);
   // Node reports certificate errors of OpenSSL without the prefix "ERR_".
   const isOfCertificate = !code.startsWith("ERR_") && /CERT|SIGNATURE|^INVALID_CA$|^INVALID_PURPOSE$/.test(code);
-  return isOfCertificate
-    ? new Error(`it shows ${describeCertificate(code)}`, { cause: failure })
-    : explain(failure, dialled);
+  if (!isOfCertificate) return explain(failure, dialled);
+  const { shown, fault } = describeCertificate(code);
+  return Object.assign(new Error(`it shows ${shown}`, { cause: failure }), { certificateFault: fault });
 }
 
 /**

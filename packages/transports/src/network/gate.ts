@@ -1,5 +1,6 @@
 /** How the user of a network decides which connections it admits. */
 import type { X509Certificate } from "node:crypto";
+import type { CertificateFault } from "./failures.ts";
 import { Refused, type Hello, type Welcome } from "./hello.ts";
 
 /** The other end of a connection, as the network sees it. */
@@ -8,6 +9,7 @@ export interface Peer {
   readonly certificate: X509Certificate | undefined;
   /** Describes a certificate that was not accepted, and why, for example "a certificate that has expired". */
   readonly unbelieved?: string | undefined;
+  readonly certificateFault?: CertificateFault | undefined;
   /** The address from which it connected. */
   readonly address: string;
   /** Whether it is another thread of this process, which needs no certificate. */

@@ -3,6 +3,7 @@
  * end answers with the version to use, or with the reason for a refusal. Both are JSON after their length, so that a
  * person can read them, and later versions can add fields.
  */
+import { certificateFaultOf, type CertificateFault } from "./failures.ts";
 import type { Endpoint } from "../transport.ts";
 
 /** The versions of the wire that this release speaks. */
@@ -35,6 +36,7 @@ export interface Refusal {
   readonly taken?: true;
   /** The expected node is not at this address: see `RefusalReason`. */
   readonly elsewhere?: true;
+  readonly certificateFault?: CertificateFault | undefined;
 }
 
 /**
@@ -47,16 +49,19 @@ export type RefusalReason = "busy" | "version" | "malformed" | "identity" | "mis
 export interface RefusedOptions extends ErrorOptions {
   /** "mismatch" by default. */
   readonly reason?: RefusalReason;
+  readonly certificateFault?: CertificateFault | undefined;
 }
 
 /** One end refuses the connection. The message is sent to the other end. */
 export class Refused extends Error {
   override readonly name: string = "Refused";
   readonly reason: RefusalReason;
+  readonly certificateFault: CertificateFault | undefined;
 
-  constructor(message: string, { reason = "mismatch", ...options }: RefusedOptions = {}) {
+  constructor(message: string, { reason = "mismatch", certificateFault, ...options }: RefusedOptions = {}) {
     super(message, options);
     this.reason = reason;
+    this.certificateFault = certificateFault;
   }
 }
 
@@ -98,6 +103,7 @@ export function readHello(bytes: Uint8Array): Hello {
 export function refusalOf(why: Refused): Refusal {
   return {
     refused: why.message,
+    certificateFault: why.certificateFault,
     ...(why instanceof EndpointTaken && { taken: true }),
     ...(why.reason === "elsewhere" && { elsewhere: true }),
   };
@@ -105,10 +111,11 @@ export function refusalOf(why: Refused): Refusal {
 
 /** @throws Refused also when the other end refused */
 export function readWelcome(bytes: Uint8Array): Welcome {
-  const { refused, taken, elsewhere, synod, endpoint, about } = readObject(bytes);
+  const { refused, taken, elsewhere, certificateFault, synod, endpoint, about } = readObject(bytes);
   if (typeof refused === "string" && taken === true) throw new EndpointTaken(printable(refused));
   if (typeof refused === "string") {
-    throw new Refused(printable(refused), { reason: elsewhere === true ? "elsewhere" : "mismatch" });
+    const reason = elsewhere === true ? "elsewhere" : "mismatch";
+    throw new Refused(printable(refused), { reason, certificateFault: certificateFaultOf({ certificateFault }) });
   }
   if (!isCount(synod) || !isCount(endpoint) || !isObject(about)) {
     throw new Refused("the other end is not a Synod node", { reason: "malformed" });

@@ -13,4 +13,4 @@ export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";
 export { trustAnchorsOf } from "./trust-anchors.ts";
 export { RenewableKeys } from "./renewable-keys.ts";
-export { hasOtherAuthority } from "./failures.ts";
+export { certificateFaultOf } from "./failures.ts";

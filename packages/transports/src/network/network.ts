@@ -306,13 +306,15 @@ export class NetworkTransport implements Transport {
   #trustedPeerOf(socket: AnySocket, who: "it" | "the caller"): Peer {
     const chain = chainOf(socket);
     const objection = this.#trust.objectionTo(chain);
-    if (objection !== undefined) throw new Refused(`${who} shows ${objection.shown}`, { reason: "identity" });
+    const options = { reason: "identity", certificateFault: "invalid" } as const;
+    if (objection !== undefined) throw new Refused(`${who} shows ${objection.shown}`, options);
     if (this.#trust.isOwnRevoked) {
       const end = who === "it" ? "the caller" : "the called node";
-      throw new Refused(`the certificate of ${end} was revoked: give it a new key`, { reason: "identity" });
+      throw new Refused(`the certificate of ${end} was revoked: give it a new key`, options);
     }
     if (socket instanceof PortSocket) return { certificate: undefined, address: ownProcess, isLocal: true };
-    return { certificate: chain[0], unbelieved: unbelievedOf(socket), address: callerOf(socket) };
+    const { shown: unbelieved, fault: certificateFault } = unbelievedOf(socket) ?? {};
+    return { certificate: chain[0], unbelieved, certificateFault, address: callerOf(socket) };
   }
 
   #hangUp(name: string): void {

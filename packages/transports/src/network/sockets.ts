@@ -163,7 +163,7 @@ export function callerOf({ remoteAddress, remotePort = 0 }: Socket): string {
 }
 
 /** Describes a certificate of the other end that was not accepted; undefined when there was none. */
-export function unbelievedOf(socket: AnySocket): string | undefined {
+export function unbelievedOf(socket: AnySocket): ReturnType<typeof describeCertificate> | undefined {
   if (!(socket instanceof TLSSocket) || socket.authorized) return undefined;
   const isShown = socket.getPeerCertificate()?.raw !== undefined;
   return isShown ? describeCertificate(String(socket.authorizationError)) : undefined;
