@@ -34,7 +34,13 @@ const made = new Set(filesIn(".", "dist/*/bin/*.js").map((path) => join(root, pa
 const make = async (folder: string, files: readonly string[], others: readonly string[]): Promise<void> => {
   for (const file of await bundle(join(root, "dist", folder), files, others)) made.add(file);
 };
-for (const start of starts) await make(dirname(start), [basename(start)], apart);
+for (const [folder, paths] of Map.groupBy(starts, (start) => dirname(start))) {
+  await make(
+    folder,
+    paths.map((path) => basename(path)),
+    apart,
+  );
+}
 
 // Bundle all exported modules together, so that a class is the same however it is imported.
 const manifestText = readFileSync(join(root, "package.json"), "utf8");

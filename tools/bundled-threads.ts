@@ -12,7 +12,9 @@ const folder = join(root, "node_modules", ".synod-threads");
 
 /** Modules that start threads, and the scripts of these threads. Each module looks for its script in its own folder. */
 const scripts: ReadonlyMap<string, string> = new Map([
-  ["packages/actors/src/worker-script.ts", "packages/actors/src/worker.ts"],
+  ["packages/actors/src/start-worker.ts", "packages/actors/src/worker.ts"],
+  ["packages/node/src/threads/node-threads.ts", "packages/node/src/threads/consensus-thread.ts"],
+  ["packages/node/src/threads/state-handle.ts", "packages/node/src/threads/state-thread.ts"],
   ["packages/signatures/src/pool.ts", "packages/signatures/src/pool-thread.ts"],
   ["packages/test-tools/src/check/pool.ts", "packages/test-tools/src/check/worker.ts"],
 ]);
@@ -26,14 +28,14 @@ export async function setup(): Promise<void> {
   const { outputOptions } = await import("./bundle.ts");
   // Without a type, Node would first parse a script as CommonJS.
   replace(join(folder, "package.json"), JSON.stringify({ type: "module" }));
-  for (const path of scripts.values()) {
+  for (const [dir, paths] of Map.groupBy(scripts.values(), (path) => dirname(asBuilt(path)))) {
     const graph = await rolldown({
-      input: join(root, path),
+      input: paths.map((path) => join(root, path)),
       platform: "node",
       preserveEntrySignatures: "strict",
+      plugins: [{ name: "places", transform: (code, id) => withUrl(code, pathToFileURL(id).href) }],
       resolve: { conditionNames: ["@synod/source", "node", "import"] },
     });
-    const dir = dirname(asBuilt(path));
     const { output } = await graph.generate({ ...outputOptions, dir });
     await graph.close();
     for (const file of output) replace(join(dir, file.fileName), file.type === "chunk" ? file.code : file.source);
@@ -53,6 +55,11 @@ const builtUrls = new Map(
 );
 let isInUse = false;
 
+/** A module that starts threads looks in the folder with the bundles. Any other one finds the files beside its source. */
+function withUrl(code: string, url: string): string {
+  return code.replaceAll("import.meta.url", JSON.stringify(builtUrls.get(url) ?? url));
+}
+
 /** Tells the modules that start threads that they are in the folder with the bundles. */
 export function useBundledThreads(): void {
   if (isInUse) return;
@@ -60,9 +67,7 @@ export function useBundledThreads(): void {
   registerHooks({
     load(url, context, next) {
       const loaded = next(url, context);
-      const built = builtUrls.get(url);
-      if (built === undefined) return loaded;
-      return { ...loaded, source: String(loaded.source).replaceAll("import.meta.url", JSON.stringify(built)) };
+      return builtUrls.has(url) ? { ...loaded, source: withUrl(String(loaded.source), url) } : loaded;
     },
   });
 }

@@ -216,7 +216,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The roles of a node use all of their one processor core.
+          summary: A thread of a node uses all of its processor core.
           action: Move reads to other nodes, use a faster processor, or distribute the load over several clusters.
 
       - alert: SynodTurnedAway

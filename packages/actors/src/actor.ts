@@ -72,7 +72,7 @@ export interface ActorContext {
   /** Called when the state machine failed. The role continues as far as it can. */
   readonly machineFailed: (role: NodeRole, failure: MachineError) => void;
   /** Called when the members change: see `ReplicationOptions`. */
-  readonly members: (nodes: readonly number[], absent?: readonly number[], highest?: number) => void;
+  readonly members?: RoleContext["members"];
   /** Called when the node is no longer a member from a slot on, or never was one (slot 0). It may stop. */
   readonly removed: (role: NodeRole, fromSlot: number) => void;
   /** Called when the clock of another node runs faster, relative to this node's clock, than leases allow. */
@@ -118,7 +118,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     node,
     random,
     clock,
-    hasNetwork: settings.network !== undefined,
+    hasNetwork: settings.separate !== undefined,
     newMachine,
     facts: context.facts,
     timeSource: context.timeSource,
@@ -133,7 +133,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     ...(applied && { applied }),
     pushes: context.pushes,
     machineFailed: (failure: MachineError) => machineFailed(role, failure),
-    members,
+    ...(members && { members }),
     removed: (fromSlot: number) => removed(role, fromSlot),
     clockApart: (other: number) => clockApart(role, other),
   };

@@ -3,8 +3,7 @@ import type { Endpoint } from "@synod/transports";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
-import type { TlsKeys } from "@synod/transports/network";
-import type { WorkerMessage } from "./control.ts";
+import type { Retrying, WorkerMessage } from "./control.ts";
 import type { ActorError } from "./errors.ts";
 import { pause, runFork } from "./real-time.ts";
 import { failAllRoles, restartDelayMs, retryDelayMs, type Child } from "./child.ts";
@@ -27,15 +26,12 @@ export class Children {
   readonly #receive: Receive;
   readonly #workers: Threads = new Map();
   readonly #participants = new Map<Endpoint, Participant>();
-  /** The keys for the network, if they were renewed. */
-  #tls: TlsKeys | undefined;
 
   constructor(settings: SupervisorSettings, scope: Scope.Scope, signers: Signers | undefined, receive: Receive) {
     this.#settings = settings;
     this.#scope = scope;
     this.#signers = signers;
     this.#receive = receive;
-    this.#tls = settings.network?.tls;
   }
 
   /** Each running thread once, even if several nodes share it. */
@@ -51,12 +47,6 @@ export class Children {
   readonly admit = Effect.fnUntraced({ self: this }, function* (this: Children, participant: Participant) {
     this.#participants.set(participant.endpoint, participant);
     yield* atOnce(this.threads().map((thread) => wireParticipant(participant, thread, this.#settings.paths)));
-  });
-
-  /** Gives the keys to all threads, including those that start later. */
-  readonly renew = Effect.fnUntraced({ self: this }, function* (this: Children, tls: TlsKeys) {
-    this.#tls = tls;
-    for (const [, thread] of this.threads()) yield* thread.renew(tls);
   });
 
   /** Starts a thread, which should run from now on. */
@@ -87,7 +77,7 @@ export class Children {
 
   /** Starts a thread if it should run and does not. */
   #spawn(child: Child): Effect.Effect<void, ActorError> {
-    const { placement, paths, machine, machines, snapshotBytes, segmentBytes, quota } = this.#settings;
+    const { placement, paths, machine, machines, snapshotBytes, segmentBytes, quota, separate } = this.#settings;
     const { protocol, configuration } = this.#settings.plan;
     const ofAll = { placement, protocol, configuration, machine, machines, snapshotBytes, segmentBytes, quota };
     return Effect.gen({ self: this }, function* () {
@@ -101,10 +91,9 @@ export class Children {
         catch: (cause) => actorError(showActor(plan), cause),
       });
       const scope = yield* Scope.fork(this.#scope);
-      const tls = this.#tls;
-      const network = this.#settings.network && { ...this.#settings.network, tls };
-      const settings = { ...plan, ...ofAll, network, signing, storage };
-      const thread = yield* spawnThread(settings, this.#workers, (message) => this.#receive(child, message)).pipe(
+      const settings = { ...plan, ...ofAll, separate: separate && { remedy: separate.remedy }, signing, storage };
+      const receive = (message: WorkerMessage): void => this.#receive(child, message);
+      const thread = yield* spawnThread(settings, this.#workers, separate, receive).pipe(
         Scope.provide(scope),
         Effect.onExit((exit) => (Exit.isFailure(exit) ? Scope.close(scope, exit) : Effect.void)),
       );
@@ -113,8 +102,7 @@ export class Children {
       const others = this.threads();
       child.running = { thread, scope };
       yield* Effect.forkIn(this.#watch(child, thread), this.#scope);
-      // The keys may have been renewed while the thread read its log.
-      if (this.#tls !== undefined && this.#tls !== tls) yield* Effect.ignore(thread.renew(this.#tls));
+      if (separate !== undefined) yield* separate.started;
       yield* wireThread([plan.endpoint, thread], others, [...this.#participants.values()], paths);
     }).pipe(
       Effect.tapError(({ storageFailure }) =>
@@ -151,16 +139,17 @@ export class Children {
     );
   }
 
-  /** The thread of a node on a network stays if its learner works, because it also holds the connections of clients. */
+  /** The thread of a separate node stays if its learner works. */
   #retryInThread(child: Child): Effect.Effect<boolean> {
     const roles = [...child.failed.keys()];
     const thread = child.running?.thread;
-    if (this.#settings.network === undefined || thread === undefined || roles.includes("learner"))
+    if (this.#settings.separate === undefined || thread === undefined || roles.includes("learner"))
       return Effect.succeed(false);
     child.failed = new Map();
     child.starts += 1;
     // The new thread reports the failure if it happens again.
-    return Effect.orElseSucceed(thread.retry(roles), () => false);
+    const retried = thread.ask<Retrying, boolean>((control) => control.retry(child.plan.node, roles));
+    return Effect.orElseSucceed(retried, () => false);
   }
 
   /** Starts a thread again when it ends unexpectedly, unless that happens too often. */

@@ -2,16 +2,11 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
-import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
 import type { QuotaWish } from "@synod/store/internal";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
-import type { Permission, TlsKeys } from "@synod/transports/network";
-import type { MessagePort } from "node:worker_threads";
-import type { NodeNetwork } from "./network/settings.ts";
-import type { NetworkReport } from "./network/traffic.ts";
 import type { Placement } from "./placement.ts";
 import type { Signing } from "./signing.ts";
 
@@ -64,8 +59,8 @@ export interface WorkerSettings {
   readonly machine: MachineModule;
   /** The machines that run beside the store. */
   readonly machines?: readonly DefinitionsModule[] | undefined;
-  /** How to reach the other nodes, if they are in other processes. Then all roles share this thread. */
-  readonly network?: NodeNetwork | undefined;
+  /** For a node that runs alone in its process: what its operator must do when it has lost its promises. */
+  readonly separate?: { readonly remedy: string } | undefined;
   /** The keys or the pool for signatures, if the protocol uses them. */
   readonly signing: Signing | undefined;
   /** The storage of each role of the node. */
@@ -79,10 +74,7 @@ export interface WorkerSettings {
 }
 
 /** What a thread needs to know before it runs any role. */
-export interface ThreadSettings extends Pick<
-  WorkerSettings,
-  "node" | "placement" | "bell" | "protocol" | "network" | "quota"
-> {
+export interface ThreadSettings extends Pick<WorkerSettings, "node" | "placement" | "bell" | "protocol" | "quota"> {
   /** Whether the protocol uses signatures. */
   readonly signs: boolean;
 }
@@ -116,35 +108,12 @@ export interface ThreadReport {
   /** Statistics of the syncs, for each role with a log in files. */
   readonly syncs: Readonly<Partial<Record<NodeRole, SyncReport>>>;
   readonly snapshotSyncs?: SyncReport | undefined;
-  /** Statistics of the network, for a node that runs alone in its process. */
-  readonly network: NetworkReport | undefined;
-}
-
-/** What a continuous backup needs from the thread of its node. */
-export interface TailReport {
-  /** The node that leads, or 0. */
-  readonly leader: number;
-  /** The last applied slot, and the revision after it. */
-  readonly slot: number;
-  readonly revision: number;
-  /** The highest slot that the node has voted for. It may be acknowledged although the node has not applied it. */
-  readonly votedSlot?: number;
-  /** The slot and the size of the node's newest snapshot. */
-  readonly snapshotSlot: number;
-  readonly snapshotBytes: number;
-  /** The replicas have differed, or a machine has migrated, up to this slot. So the log before it may not give their state. */
-  readonly settledSlot?: number;
-  /** Undefined if the state has no record of the backup. */
-  readonly record?: BackupRecord | undefined;
-  readonly records: LogRecords | undefined;
 }
 
 /** The calls of a supervisor to a worker thread. */
 export interface WorkerControl {
   /** Opens the storage of a node and restores its roles. They take part when this has returned. */
   start(settings: WorkerSettings): Promise<readonly RoleRecovery[]>;
-  /** Starts roles again whose storage has failed. Resolves with false if only a new thread may do that. */
-  retry(node: number, roles: readonly NodeRole[]): Promise<boolean>;
   /** Opens, or replaces, the path to another thread or client. */
   connect(endpoint: Endpoint, path: PathEnd): void;
   disconnect(endpoint: Endpoint): void;
@@ -152,22 +121,16 @@ export interface WorkerControl {
   report(): readonly ThreadReport[];
   /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
   snapshot(): Promise<void>;
-  /** Includes the applied values after a slot, if they have at least `minBytes`. A leader proposes the report until the next call. */
-  tail(after: number, minBytes: number, report: BackupReport | undefined): TailReport;
-  /** Sends the answer to a question of a client, over the network; undefined if there is none. */
-  answer(client: Endpoint, text: string | undefined): void;
-  /** Accepts a client of this process, as if it came over the network; or runs the module `service` with this port. */
-  accept(port: MessagePort, service?: string): void | Promise<void>;
-  /** Uses these keys for new connections. */
-  renew(tls: TlsKeys): void;
-  /** Makes another member the leader, if this node on a network leads. */
-  handOver(): Promise<void>;
-  /** Reports the present addresses of other nodes. */
-  locate(addresses: Readonly<Record<number, string>>): void;
   /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
   stop(node: number): Promise<void>;
-  /** Stops all roles, and closes their storage, the connections and the services. */
+  /** Stops all roles, and closes their storage and the connections. */
   close(): void | Promise<void>;
+}
+
+/** The thread of a separate node also has the connections of clients, so it stays when the disk of a role fails. */
+export interface Retrying {
+  /** Starts roles again whose storage has failed. Resolves with false if only a new thread may do that. */
+  retry(node: number, roles: readonly NodeRole[]): Promise<boolean>;
 }
 
 /** Events that a worker reports to its supervisor. */
@@ -192,16 +155,6 @@ export interface WorkerNotice {
   readonly isLost?: boolean;
   /** For a failure: other nodes have found out that the role must never run again. */
   readonly isExcluded?: boolean;
-}
-
-/** A question of a client to this node, separate from the protocol. */
-export interface Question {
-  readonly kind: "asked";
-  readonly client: Endpoint;
-  /** The client's name and permission. */
-  readonly name: string;
-  readonly may: Permission;
-  readonly text: string;
 }
 
 /** The kind of an event that the supervisor reports. */
@@ -242,26 +195,13 @@ export const eventOf: Readonly<Record<WorkerNotice["kind"], NoticeEvent>> = {
   clock: "clock",
 };
 
-/** An event on the network that an operator should know. */
-export interface NetworkNotice {
-  readonly kind: "network";
-  readonly event: NoticeEvent;
-  readonly message: string;
-}
-
-/** All keys that the node refuses, each as the SHA-256 of the public key. */
-export interface RevokedKeys {
-  readonly kind: "revoked";
-  readonly keys: readonly string[];
-}
-
 /** The log of a role in memory refers to other buffers now, which must outlive the thread. */
 export interface LogBufferChange extends BufferChange {
   readonly kind: "buffers";
   readonly role: NodeRole;
 }
 
-export type WorkerMessage = WorkerNotice | NetworkNotice | Question | RevokedKeys | LogBufferChange;
+export type WorkerMessage = WorkerNotice | LogBufferChange;
 
 /** A message of a thread about one of its nodes. */
 export interface NodeMessage {

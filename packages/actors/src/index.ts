@@ -1,6 +1,5 @@
 /** Runs roles as actors in worker threads. */
-export type { MachineModule, RoleRecovery, RoleReport, ThreadReport, TailReport, WorkerControl } from "./control.ts";
-export type { Question, NoticeEvent } from "./control.ts";
+export type { MachineModule, RoleRecovery, RoleReport, ThreadReport, NoticeEvent } from "./control.ts";
 export { ActorError, UnknownActor } from "./errors.ts";
 export { planThreads, endpointOf, placements, type Placement, type ThreadPlan } from "./placement.ts";
 export type { AnyMessage, QuorumSizes } from "@synod/protocol";

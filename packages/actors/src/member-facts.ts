@@ -15,8 +15,8 @@ export type Facts = Readonly<Record<string, unknown>>;
 
 export class MemberFacts {
   readonly own: Record<string, unknown>;
-  /** The facts of each node that has greeted this one, or undefined if all nodes are in this process. */
-  readonly #greeted: Map<number, Facts> | undefined;
+  /** The facts of each other node that has greeted this one. */
+  others: ReadonlyMap<number, Facts> = new Map();
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
 
@@ -30,15 +30,14 @@ export class MemberFacts {
   constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
     this.#assumed = isPeer ? new Versions(firstBuiltInMachines).facts : undefined;
     this.own = { store: storeFormat, ...wish, node };
-    this.#greeted = node === undefined ? undefined : new Map([[node, this.own]]);
   }
 
   /** The facts of each member; undefined for one that has not greeted this node. */
   get all(): readonly (Facts | undefined)[] {
-    const greeted = this.#greeted;
-    if (greeted === undefined) return [this.own];
-    return this.#members.map(
-      (node) => greeted.get(node) ?? (this.#assumed && { ...this.#assumed, node, isDown: true }),
+    const own = this.own["node"];
+    if (own === undefined) return [this.own];
+    return this.#members.map((node) =>
+      node === own ? this.own : (this.others.get(node) ?? (this.#assumed && { ...this.#assumed, node, isDown: true })),
     );
   }
 
@@ -77,22 +76,5 @@ export class MemberFacts {
   /** The absent mains of `cheap` count too, because they must apply the log when they return. */
   setMembers(nodes: readonly number[], absent: readonly number[] = []): void {
     this.#members = [...nodes, ...absent];
-  }
-
-  /** Whether a node with these facts would apply commands in another way than this one. */
-  isTooOld(facts: Facts): boolean {
-    if (this.store?.needsLaterRelease(facts) === true) return true;
-    return facts["store"] !== storeFormat;
-  }
-
-  greeted(node: number, facts: Facts): void {
-    // The connection may still fail.
-    this.#greeted?.set(node, this.#greeted.get(node)?.["isDown"] === true ? { ...facts, isDown: true } : facts);
-  }
-
-  /** The facts of a node that is down still count, but it may return with other code. */
-  setConnected(node: number, isConnected: boolean): void {
-    const facts = this.#greeted?.get(node);
-    if (facts !== undefined) this.#greeted?.set(node, { ...facts, isDown: !isConnected });
   }
 }

@@ -3,12 +3,12 @@ import { tickMilliseconds, type NodeRole } from "@synod/protocol";
 import { builtInMachines, StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { DisplacedLog } from "@synod/storage/internal";
+import assert from "node:assert";
 import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
 import { importDefinitions } from "./definitions.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
-import { remedyFor } from "./network/remedy.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 import { reportRejectionsOf } from "./stray-rejections.ts";
 
@@ -16,7 +16,10 @@ import { reportRejectionsOf } from "./stray-rejections.ts";
 export type ThreadParts = Pick<
   ActorContext,
   "protocol" | "host" | "pulse" | "codec" | "applied" | "pushes" | "members" | "facts" | "starts"
->;
+> & {
+  /** Keeps the code of users out of a thread whose roles do not need it. */
+  readonly lacksMachine?: boolean;
+};
 
 const timeSource = { wallClock: Date.now, random: Math.random };
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
@@ -115,6 +118,7 @@ export class NodeActors {
 
   /** Returns the function that creates the state machine. */
   async #loadMachine(): Promise<() => StateMachine> {
+    if (this.#thread.lacksMachine === true) return () => assert.fail("this thread has no state machine");
     const { machine, machines = [] } = this.#settings;
     const failed = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
     for (const { url } of [machine, ...machines]) if (url !== keyValueModule.url) reportRejectionsOf(url, failed);
@@ -175,8 +179,8 @@ export class NodeActors {
     // Another attempt would open whatever lies at the path by then.
     if (failure instanceof DisplacedLog) this.#excluded.add(role);
     // A separate node cannot restore its promises from a backup, because the latest ones would be missing.
-    const { node, network } = this.#settings;
-    const remedy = reason === "corrupt" && network !== undefined ? `; ${remedyFor(node, network)}` : "";
+    const { separate } = this.#settings;
+    const remedy = reason === "corrupt" && separate !== undefined ? `; ${separate.remedy}` : "";
     const mayPass = (reason === "full" || reason === "io") && this.#excluded.size === 0;
     const [isLost, isExcluded] = [reason === "corrupt", this.#excluded.has(role)];
     this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost, isExcluded });

@@ -32,7 +32,7 @@ export class NodeStarts {
   readonly #folder: string;
   readonly #list: string;
   readonly #beside: string;
-  #starts: readonly Start[];
+  #starts: readonly Start[] = [];
   /** The latest start that others remember. */
   #remembered: Start | undefined;
 
@@ -41,6 +41,11 @@ export class NodeStarts {
     this.#folder = join(cluster, `node-${node}`);
     this.#list = join(this.#folder, "starts.json");
     this.#beside = join(cluster, `node-${node}.start`);
+    this.reload();
+  }
+
+  /** Reads the starts again, after another thread has recorded one. @throws StorageError */
+  reload(): void {
     this.#starts = readList(this.#list);
     this.#remembered = readMark(readIfThere(this.#beside)?.trim());
   }

@@ -19,18 +19,10 @@ export function reportInTime(
 }
 
 export function rolesOfThread(report: ThreadReport): readonly RoleReport[] {
-  const { roles, syncs, snapshotSyncs: _, network, ...ofThread } = report;
-  const ofNetwork: RoleStatus =
-    network === undefined
-      ? {}
-      : {
-          clients: network.clients,
-          connectedNodes: network.connectedNodes.join(","),
-          differentNodes: network.differentNodes.join(","),
-        };
+  const { roles, syncs, snapshotSyncs: _, ...ofThread } = report;
   return roles.map((role) => ({
     ...role,
-    status: { ...role.status, ...ofThread, ...ofNetwork, ...syncStatus(syncs, role.role) },
+    status: { ...role.status, ...ofThread, ...syncStatus(syncs, role.role) },
   }));
 }
 

@@ -1,13 +1,26 @@
 /** What a supervisor runs, and to whom it reports. */
 import type { QuotaWish } from "@synod/store/internal";
+import type * as Effect from "effect/Effect";
 import type { DefinitionsModule, MachineModule, NoticeEvent } from "./control.ts";
-import type { Answering } from "./network/answering.ts";
-import type { NodeNetwork } from "./network/settings.ts";
 import type { Placement } from "./placement.ts";
 import type { Plan } from "./protocols/hosted.ts";
 import type { ClusterFolder } from "./child.ts";
 import type { SigningSettings } from "./signing.ts";
+import type { Script } from "./start-worker.ts";
 import type { PathOptions } from "./wiring.ts";
+
+/** The thread of a node that runs alone in its process. */
+export interface SeparateThread {
+  readonly script: Script;
+  /** What the script needs beside the `ThreadSettings`. */
+  readonly settings: () => object;
+  /** The functions that the thread may call. */
+  readonly calls: object;
+  /** What an operator must do when the node has lost its promises. */
+  readonly remedy: string;
+  /** Runs after each start of the thread. */
+  readonly started: Effect.Effect<void>;
+}
 
 export interface SupervisorSettings {
   readonly plan: Plan;
@@ -31,12 +44,8 @@ export interface SupervisorSettings {
   readonly quota?: QuotaWish | undefined;
   /** Receives events, each with a sentence for operators and its kind. */
   readonly onNotice: (notice: string, event: NoticeEvent) => void;
-  /** How to reach the other nodes, if they are in other processes. Requires the placement "node". */
-  readonly network?: NodeNetwork | undefined;
-  /** Answers questions of clients that are not part of the protocol. Undefined for no answer. */
-  readonly onQuestion?: Answering;
-  /** Receives all revoked keys, whenever there are more. */
-  readonly onRevoked?: (keys: readonly string[]) => void;
+  /** Requires the placement "node". */
+  readonly separate?: SeparateThread | undefined;
   /** Called when a removed node has ended for good. */
   readonly onRemoved?: (node: number) => void;
   /** Called when a role has lost its promises. */

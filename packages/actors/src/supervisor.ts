@@ -1,17 +1,15 @@
 /** The nodes of a process as their owner sees them: it passes calls to their threads, and their notices back. */
 import type { NodeRole } from "@synod/protocol";
+import type { Remote } from "comlink";
 import * as Effect from "effect/Effect";
 import * as Scope from "effect/Scope";
-import type { TlsKeys } from "@synod/transports/network";
-import type { MessagePort } from "node:worker_threads";
-import type { RoleRecovery, RoleReport, TailReport, ThreadReport, WorkerControl, WorkerMessage } from "./control.ts";
+import type { RoleRecovery, RoleReport, ThreadReport, WorkerMessage } from "./control.ts";
 import { eventOf, type WorkerNotice } from "./control.ts";
 import { UnknownActor, type ActorError } from "./errors.ts";
-import { answerBy } from "./network/answering.ts";
 import { showNotice } from "./notice.ts";
 import { planThreads } from "./placement.ts";
 import type { NodePlan } from "./protocols/hosted.ts";
-import { pause, runFork } from "./real-time.ts";
+import { runFork } from "./real-time.ts";
 import { reportInTime, rolesOfThread } from "./role-reports.ts";
 import { recordFailure, keepBuffers, newChild, newStorage } from "./child.ts";
 import type { ActorState, Child } from "./child.ts";
@@ -55,7 +53,6 @@ export class Supervisor {
     const forgetThreads = Effect.sync(() => supervisor.#children.all.forEach((child) => (child.running = undefined)));
     yield* Effect.addFinalizer((exit) => Effect.ensuring(Scope.close(ofThreads, exit), forgetThreads));
     const failures = yield* eachWithLock([...supervisor.#children.all], (child) => supervisor.#children.begin(child));
-    if (settings.network !== undefined) yield* Effect.addFinalizer(() => supervisor.#handOver);
     const failure = failures.find(({ storageFailure }) => storageFailure === undefined);
     return failure === undefined ? supervisor : yield* failure;
   });
@@ -94,9 +91,11 @@ export class Supervisor {
     Effect.forEach(this.#children.threads(), ([, { snapshot }]) => snapshot, { discard: true }),
   );
 
-  /** See `WorkerControl.tail`, for a node on a network. Undefined while its thread does not run. */
-  tail(...asked: Parameters<WorkerControl["tail"]>): Effect.Effect<TailReport | undefined, ActorError> {
-    return this.#children.threads()[0]?.[1].tail(...asked) ?? Effect.undefined;
+  /** Calls the thread of a separate node. Undefined while it does not run. */
+  call<Control, Answer>(
+    call: (thread: Remote<Control>) => Promise<Answer>,
+  ): Effect.Effect<Answer | undefined, ActorError> {
+    return Effect.suspend(() => this.#children.threads()[0]?.[1].ask(call) ?? Effect.undefined);
   }
 
   /** Ends the threads of a node, or of one of its roles, immediately, as a crash would. */
@@ -118,7 +117,7 @@ export class Supervisor {
       stopped.push(child);
       child.ends = [];
       // The caller may have put a folder back that was moved.
-      if (this.#settings.network === undefined) child.exclusion = undefined;
+      if (this.#settings.separate === undefined) child.exclusion = undefined;
       return Effect.andThen(this.#children.end(child), () => this.#children.begin(child));
     });
     if (failure !== undefined) return yield* failure;
@@ -158,17 +157,6 @@ export class Supervisor {
 
   /** Connects a participant outside the threads to all threads, including those that start later. */
   readonly admit = (participant: Participant) => this.#children.admit(participant);
-
-  /** A thread that has ended, or is blocked, has nothing to hand over. */
-  readonly #handOver: Effect.Effect<void> = Effect.suspend(() =>
-    Effect.forEach(
-      this.#children.threads(),
-      ([, { handOver }]) => Effect.raceFirst(Effect.ignore(handOver), pause(3000)),
-      {
-        discard: true,
-      },
-    ),
-  );
 
   #select(node: number, role?: NodeRole): Effect.Effect<readonly Child[], UnknownActor> {
     const found = this.#nodes.get(node);
@@ -211,34 +199,9 @@ export class Supervisor {
   });
 
   #receive(child: Child, message: WorkerMessage): void {
-    if (message.kind === "network") return this.#settings.onNotice(message.message, message.event);
-    if (message.kind === "buffers") return keepBuffers(child, message);
-    if (message.kind === "revoked") return this.#settings.onRevoked?.(message.keys);
-    if (message.kind !== "asked") return this.#handleNotice(child, message);
-    runFork(answerBy(this.#settings.onQuestion, message, () => child.running?.thread));
+    if (message.kind === "buffers") keepBuffers(child, message);
+    else this.#handleNotice(child, message);
   }
-
-  /** Uses these keys for new connections. */
-  readonly renew = (tls: TlsKeys) => this.#children.renew(tls);
-
-  /** See `WorkerControl.accept`. The port is closed while the roles do not run. */
-  accept(port: MessagePort, service?: string): Effect.Effect<void> {
-    const thread = this.#children.threads()[0]?.[1];
-    const refuse = Effect.sync(() => port.close());
-    if (thread === undefined) return refuse;
-    // An error without a cause means that the thread has ended.
-    return Effect.catch(thread.accept(port, service), ({ cause }) =>
-      cause === undefined ? refuse : Effect.die(cause),
-    );
-  }
-
-  /** Reports the present addresses of other nodes. */
-  readonly locate = Effect.fnUntraced(
-    { self: this },
-    function* (this: Supervisor, addresses: Readonly<Record<number, string>>) {
-      for (const [, thread] of this.#children.threads()) yield* thread.locate(addresses);
-    },
-  );
 
   #handleNotice(child: Child, notice: WorkerNotice): void {
     if (notice.kind === "failed") {
@@ -248,7 +211,7 @@ export class Supervisor {
       if (notice.mayPass === true) this.#children.retryLater(child);
       // In a cluster within one process, the caller that starts a thread gets the reason for a failure. A separate node
       // reports it here, once, even if the start is repeated.
-      const isSeparate = this.#settings.network !== undefined;
+      const isSeparate = this.#settings.separate !== undefined;
       const isNews = isSeparate
         ? notice.mayPass !== true || recordFailure(child, notice.role)
         : child.running !== undefined;

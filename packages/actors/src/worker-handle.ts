@@ -3,20 +3,15 @@ import Comlink, { type Remote } from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { pause } from "./real-time.ts";
-import { workerScript } from "./worker-script.ts";
+import { startWorker, workerScript } from "./start-worker.ts";
+import type { SeparateThread } from "./supervisor-settings.ts";
 
 /** How long a thread may take to close the storage of a node before it is killed. */
 const stopTimeoutMs = 2000;
-
-/**
- * The memory for new objects. V8 would let it grow to 200 MB in a busy thread, although the objects of a turn are garbage when the
- * turn ends.
- */
-const youngMegabytes = 12;
 
 /** A node that has roles in a thread. */
 export interface NodeInThread {
@@ -48,17 +43,10 @@ export class WorkerHandle {
   #takesNodes = true;
 
   /** @throws Error when the thread cannot be started */
-  constructor(name: string, settings: Omit<ThreadSettings, "bell">) {
-    // Worker threads inherit Node's options, but refuse this one, which applies only to the main program.
-    const isTyped = process.execArgv.some((option) => option.startsWith("--input-type"));
-    const worker = new Worker(workerScript(), {
-      workerData: { ...settings, bell: this.bell.memory } satisfies ThreadSettings,
-      name,
-      // The module of a machine may read the arguments of the program.
-      argv: process.argv.slice(2),
-      resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes },
-      ...(isTyped ? { execArgv: [] } : {}),
-    });
+  constructor(name: string, settings: Omit<ThreadSettings, "bell">, separate: SeparateThread | undefined) {
+    const workerData: ThreadSettings = { ...settings, ...separate?.settings(), bell: this.bell.memory };
+    const worker = startWorker(separate?.script ?? workerScript, { name, workerData });
+    if (separate !== undefined) Comlink.expose(separate.calls, nodeEndpoint(worker));
     worker.on("message", (message: unknown) => {
       if (isOurs(message)) this.#nodes.get(message.node)?.onMessage(message.message);
     });

@@ -3,15 +3,15 @@ import { StoreWithMachines, Versions } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { MemberFacts } from "../src/member-facts.ts";
 
-test("a node of an earlier release is too old, and a node counts only while it is a member", () => {
+const greet = (facts: MemberFacts, node: number, said: object) => (facts.others = new Map([[node, said]]));
+
+test("a node counts only while it is a member", () => {
   const facts = new MemberFacts(undefined, 1);
   facts.runs(newKeyValueMachine(), [1, 2, 3]);
-  facts.greeted(2, {});
-  expect([facts.isTooOld({}), facts.all]).toEqual([true, [facts.own, {}, undefined]]);
+  greet(facts, 2, {});
+  expect(facts.all).toEqual([facts.own, {}, undefined]);
   facts.setMembers([1, 3]);
   expect(facts.all).toEqual([facts.own, undefined]);
-  facts.runs(newStore(), undefined);
-  expect([facts.isTooOld({}), facts.isTooOld(facts.own)]).toEqual([true, false]);
 });
 
 test("a node with corrected code does not begin a version while another member has failed to begin it", () => {
@@ -24,7 +24,7 @@ test("a node with corrected code does not begin a version while another member h
     facts.has(definitions);
     facts.runs(machine, [1, 2]);
     const dueBeside = (other: { readonly facts: MemberFacts }): readonly string[] => {
-      facts.greeted(3 - node, other.facts.greeting);
+      greet(facts, 3 - node, other.facts.greeting);
       return Array.from(machine.due({ nowMs: 0, members: facts.all }), ({ name }) => name);
     };
     return { facts, dueBeside };
@@ -64,14 +64,12 @@ test("a member that is down delays the next version, although it had the code", 
   const facts = new MemberFacts(undefined, 1);
   facts.has([second]);
   facts.setMembers([1, 2]);
-  facts.greeted(2, { ...facts.greeting, node: 2 });
   const versions = new Versions([second]);
-  facts.setConnected(2, false);
-  facts.greeted(2, { ...facts.greeting, node: 2 });
+  greet(facts, 2, { ...facts.greeting, node: 2, isDown: true });
   expect(versions.next("machine", 1, facts.all)).toBeUndefined();
   expect(versions.whyNot("machine", 2, facts.all)).toBe("node 2 is down; start it, or remove it");
   expect(versions.next("machine", 0, facts.all)).toBe(second);
-  facts.setConnected(2, true);
+  greet(facts, 2, { ...facts.greeting, node: 2 });
   expect(versions.next("machine", 1, facts.all)).toBe(second);
 });
 
@@ -83,7 +81,7 @@ test("a new machine waits for a peer that has not been seen, and names it", () =
   const versions = new Versions([machine]);
   expect(versions.next("machine", 0, facts.all)).toBeUndefined();
   expect(versions.whyNot("machine", 1, facts.all)).toBe("node 2 is down; start it, or remove it");
-  facts.greeted(2, { node: 2, machines: [] });
+  greet(facts, 2, { node: 2, machines: [] });
   expect(versions.whyNot("machine", 1, facts.all)).toMatch(/^node 2 lacks its code/);
   facts.setMembers([1, 2, 3]);
   expect(versions.whyNot("machine", 1, facts.all)).toMatch(/^node 2 lacks its code/);

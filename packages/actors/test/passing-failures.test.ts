@@ -1,7 +1,4 @@
-import fs from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { Revocations } from "../src/network/revocations.ts";
+import { expect, test } from "vitest";
 import { mayPass } from "../src/passing-failures.ts";
 
 test.each([
@@ -14,16 +11,4 @@ test.each([
   ["ENOENT: no such file or directory, open '/emfile/machine.js'", false],
 ])("whether %j may pass: %s", (message, expected) => {
   expect(mayPass(message)).toBe(expected);
-});
-
-test("a node does not start without its revoked keys while its disk fails", () => {
-  const read = vi.spyOn(fs, "readFileSync").mockImplementationOnce(() => {
-    throw new Error("EIO: i/o error, read");
-  });
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    read.mockRestore();
-    syncBuiltinESMExports();
-  });
-  expect(() => new Revocations({ folder: "data", notify: vi.fn() } as never).load()).toThrow("EIO");
 });

@@ -36,3 +36,4 @@ export { membersIn } from "./status.ts";
 export { visible } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
 export { isDeadline } from "@synod/store/internal";
+export { overNetwork } from "./session/pipelines.ts";

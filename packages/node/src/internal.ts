@@ -10,7 +10,7 @@ export { checkCertificateFiles } from "./certificates/certificate-files.ts";
 export { followEtcdKeys, keysOf } from "./etcd/certificates.ts";
 export { permissionsOf } from "./etcd/permissions.ts";
 export { refusalOf } from "./etcd/refusal.ts";
-export type { EtcdAddress, EtcdSettings } from "./etcd/server-thread.ts";
+export type { EtcdAddress, EtcdSettings } from "./etcd/node-server.ts";
 export { loadBackupConfig, loadConfig, loadPeerConfig, readingVariables } from "./config/load-config.ts";
 export { readEndpoints } from "./init/certificates.ts";
 export { Peer } from "./peers/peer.ts";
@@ -30,3 +30,4 @@ export { removeState, restoreState, type Restored } from "./backup/continuous/re
 export { spansOf, type Span } from "./backup/continuous/spans.ts";
 export { verify } from "./backup/continuous/verify.ts";
 export { removeOldFiles } from "./backup/continuous/retention.ts";
+export type { NodeCertificates } from "./network/certificate-questions.ts";

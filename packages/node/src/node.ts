@@ -1,11 +1,10 @@
 /**
  * One node of a cluster whose nodes run in separate processes. It has the same roles, log and protocol as a node of a
- * cluster in one process. All roles share one thread, which also has the sockets.
+ * cluster in one process. `threads/calls.ts` shows its threads.
  */
 import type { Meter } from "@opentelemetry/api";
-import { roleFolder, runFork, runPromise, Supervisor, type ActorError, type NodeNetwork } from "@synod/actors/internal";
-import { readGeneration, replacedNotice, type NoticeEvent, type Question } from "@synod/actors/internal";
-import { guardedLogger, toStderr } from "@synod/actors/internal";
+import { guardedLogger, roleFolder, runFork, runPromise, toStderr } from "@synod/actors/internal";
+import type { ActorError, NoticeEvent } from "@synod/actors";
 import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
   checkOptions,
@@ -21,7 +20,6 @@ import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModule
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage/internal";
 import { nameSaid, RenewableKeys, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
-import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
@@ -35,16 +33,20 @@ import { writeFirstState } from "./backup/first-state.ts";
 import { keepsMemberships } from "./backup/memberships.ts";
 import { RevokedOfNode } from "./certificates/revoked.ts";
 import { clusterSettings, type NodeConfig } from "./config/node-config.ts";
-import type { EtcdSettings } from "./etcd/server-thread.ts";
+import type { EtcdSettings } from "./etcd/node-server.ts";
 import { etcdUrlOf } from "./etcd/url.ts";
 import { followKeys, readKeys } from "./keys.ts";
 import type { NodeStatus } from "./node-status.ts";
+import { readGeneration, replacedNotice } from "./network/generation.ts";
+import type { NodeNetwork } from "./network/settings.ts";
+import type { Question } from "./network/waiting-questions.ts";
 import { observe } from "./observe/observe.ts";
 import { Observer } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
 import type { PeerOfNode } from "./peers/peer-state.ts";
 import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
 import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";
+import { NodeThreads } from "./threads/node-threads.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -55,7 +57,7 @@ export interface NodeOptions {
   readonly meter?: Meter;
   /** Called when the node was removed from the cluster and has stopped for good. */
   readonly onRemoved?: () => void;
-  /** Called when the thread of the roles or the server for clients of etcd stays down. Only a new process can help. */
+  /** Called when the threads of the roles or the server for clients of etcd stay down. Only a new process can help. */
   readonly onGivenUp?: (why: string) => void;
   /** Only for the peer that runs the node. */
   readonly peer?: {
@@ -80,7 +82,7 @@ export type NodeError = ConfigurationError | StorageError | ActorError;
 
 /** What the peer that runs a node needs of it. */
 interface NodeParts {
-  readonly supervisor: Supervisor;
+  readonly threads: NodeThreads;
   readonly observer: Observer;
   readonly revoked: RevokedOfNode;
 }
@@ -177,12 +179,12 @@ export class Node implements AsyncDisposable {
     observer.witnesses = plan.access.witnesses ?? [];
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
     const whenStarted = Promise.withResolvers<Node>();
-    const running = yield* Deferred.make<Supervisor>();
+    let threads: NodeThreads | undefined;
     const renew = (renewed: TlsKeys): void => {
       keys = renewed;
       observer.shows(renewed);
       onNotice("the files of the certificates have changed, and the node uses the new ones", "certificate");
-      runFork(Effect.ignore(Effect.flatMap(Deferred.await(running), (supervisor) => supervisor.renew(renewed))));
+      if (threads !== undefined) runFork(threads.renew);
     };
     const followed = keys && new RenewableKeys(keys);
     if (followed !== undefined) {
@@ -191,9 +193,11 @@ export class Node implements AsyncDisposable {
       yield* followKeys(config, followed, (notice) => onNotice(notice, "certificate"));
     }
     const revoked = new RevokedOfNode();
-    const supervisor: Supervisor = yield* Supervisor.start({
+    const running = yield* NodeThreads.start({
       plan: own,
-      placement: "node",
+      node,
+      keys: () => keys,
+      main: { answer: async (question) => (await whenStarted.promise).answer(question), revoked: revoked.set },
       machine,
       machines: [...modulesOf(machines), ...(config.machines ?? []).map((url) => ({ url }))],
       network,
@@ -202,15 +206,14 @@ export class Node implements AsyncDisposable {
       segmentBytes,
       quota: quotaOf(checked, 1),
       onNotice,
-      onRevoked: revoked.set,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
       ...(options.peer && { onLost: options.peer.onLost }),
-      onQuestion: async (question) => (await whenStarted.promise).answer(question),
     });
+    threads = running;
+    const { supervisor } = running;
     if (config.machine !== undefined) yield* recordVersion(data, version);
-    yield* Deferred.succeed(running, supervisor);
-    observer.watch(supervisor);
+    observer.watch(running);
     yield* stopFormerNodes(recovered, supervisor, (notice) => onNotice(notice, "different")).pipe(
       Effect.map((why) => why !== undefined && !config.isPeer && onGivenUp?.(why)),
       Effect.forkScoped,
@@ -225,12 +228,11 @@ export class Node implements AsyncDisposable {
       Effect.sync(() => new Backups(snapshots)),
       (opened) => Effect.sync(() => opened.close()),
     );
-    const tail: BackupSource["tail"] = (...asked) =>
-      runPromise(Effect.orElseSucceed(supervisor.tail(...asked), () => undefined));
+    const tail: BackupSource["tail"] = (...asked) => running.tail(...asked);
     const isWitness = observer.witnesses.includes(node);
     observer.backup =
       backup && (yield* backup.run(data, { node, isWitness, recoveredThrough, snapshots, tail, onNotice }));
-    const started = new Node(config, { supervisor, observer, revoked }, backups, observedAt);
+    const started = new Node(config, { threads: running, observer, revoked }, backups, observedAt);
     started.#peer = options.peer;
     // The plan has only the first members, so it says nothing about the majority of members that change.
     if (config.quorums !== undefined || plan.joiners === undefined) started.#quorum = plan.leastAcceptors;
@@ -261,8 +263,8 @@ export class Node implements AsyncDisposable {
 
   async status(): Promise<NodeStatus> {
     const { cluster, node, isPeer } = this.config;
-    const { supervisor, observer } = this.parts;
-    const roles = rolesOf(supervisor.actors, await runPromise(supervisor.report));
+    const { threads, observer } = this.parts;
+    const roles = rolesOf(threads.actors, await runPromise(threads.report));
     const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observer.validity };
     return { cluster, node, roles, etcd: etcdUrlOf(this.config), ...about, backup: observer.backup?.status };
   }

@@ -54,7 +54,10 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
   };
   const known = Array.from({ length: Math.max(3, delaysMs.length) }, (_, index) => index + 1);
   const nodes = new Map(known.map((node) => [node, `node${node}:4400`]));
-  const local = { statusOf: () => statusOf(1), clientUrlOf: (node: number) => `http://node${node}` };
+  const local = {
+    statuses: async () => ({ proposer: statusOf(1) }),
+    clientUrlOf: (node: number) => `http://node${node}`,
+  };
   return new SeenNodes({ nodes, ask }, { tls: "plain", node: 1 }, local);
 }
 
@@ -62,7 +65,8 @@ function nodesWith(...delaysMs: readonly number[]): SeenNodes {
 async function timed<Result>(asked: Promise<Result>): Promise<readonly [Result, number]> {
   const start = Date.now();
   const ended = asked.then((result) => [result, Date.now() - start] as const);
-  await setImmediate();
+  // The node looks at its own roles first, and asks in the turn after that.
+  await setImmediate().then(() => setImmediate());
   for (const { delayMs, answer } of questions.splice(0).sort((one, other) => one.delayMs - other.delayMs)) {
     await vi.advanceTimersByTimeAsync(start + delayMs - Date.now());
     answer();

@@ -1,4 +1,3 @@
-import { readGeneration } from "@synod/actors/internal";
 import { jsonCodec } from "@synod/client";
 import { freePorts, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
@@ -12,6 +11,7 @@ import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { PeerHost } from "../src/peers/peer-host.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
 import { nodeAt } from "../src/recovery/former-nodes.ts";
+import { readGeneration } from "../src/network/generation.ts";
 import { newFolder } from "./folders.ts";
 import { changed, patient, soon } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";

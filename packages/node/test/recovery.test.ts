@@ -1,5 +1,4 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { readGeneration, revokedFile, writeGeneration, writeRevokedFile } from "@synod/actors/internal";
 import { encodeActivate, encodeTime, queues } from "@synod/machines/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
@@ -21,6 +20,8 @@ import { listenForPeers } from "../src/peers/questions.ts";
 import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
 import { Replayer } from "../src/replay/replayer.ts";
 import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
+import { readGeneration, writeGeneration } from "../src/network/generation.ts";
+import { revokedFile, writeRevokedFile } from "../src/network/revoked-file.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 

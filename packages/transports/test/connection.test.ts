@@ -35,13 +35,10 @@ test("an end that reports more bytes as taken than were sent is disconnected", a
   expect(socket.destroyed).toBe(true);
 });
 
-test.each([
-  ["a node", node, false],
-  ["no client", client, true],
-])("%s keeps a silent connection by announcing a pause", async (_, endpoint, isClosed) => {
-  const { socket, connection } = await afterReceiving(endpoint, textChunk('{"pauseSeconds":10}'));
-  for (let tick = 0; tick < 15; tick++) connection.tick();
-  expect(socket.destroyed).toBe(isClosed);
+test("a connection ends after five silent seconds", async () => {
+  const { socket, connection } = await afterReceiving(node, textChunk("{}"));
+  for (let tick = 0; tick < 5; tick++) connection.tick();
+  expect(socket.destroyed).toBe(false);
   connection.tick();
   expect(socket.destroyed).toBe(true);
 });

@@ -1,5 +1,5 @@
 /** Asks the nodes of a running cluster which certificates they show, trust and refuse. */
-import type { NodeCertificates } from "@synod/actors/internal";
+import type { NodeCertificates } from "@synod/node/internal";
 import type { RemoteCluster } from "@synod/client";
 import { membersIn } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";

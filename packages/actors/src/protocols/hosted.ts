@@ -16,13 +16,12 @@ import type {
   Signatures,
 } from "@synod/protocol";
 import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
-import type { Backing, Host } from "@synod/driver";
+import type { Backing, Host, ReplicationOptions } from "@synod/driver";
 import { entryCodec, RoleActor, type Front, type SnapshotRefusal } from "@synod/driver/internal";
 import type { MachineError, StateMachine, TimeSource } from "@synod/machines/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
-import type { Pushes } from "../network/local-replica.ts";
 
 /** What the thread offers to a role and its replica. */
 export interface ActorContext {
@@ -60,7 +59,7 @@ export interface ActorContext {
    * same on all nodes.
    */
   readonly applied?: (slot: number, value: Uint8Array) => void;
-  readonly pushes?: Pushes | undefined;
+  readonly pushes?: ReplicationOptions<unknown, unknown>["pushes"] | undefined;
   /**
    * Called when the state machine failed. The error says whether the role has stopped or continues without snapshots.
    */

@@ -56,7 +56,7 @@ export async function connect(options: ConnectOptions): Promise<RemoteCluster> {
   return connectWith(options, {});
 }
 
-/** `connect` with the settings of a node or a peer. Clients reach a local node without a socket or a copy. */
+/** `connect` with the settings of a node or a peer. */
 export async function connectWith(
   options: ConnectOptions,
   own: Pick<NetworkSettings, "local" | "cluster" | "generation">,
@@ -313,12 +313,11 @@ export class RemoteCluster implements AsyncDisposable {
     replica,
     access = this.#network.access,
   }: Partial<Pick<ConnectionOptions, "learner" | "replica" | "access">> = {}): Connection {
-    const localReplica = this.#network.local?.replica;
     const commandRefusal = this.#writeRefusal;
     const { may } = this.#network.cluster;
     const administrationRefusal = may === "administer" ? undefined : new NotPermitted({ may });
     const generation = () => this.#network.generation;
-    const options = { access, commandRefusal, administrationRefusal, learner, replica, localReplica, generation };
+    const options = { access, commandRefusal, administrationRefusal, learner, replica, generation };
     return this.#join((place) => new Connection({ ...options, ...place }));
   }
 

@@ -24,15 +24,21 @@ import type { MessagePort } from "node:worker_threads";
 import type { ClientHost, ClientPlace } from "../base/client-base.ts";
 import { whenLate } from "../base/time.ts";
 import { Overloaded } from "../errors.ts";
+import { overNetwork } from "../session/pipelines.ts";
 import { Congestion } from "./congestion.ts";
 import { Unreachable } from "./errors.ts";
 import { ClientGate } from "./gate.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import { loadLayout } from "./layouts.ts";
-import { hostBeside, type LocalNode } from "./local-node.ts";
 import { RefusalWarning } from "./refusal-warning.ts";
 import { Questions } from "./questions.ts";
 import type { Known } from "./welcome.ts";
+
+interface LocalNode {
+  readonly node: number;
+  /** Opens a connection to the node, without a socket. */
+  openPort(): MessagePort;
+}
 
 export interface NetworkSettings {
   /** `HOST:PORT` of some nodes; one that answers is enough. */
@@ -41,7 +47,7 @@ export interface NetworkSettings {
   readonly token: string | undefined;
   /** How long to look for a node that answers, in milliseconds. */
   readonly deadlineMs: number;
-  /** A node of this thread, to which all `endpoints` lead. */
+  /** A node of this process, to which all `endpoints` lead. */
   readonly local?: LocalNode | undefined;
   /** The only cluster to use. By default it is that of the first node that answers. */
   readonly cluster?: string | undefined;
@@ -55,13 +61,6 @@ const othersMs = 500;
 const distantMs = 2500;
 /** The longest delay of a timer. Node treats a longer one as 0. */
 const longestMs = 2 ** 31 - 1;
-/**
- * Requests, and reads, of one client that may be outstanding at once. The clients of etcd that a node serves share one such client.
- * With more requests, each would contain fewer calls, and each request costs every node a message and a sync. The session
- * allows more only if the round trip is long.
- */
-const mostUnderWay = 2;
-
 export class ClientNetwork {
   readonly nodes: KnownNodes;
   readonly questions: Questions;
@@ -168,10 +167,6 @@ export class ClientNetwork {
     return this.#gate.generation;
   }
 
-  get local(): LocalNode | undefined {
-    return this.#settings.local;
-  }
-
   /** Whether the protocol has messages of a kind. */
   speaks(kind: string): boolean {
     return this.#layout.some((layout) => layout.kind === kind);
@@ -191,10 +186,7 @@ export class ClientNetwork {
     const { nodes } = this;
     const { access } = this.cluster;
     return {
-      ...access,
-      requestsUnderWay: Math.min(access.requestsUnderWay, mostUnderWay),
-      readsUnderWay: mostUnderWay,
-      isPipelined: access.reads === "confirmed",
+      ...overNetwork(access),
       isReceiving: this.#congestion.isReceiving,
       get nodes() {
         return nodes.replicas;
@@ -267,7 +259,7 @@ export class ClientNetwork {
     }
     if (this.#taken || this.#gate.known === undefined) return false;
     this.#layout = await loadLayout(this.#gate.known.protocol);
-    const host = new Host({
+    this.#host = new Host({
       transport: this.#transport,
       codec: newCodec(this.#layout),
       group: 0,
@@ -277,8 +269,6 @@ export class ClientNetwork {
       route: networkEndpointOf,
       later: (turn) => void setImmediate(turn),
     });
-    const { local } = this.#settings;
-    this.#host = local === undefined ? host : hostBeside(local, host);
     const areSettled = (): boolean => this.#isClosed || this.nodes.all.every((node) => this.#isSettled(node));
     if (!(await this.#until(areSettled, othersMs)) && this.#isOfUser)
       this.#connecting = this.#until(areSettled, distantMs - othersMs).then(() => (this.#connecting = undefined));
@@ -310,9 +300,9 @@ export class ClientNetwork {
     });
   }
 
-  #portTo(place: string, { node, openPort }: LocalNode): Promise<MessagePort> | undefined {
-    const isLocal = this.#settings.endpoints.includes(place) || this.nodes.addresses.get(node) === place;
-    return isLocal ? Promise.resolve(openPort()) : undefined;
+  #portTo(place: string, local: LocalNode): Promise<MessagePort> | undefined {
+    const isLocal = this.#settings.endpoints.includes(place) || this.nodes.addresses.get(local.node) === place;
+    return isLocal ? Promise.resolve(local.openPort()) : undefined;
   }
 
   /** A node reports the addresses of the nodes or revoked keys, or answers a question. */

@@ -15,8 +15,8 @@ export interface Answer {
   readonly status: NodeStatus | undefined;
 }
 
-/** The present status of a role of this node; empty if it does not run. */
-export type StatusOf = (role: NodeRole) => RoleStatus;
+/** The present status of each role of this node; empty if it does not run. */
+export type Statuses = Readonly<Partial<Record<NodeRole, RoleStatus>>>;
 
 /** How long the answers of a round are used again, in milliseconds. */
 const maxAgeMs = 5000;
@@ -26,12 +26,10 @@ const comparedFields = ["state", "leader", "ballot", "membership", "halted", "ma
 
 export class LastRound {
   readonly #node: number;
-  readonly #statusOf: StatusOf;
   #round: { readonly answers: readonly Answer[]; readonly beganAtMs: number } | undefined;
 
-  constructor(node: number, statusOf: StatusOf) {
+  constructor(node: number) {
     this.#node = node;
-    this.#statusOf = statusOf;
   }
 
   /**
@@ -48,18 +46,17 @@ export class LastRound {
   }
 
   /** The last answers, with the present reports of this node; undefined if a new round is needed. */
-  get(): readonly Answer[] | undefined {
+  get(statuses: Statuses): readonly Answer[] | undefined {
     if (this.#round === undefined || performance.now() - this.#round.beganAtMs > maxAgeMs) return undefined;
     const { answers } = this.#round;
     const own = answers.find(({ node }) => node === this.#node)?.status;
-    const roles = own?.roles.flatMap((role) => this.#updated(role) ?? []) ?? [];
+    const roles = own?.roles.flatMap((role) => this.#updated(role, statuses[role.role]) ?? []) ?? [];
     if (roles.length !== own?.roles.length) return undefined;
     return answers.map((each) => (each.status === own ? { ...each, status: { ...own, roles } } : each));
   }
 
   /** Undefined if the role has stopped, or one of the compared fields has changed. */
-  #updated({ report, ...role }: RoleState): RoleState | undefined {
-    const status = this.#statusOf(role.role);
+  #updated({ report, ...role }: RoleState, status: RoleStatus = {}): RoleState | undefined {
     if (report === undefined || Object.keys(status).length === 0) return undefined;
     if (comparedFields.some((field) => status[field] !== report.status[field])) return undefined;
     return { ...role, report: { ...report, status } };

@@ -1,5 +1,4 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
-import type { LocalNode } from "@synod/actors/internal";
 import type { ClusterStatus, QueryOptions, RemoteCluster } from "@synod/client";
 import { clusterStatusOf, witnessesOf } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";
@@ -11,6 +10,7 @@ import { setImmediate } from "node:timers/promises";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { NodeStatus } from "../node-status.ts";
 import type { PeerOfNode } from "../peers/peer-state.ts";
+import type { LocalNode } from "../threads/local-node.ts";
 import { LastRound, type Answer } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */
@@ -28,7 +28,7 @@ export class SeenNodes {
   readonly #node: number;
   readonly #scheme: string;
   readonly #namesOf: NamesOf | undefined;
-  readonly #clientUrlOf: LocalNode["clientUrlOf"];
+  readonly #local: Pick<LocalNode, "statuses" | "clientUrlOf">;
   readonly #witnesses = new Set<number>();
   readonly #lastRound: LastRound;
   #nextRound: Promise<readonly Answer[]> | undefined;
@@ -36,11 +36,11 @@ export class SeenNodes {
   constructor(
     cluster: Asked,
     { tls, node }: Pick<NodeConfig, "tls" | "node">,
-    { statusOf: ownStatusOf, clientUrlOf }: Pick<LocalNode, "statusOf" | "clientUrlOf">,
+    local: Pick<LocalNode, "statuses" | "clientUrlOf">,
     namesOf?: NamesOf,
   ) {
-    this.#lastRound = new LastRound(node, ownStatusOf);
-    this.#clientUrlOf = clientUrlOf;
+    this.#lastRound = new LastRound(node);
+    this.#local = local;
     this.#namesOf = namesOf;
     this.#node = node;
     this.#cluster = cluster;
@@ -74,7 +74,7 @@ export class SeenNodes {
   }
 
   async #answers(isFresh: boolean): Promise<readonly Answer[]> {
-    return (isFresh ? undefined : this.#lastRound.get()) ?? this.#askTogether();
+    return (isFresh ? undefined : this.#lastRound.get(await this.#local.statuses())) ?? this.#askTogether();
   }
 
   /** The calls of one turn share a round of questions. It begins after them, so no answer is older than its call. */
@@ -133,7 +133,7 @@ export class SeenNodes {
   }
 
   #seen({ node, status }: Answer): SeenMember {
-    const clientUrl = status?.etcd ?? this.#clientUrlOf(node);
+    const clientUrl = status?.etcd ?? this.#local.clientUrlOf(node);
     return {
       node,
       name: `node${node}${this.#witnesses.has(node) ? "-witness" : ""}`,

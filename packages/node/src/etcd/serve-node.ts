@@ -1,9 +1,9 @@
 /** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
-import { pause, runPromise, type NoticeEvent, type Supervisor } from "@synod/actors/internal";
-import { mayPass, startService, type Remote } from "@synod/actors/internal";
+import { mayPass, pause, type NoticeEvent } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { errorMessage } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/internal/network";
+import type { Remote } from "comlink";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type { NodeBackup } from "../backup/continuous/node-backup.ts";
@@ -14,12 +14,11 @@ import { prometheusText } from "../observe/prometheus.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { statusOf } from "../observe/statuses.ts";
 import { clusterOf, type PeerOfNode } from "../peers/peer-state.ts";
+import type { NodeThreads } from "../threads/node-threads.ts";
 import { followEtcdKeys } from "./certificates.ts";
 import { metricsFor } from "./metrics.ts";
-import type { EtcdSettings, ServerControl, ServerKeys, ServerMain } from "./server-thread.ts";
+import type { EtcdSettings, ServerControl, ServerKeys, ServerMain } from "./node-server.ts";
 import { etcdUrlOf } from "./url.ts";
-
-const script = new URL(`./server-thread.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url).href;
 
 /** The pause before the next attempt, while the node does not run, refuses clients or is not a member yet. */
 const pauseMs = 200;
@@ -31,7 +30,7 @@ const maxAttempts = 60;
 
 interface ServedNode {
   readonly config: NodeConfig;
-  readonly supervisor: Supervisor;
+  readonly threads: NodeThreads;
   readonly observer: Observer;
   readonly revoked: RevokedOfNode;
   /** They follow their files. Undefined for a cluster without TLS. */
@@ -91,7 +90,7 @@ const serveInThread = Effect.fnUntraced(function* (node: ServedNode, settings: E
     storeAddresses: async () => node.peer?.storeAddresses(),
   };
   const { control, ended } = yield* Effect.acquireRelease(
-    Effect.promise(() => startService<ServerControl>(main, (port) => runPromise(node.supervisor.accept(port, script)))),
+    Effect.promise(() => node.threads.serveEtcd<ServerControl>(main)),
     (service) =>
       Effect.promise(() => Promise.race([service.control.close(), service.ended])).pipe(
         Effect.raceFirst(pause(closingMs)),

@@ -1,14 +1,16 @@
 /**
- * Observes a running node for requests from outside. The thread of its roles may be delayed, usually by a disk. So it
- * is asked with a deadline, one question at a time, and its last answer is reported until there is a new one.
+ * Observes a running node for requests from outside. Its threads may be delayed, usually by a disk. So they
+ * are asked with a deadline, one question at a time, and their last answer is reported until there is a new one.
  */
-import type { ActorState, Supervisor, ThreadReport } from "@synod/actors";
+import type { ActorState } from "@synod/actors";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { BackupStatus } from "../backup/continuous/writer.ts";
+import type { NodeReport } from "../threads/calls.ts";
+import type { NodeThreads } from "../threads/node-threads.ts";
 import { lagOf, statusOf } from "./statuses.ts";
 
 /** Identifies the node. */
@@ -22,19 +24,19 @@ export interface Observation {
   /** The threads and the failed roles of the node; undefined while it starts. */
   readonly actors: readonly ActorState[] | undefined;
   /** The last report of each role. */
-  readonly threads: readonly ThreadReport[];
+  readonly threads: readonly NodeReport[];
   readonly backup?: BackupStatus | undefined;
   /** Whether the node is to serve clients of etcd, and does not listen for them yet. */
   readonly awaitsEtcd?: boolean;
   /** The nodes of `cheap` that only vote. */
   readonly witnesses?: readonly number[];
-  /** How long the thread has left a question for newer reports unanswered, in seconds. */
+  /** How long a thread has left a question for newer reports unanswered, in seconds. */
   readonly ageSeconds: number;
   /** How long the replica has lacked chosen slots without applying one, in seconds. */
   readonly stuckSeconds?: number;
 }
 
-export type Observed = Pick<Supervisor, "actors" | "threadReports">;
+export type Observed = Pick<NodeThreads, "actors" | "threadReports">;
 
 /** This is less than the second that Kubernetes allows for a probe. */
 const usualDeadlineMs = 500;
@@ -45,7 +47,7 @@ export class Observer {
   /** When the node's certificate and the authority that signed it expire, in milliseconds since 1970. */
   validity: { readonly certificateEndsMs?: number; readonly authorityEndsMs?: number | undefined } = {};
   #observed: Observed | undefined;
-  #threads: readonly ThreadReport[] = [];
+  #threads: readonly NodeReport[] = [];
   /** The time of the first question since the last answer. The time between questions says nothing about the thread. */
   #askedAt: number | undefined;
   #asking: Promise<void> | undefined;
@@ -91,7 +93,10 @@ export class Observer {
       backup: this.backup?.status,
       awaitsEtcd: this.awaitsEtcd,
       witnesses: this.witnesses,
-      ageSeconds: this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
+      ageSeconds: Math.max(
+        this.#askedAt === undefined ? 0 : (performance.now() - this.#askedAt) / 1000,
+        ...this.#threads.map(({ silentSeconds = 0 }) => silentSeconds),
+      ),
       stuckSeconds: this.#behind?.seconds ?? 0,
     };
   }

@@ -6,7 +6,6 @@
  *     former/        that of the node before, until the present one is a member
  *     tls/           the certificates that it has made from the secret
  */
-import { readGeneration, writeGeneration } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { unfinishedRecovery } from "@synod/cluster/internal";
 import type { Founder, KeptNode, PeerRecord } from "@synod/protocol/internal";
@@ -17,6 +16,7 @@ import { join } from "node:path";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
 import { hasStarted } from "../recovery/node-folders.ts";
+import { readGeneration, writeGeneration } from "../network/generation.ts";
 import { isCount, isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
 
 /** These are all below the generation of the next recovery, which grows with the time. */

@@ -1,5 +1,5 @@
 /** Starts and stops what has the port of a peer: its node, or a listener while it has none. */
-import { runPromise, writeGeneration, type NoticeEvent } from "@synod/actors/internal";
+import { runPromise, type NoticeEvent } from "@synod/actors/internal";
 import type { Founder } from "@synod/protocol/internal";
 import { errorMessage } from "@synod/storage/internal";
 import { showPlace } from "@synod/transports/internal/network";
@@ -7,12 +7,13 @@ import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
-import type { EtcdSettings } from "../etcd/server-thread.ts";
+import type { EtcdSettings } from "../etcd/node-server.ts";
 import { readKeys } from "../keys.ts";
 import { makeNodeFolder, Node, type NodeOptions } from "../node.ts";
 import { serve } from "../observe/http.ts";
 import { waitingPages } from "../observe/observe.ts";
 import { attachMeter } from "../observe/open-telemetry.ts";
+import { writeGeneration } from "../network/generation.ts";
 import type { AnnouncedSettings } from "./announcements.ts";
 import { OriginalFolder } from "./original-folder.ts";
 import type { OwnPlace } from "./own-place.ts";

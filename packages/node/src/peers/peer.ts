@@ -210,8 +210,7 @@ export class Peer implements AsyncDisposable {
       running.filter((each) => clusterOf(each.founders ?? []) === clusterOf(cluster));
     const addresses = Object.fromEntries(ofCluster(founders).map((each) => [each.node, each.address]));
     // A thread that has just ended gets them in the next round.
-    if (this.#host.node !== undefined)
-      await runPromise(Effect.ignore(this.#host.node.parts.supervisor.locate(addresses)));
+    if (this.#host.node !== undefined) await this.#host.node.parts.threads.locate(addresses);
     const doubt = own.founders === undefined ? this.#doubtAboutList(others) : undefined;
     if (doubt !== undefined) return doubt;
     const silent = asked.filter(({ answer }) => typeof answer === "string" || answer.name === "").map(showAsked);

@@ -6,10 +6,11 @@
  *     recovery.ready/      the same when they are complete; from then on, the next start or recovery finishes the swap
  *     before-recovery-N/   the old contents
  */
-import { generationFile, revokedFile } from "@synod/actors/internal";
+import { generationFile } from "@synod/actors/internal";
 import { isThere, lockFolder, nodeFiles } from "@synod/storage/internal";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { revokedFile } from "../network/revoked-file.ts";
 
 const files = [
   generationFile,

@@ -2,7 +2,7 @@
  * Calls the addresses that nodes had before a recovery. Lost nodes may reappear and be a majority again, and they would not
  * call the new cluster by themselves. The call is that of a client, so nodes of all releases answer it.
  */
-import { readGeneration, writeGeneration, type Supervisor } from "@synod/actors/internal";
+import { type Supervisor } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { addressOf, nodeOf } from "@synod/protocol";
@@ -13,6 +13,7 @@ import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { majorityOf } from "../peers/peer-state.ts";
+import { readGeneration, writeGeneration } from "../network/generation.ts";
 import { hasStarted } from "./node-folders.ts";
 
 const answerMs = 2000;

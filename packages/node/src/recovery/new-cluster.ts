@@ -2,7 +2,7 @@
  * Turns a backup into the data folders of a new cluster that takes the place of the old one. Its name, configuration and
  * certificates stay, so clients need no change. It is a later generation, which the old nodes cannot join.
  */
-import { writeGeneration, writeRevokedFile, type Plan } from "@synod/actors/internal";
+import { type Plan } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/internal/parts";
@@ -20,6 +20,8 @@ import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
 import { lineageOf } from "../peers/peer-state.ts";
 import { askAll } from "../peers/questions.ts";
+import { writeGeneration } from "../network/generation.ts";
+import { writeRevokedFile } from "../network/revoked-file.ts";
 import { abandonSwap, beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
 import { formerAddresses, lacksMajority, nodeAt } from "./former-nodes.ts";
 import { readNodeFoldersIn } from "./node-folders.ts";

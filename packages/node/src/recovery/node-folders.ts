@@ -1,5 +1,5 @@
 /** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
-import { mayPass, readGeneration, revokedFile } from "@synod/actors/internal";
+import { mayPass } from "@synod/actors/internal";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
 import { isThere, nodeFiles, readIfThere } from "@synod/storage/internal";
@@ -7,6 +7,8 @@ import { readPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { readJson } from "../peers/peer-state.ts";
+import { readGeneration } from "../network/generation.ts";
+import { revokedFile } from "../network/revoked-file.ts";
 
 export interface NodeFolder {
   readonly path: string;

@@ -1,7 +1,7 @@
-import type { NetworkReport } from "@synod/actors/internal";
 import { expect, test } from "vitest";
 import { whyNotReady } from "../../src/observe/readiness.ts";
 import { lagOf } from "../../src/observe/statuses.ts";
+import type { NetworkReport } from "../../src/network/traffic.ts";
 import { observed, plan, threadSaying } from "./observations.ts";
 
 const returned = (chosenThrough: number) =>

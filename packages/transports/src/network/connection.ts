@@ -37,9 +37,6 @@ export const slowFrameMs = 100;
 const creditPart = 64;
 /** A connection ends after this many ticks without a byte, because each end sends something at every tick. */
 const patienceTicks = 5;
-/** The text that announces a pause. Releases that do not know it take it for a report without news. */
-const pausePattern = /^\{"pauseSeconds":(\d{1,4})\}$/;
-const maxPauseTicks = 3600;
 
 /**
  * The largest number of bytes that the other end may have sent before they are taken here. Its path may have a higher
@@ -75,8 +72,6 @@ export class Connection {
   /** When the first bytes of the incomplete frame arrived. */
   #beganAt: number | undefined;
   #silentTicks = 0;
-  /** The rest of a pause that the other end has announced. */
-  #pauseTicks = 0;
   #isQuiet = true;
   #why: string | undefined;
 
@@ -151,10 +146,6 @@ export class Connection {
     return true;
   }
 
-  announcePause(seconds: number): void {
-    this.say(JSON.stringify({ pauseSeconds: Math.min(seconds, maxPauseTicks) }));
-  }
-
   /** Counts bytes of arrived frames as taken, so the other end may send as many again. */
   taken(sizeBytes: number): void {
     this.#heldBytes -= sizeBytes;
@@ -167,8 +158,7 @@ export class Connection {
    * arrived for some time.
    */
   tick(): void {
-    if (this.#pauseTicks > 0) this.#pauseTicks -= 1;
-    else if (!this.#socket.isPaused()) this.#silentTicks += 1;
+    if (!this.#socket.isPaused()) this.#silentTicks += 1;
     if (this.#silentTicks > patienceTicks) return this.close("nothing has arrived from the other end");
     if (this.#isQuiet || this.#untoldBytes > 0) this.#tellTaken();
     this.#isQuiet = true;
@@ -190,11 +180,7 @@ export class Connection {
     if (this.#socket.destroyed) return;
     this.#heldBytes += bytes.length;
     this.taken(bytes.length);
-    const text = new TextDecoder().decode(bytes);
-    const pause = pausePattern.exec(text);
-    // Only a node has snapshots to install.
-    if (pause === null || roleOf(this.endpoint) === "client") this.#options.heard(text, this);
-    else this.#pauseTicks = Number(pause[1]);
+    this.#options.heard(new TextDecoder().decode(bytes), this);
   }
 
   #arrive(frame: Uint8Array): void {

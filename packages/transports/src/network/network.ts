@@ -230,11 +230,6 @@ export class NetworkTransport implements Transport {
     return true;
   }
 
-  /** Tells the other ends that this one may soon send nothing for this long, so that they keep the connections. */
-  announcePause(seconds: number): void {
-    for (const connection of this.#paths.values()) connection.announcePause(seconds);
-  }
-
   receive(take: TakeFrame): void {
     this.#take = take;
     for (const [frame, from] of this.#early.splice(0)) this.#deliver(take, frame, from);

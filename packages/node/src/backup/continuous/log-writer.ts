@@ -1,8 +1,8 @@
 /** Appends to the log of the backup, while one node writes it. Other nodes may do so at the same time, and so may a copy of the cluster. */
-import type { TailReport } from "@synod/actors";
 import type { BackupPlace, BackupRecord, LogRecords } from "@synod/machines/internal";
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
+import type { TailReport } from "../../threads/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { filesPerFolder, findHead, readHead, writeHead, type Head } from "./head.ts";

@@ -1,11 +1,12 @@
 /** Connects the writer of the continuous backup with a node's target and thread. */
-import { readGeneration, type NodeNetwork } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { EventEmitter, once } from "node:events";
 import type { BackupConfig } from "../../config/node-config.ts";
+import { readGeneration } from "../../network/generation.ts";
+import type { NodeNetwork } from "../../network/settings.ts";
 import { Archive } from "./archive.ts";
 import { archivesOf, keysOf, openTarget } from "./open.ts";
 import { BackupWriter, defaultBufferBytes, type BackupSource } from "./writer.ts";

@@ -1,6 +1,6 @@
 /** Finds the cluster's backup in the target, and compares that backup with the cluster's record of it. */
-import type { TailReport } from "@synod/actors";
 import type { BackupPlace, BackupRecord } from "@synod/machines/internal";
+import type { TailReport } from "../../threads/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { findHead, type Head } from "./head.ts";

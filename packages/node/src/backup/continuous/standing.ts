@@ -2,9 +2,9 @@
  * How a backup relates to a node's log. A cluster with the same name may have written it: a clone of the server, or the cluster
  * itself before its folders were emptied or replaced by old copies.
  */
-import type { TailReport } from "@synod/actors";
 import { headersOf, maxEpochs, recordsOf, type BackupRecord, type LogRecords } from "@synod/machines/internal";
 import { crc32c } from "@synod/wire";
+import type { TailReport } from "../../threads/calls.ts";
 
 /** Identifies the history up to a slot. Without a checksum or an epoch, any will do. */
 export interface Mark {

@@ -2,7 +2,7 @@
  * Writes the continuous backup of a node. The leader writes, and a new leader reads from the target where to go on. The log
  * and the snapshots have a loop each, so the log stays current while a large snapshot is copied. The roles never wait for either.
  */
-import type { NoticeEvent, TailReport } from "@synod/actors";
+import type { NoticeEvent } from "@synod/actors";
 import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage/internal";
 import { once } from "node:events";
@@ -11,6 +11,7 @@ import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { pause } from "../../pause.ts";
 import type { BackupsOptions } from "../backups.ts";
+import type { TailReport } from "../../threads/calls.ts";
 import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";
 import { headMs, LogWriter } from "./log-writer.ts";

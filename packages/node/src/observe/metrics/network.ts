@@ -1,8 +1,8 @@
 /**
  * The requests of clients, their answers, and open connections.
  */
-import type { NetworkReport } from "@synod/actors/internal";
 import type { Observation } from "../observer.ts";
+import type { NetworkReport } from "../../network/traffic.ts";
 import { either, fieldOf, labelled, only, type Metric, type Sample } from "./metric.ts";
 
 /** Reads the report of the thread with the sockets. */

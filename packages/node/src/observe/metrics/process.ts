@@ -1,7 +1,12 @@
-/** Metrics of the process, and of the thread with the roles. */
+/** Metrics of the process, and of the two threads with the roles. */
 import { statusOf } from "../statuses.ts";
 import { only, type Metric } from "./metric.ts";
 import { performance } from "node:perf_hooks";
+
+function byThread(field: "busySeconds" | "heapBytes" | "bufferBytes"): Metric["read"] {
+  return ({ threads }) =>
+    threads.map((report) => ({ value: report[field], labels: { thread: report.network ? "consensus" : "state" } }));
+}
 
 export const processMetrics: readonly Metric[] = [
   {
@@ -29,26 +34,26 @@ export const processMetrics: readonly Metric[] = [
   {
     name: "synod_report_age_seconds",
     type: "gauge",
-    help: "How long the thread of the roles has not answered; 0 unless it is blocked.",
+    help: "How long a thread with roles has not answered; 0 unless it is blocked.",
     read: ({ ageSeconds }) => only(ageSeconds),
   },
   {
     name: "synod_thread_busy_seconds_total",
     type: "counter",
-    help: "The time for which the event loop of the roles' thread was busy. Its rate is the used part of a processor core.",
-    read: ({ threads }) => threads.map(({ busySeconds }) => ({ value: busySeconds })),
+    help: "The time for which a thread (consensus or state) was busy. Its rate is the used part of a processor core.",
+    read: byThread("busySeconds"),
   },
   {
     name: "synod_thread_heap_bytes",
     type: "gauge",
-    help: "Used heap of the roles' thread.",
-    read: ({ threads }) => threads.map(({ heapBytes }) => ({ value: heapBytes })),
+    help: "Used heap of a thread.",
+    read: byThread("heapBytes"),
   },
   {
     name: "synod_thread_buffer_bytes",
     type: "gauge",
-    help: "Buffers of the roles' thread outside its heap.",
-    read: ({ threads }) => threads.map(({ bufferBytes }) => ({ value: bufferBytes })),
+    help: "Buffers of a thread outside its heap.",
+    read: byThread("bufferBytes"),
   },
   {
     name: "process_cpu_seconds_total",

@@ -1,0 +1,130 @@
+/** The script of a node's state thread: the learner with its replica, and the server for clients of etcd. */
+import { callsToParent, loadProtocol, MemberFacts, NodeStarts, obeyParent, RoleThread } from "@synod/actors/internal";
+import { AppliedValues } from "@synod/driver/internal";
+import { LogTail, type RevokedKey } from "@synod/machines/internal";
+import { StorageError } from "@synod/storage";
+import { migrate } from "@synod/store/internal";
+import { MessagePortTransport } from "@synod/transports/message-port";
+import { endpointOfNode } from "@synod/transports/internal/network";
+import Comlink from "comlink";
+import { workerData } from "node:worker_threads";
+import { Agreement } from "../network/agreement.ts";
+import type { ConsensusCalls, StateControl, StateSettings } from "./calls.ts";
+import { LocalNode } from "./local-node.ts";
+import { LocalReplica } from "./local-replica.ts";
+import { serve, type Closable } from "./service.ts";
+
+const settings: StateSettings = workerData;
+const { node, network } = settings;
+const protocol = await loadProtocol(settings.protocol);
+const consensus = callsToParent<ConsensusCalls>();
+
+const consensusEndpoint = endpointOfNode(node);
+const ports = new MessagePortTransport();
+ports.connect(consensusEndpoint, settings.path);
+const starts = new NodeStarts(network.folder, node);
+const facts = new MemberFacts(settings.quota, node, network.isPeer);
+if (network.backup !== undefined) facts.own["backup"] = network.backup.target;
+const applied = new AppliedValues();
+const agreement = new Agreement(applied);
+const tail = network.backup && new LogTail(network.backup.tailBytes);
+const replica = new LocalReplica();
+/** The keys that the consensus thread refuses. */
+const revoked = new Map<string, RevokedKey>();
+let migrated: Promise<void> | undefined;
+let server: Closable | undefined;
+
+const thread = new RoleThread({
+  protocol,
+  paths: { transport: ports, checksum: false, route: () => consensusEndpoint },
+  starts,
+  facts,
+  pushes: replica.pushes,
+  applied(slot, value) {
+    applied.add(slot, value);
+    tail?.add(slot, value, facts.revision, Date.now());
+    const date = tail && facts.store?.lastDate;
+    if (date?.slot === slot) tail?.date(date.revision, date.atMs);
+  },
+  members(members, absent, highest) {
+    facts.setMembers(members, absent);
+    void consensus.setMembers(members, absent, highest);
+  },
+  notify: (_, message) => void consensus.notify(message),
+});
+const local = new LocalNode(settings, thread, consensus, replica);
+
+/** Resolves when this replica has the conversion. That needs no majority if the node's own log has it already. */
+async function migrateStore(): Promise<void> {
+  if (network.access.unordered === true || facts.migration.length === 0) return;
+  using connection = local.connect();
+  const { session } = connection;
+  const options = { deadlineMs: Infinity };
+  const converted = Promise.withResolvers<void>();
+  const unfollow = replica.follow(() => (facts.migration.length === 0 && converted.resolve(), false));
+  const proposed = migrate(
+    (write, read) => session.query(write, read, options),
+    (write, read) => session.command(write, read, options),
+  ).catch((failure: unknown) => {
+    const message = `the store could not be converted to this release: ${String(failure)}`;
+    if (!connection.isClosed) void consensus.notify({ kind: "machine", role: "learner", message });
+    return converted.promise;
+  });
+  await Promise.race([converted.promise, proposed]);
+  unfollow();
+}
+
+/** The replicated state has a copy of the revoked keys, so that backups have them. Returns those that only this copy has. */
+function reconcileRevoked(fresh: readonly RevokedKey[]): readonly RevokedKey[] {
+  for (const each of fresh) revoked.set(each.key, each);
+  const { store } = facts;
+  const recorded = store?.revoked;
+  if (store === undefined || recorded === undefined) return [];
+  store.unrecordedKeys = [...revoked.values()].filter(({ key }) => !recorded.has(key));
+  return [...recorded.values()].filter(({ key }) => !revoked.has(key));
+}
+
+obeyParent<StateControl>({
+  start: (roles) => thread.start(roles),
+  run() {
+    thread.pulse.start();
+    return (migrated = migrateStore());
+  },
+  exchange(view) {
+    facts.others = view.facts;
+    local.view = view;
+    if (view.start !== starts.latest) starts.reload();
+    return { learner: thread.statusOf("learner"), greeting: facts.greeting, revoked: reconcileRevoked(view.revoked) };
+  },
+  endRound: (...round) => agreement.endRound(...round),
+  report: () => thread.report(),
+  async snapshot() {
+    if (!("delivered" in thread.statusOf("learner"))) throw new Error("the learner of this node does not run");
+    await thread.snapshot();
+  },
+  tail(after, minBytes, report) {
+    const { store, revision } = facts;
+    if (store !== undefined) store.backupReport = report;
+    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = thread.statusOf("learner");
+    const status = {
+      slot: Number(delivered),
+      snapshotSlot: Number(snapshotSlot),
+      snapshotBytes: Number(snapshotBytes),
+      settledSlot: Number(settledSlot),
+    };
+    const records = tail?.read(after, minBytes);
+    const moved = records === undefined ? [] : [records.bytes.buffer as ArrayBuffer];
+    return Comlink.transfer({ ...status, revision, record: store?.backup, records }, moved);
+  },
+  async serveEtcd(port) {
+    const { service } = await import("../etcd/node-server.ts");
+    await migrated;
+    server = serve(service, port, local);
+  },
+  exclude: (where, detail) => thread.exclude(new StorageError("corrupt", where, detail), ["learner"]),
+  async close() {
+    thread.close();
+    // A client may still wait for the answer to its removal of this node.
+    await server?.close();
+  },
+});

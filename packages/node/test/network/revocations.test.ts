@@ -1,0 +1,16 @@
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Revocations } from "../../src/network/revocations.ts";
+
+test("a node does not start without its revoked keys while its disk fails", () => {
+  const read = vi.spyOn(fs, "readFileSync").mockImplementationOnce(() => {
+    throw new Error("EIO: i/o error, read");
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    read.mockRestore();
+    syncBuiltinESMExports();
+  });
+  expect(() => new Revocations({ folder: "data", notice: vi.fn() } as never).load()).toThrow("EIO");
+});
