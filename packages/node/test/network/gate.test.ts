@@ -172,13 +172,14 @@ test("only a client that may administer can stop a node by naming a later genera
 });
 
 test("a peer port without TLS admits members and its owner, and others only while the client port does", () => {
-  const gate = newGate({ ownerToken: "of the folder" });
+  let isOpen = false;
+  const gate = newGate({ ownerToken: "of the folder", admitsStrangers: () => isOpen });
   const peer = { certificate: undefined, address: "127.0.0.1:50000" };
   const greet = (about: Hello["about"]) => () =>
     gate.admit({ ...saidInVersion1("client-hello.txt"), about }, peer, undefined);
   for (const about of [{}, { token: "guessed" }, { token: "" }]) expect(greet(about)).toThrow("serves only members");
   expect(greet({ cluster: "guessed" })).toThrow("it belongs to the cluster guessed");
   for (const about of [{ cluster: "orders" }, { isPeer: true }, { token: "of the folder" }]) greet(about)();
-  gate.admitsStrangers = () => true;
+  isOpen = true;
   expect(greet({})().about).toMatchObject({ may: "administer" });
 });
