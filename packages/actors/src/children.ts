@@ -102,7 +102,7 @@ export class Children {
       const others = this.threads();
       child.running = { thread, scope };
       yield* Effect.forkIn(this.#watch(child, thread), this.#scope);
-      if (separate !== undefined) yield* separate.started;
+      separate?.started();
       yield* wireThread([plan.endpoint, thread], others, [...this.#participants.values()], paths);
     }).pipe(
       Effect.tapError(({ storageFailure }) =>

@@ -1,6 +1,5 @@
 /** What a supervisor runs, and to whom it reports. */
 import type { QuotaWish } from "@synod/store/internal";
-import type * as Effect from "effect/Effect";
 import type { DefinitionsModule, MachineModule, NoticeEvent } from "./control.ts";
 import type { Placement } from "./placement.ts";
 import type { Plan } from "./protocols/hosted.ts";
@@ -18,8 +17,8 @@ export interface SeparateThread {
   readonly calls: object;
   /** What an operator must do when the node has lost its promises. */
   readonly remedy: string;
-  /** Runs after each start of the thread. */
-  readonly started: Effect.Effect<void>;
+  /** Called after each start of the thread. */
+  readonly started: () => void;
 }
 
 export interface SupervisorSettings {

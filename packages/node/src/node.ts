@@ -3,7 +3,7 @@
  * cluster in one process. `threads/calls.ts` shows its threads.
  */
 import type { Meter } from "@opentelemetry/api";
-import { guardedLogger, roleFolder, runFork, runPromise, toStderr } from "@synod/actors/internal";
+import { guardedLogger, roleFolder, runPromise, toStderr } from "@synod/actors/internal";
 import type { ActorError, NoticeEvent } from "@synod/actors";
 import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import {
@@ -179,12 +179,10 @@ export class Node implements AsyncDisposable {
     observer.witnesses = plan.access.witnesses ?? [];
     const observedAt = yield* observe(observer, config.observe, meter, (why) => onNotice(why, "observe"));
     const whenStarted = Promise.withResolvers<Node>();
-    let threads: NodeThreads | undefined;
     const renew = (renewed: TlsKeys): void => {
       keys = renewed;
       observer.shows(renewed);
       onNotice("the files of the certificates have changed, and the node uses the new ones", "certificate");
-      if (threads !== undefined) runFork(threads.renew);
     };
     const followed = keys && new RenewableKeys(keys);
     if (followed !== undefined) {
@@ -193,10 +191,10 @@ export class Node implements AsyncDisposable {
       yield* followKeys(config, followed, (notice) => onNotice(notice, "certificate"));
     }
     const revoked = new RevokedOfNode();
-    const running = yield* NodeThreads.start({
+    const threads = yield* NodeThreads.start({
       plan: own,
       node,
-      keys: () => keys,
+      keys: { present: () => keys, watch: (renewed) => followed?.watch(renewed) },
       main: { answer: async (question) => (await whenStarted.promise).answer(question), revoked: revoked.set },
       machine,
       machines: [...modulesOf(machines), ...(config.machines ?? []).map((url) => ({ url }))],
@@ -210,10 +208,9 @@ export class Node implements AsyncDisposable {
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
       ...(options.peer && { onLost: options.peer.onLost }),
     });
-    threads = running;
-    const { supervisor } = running;
+    const { supervisor } = threads;
     if (config.machine !== undefined) yield* recordVersion(data, version);
-    observer.watch(running);
+    observer.watch(threads);
     yield* stopFormerNodes(recovered, supervisor, (notice) => onNotice(notice, "different")).pipe(
       Effect.map((why) => why !== undefined && !config.isPeer && onGivenUp?.(why)),
       Effect.forkScoped,
@@ -228,11 +225,11 @@ export class Node implements AsyncDisposable {
       Effect.sync(() => new Backups(snapshots)),
       (opened) => Effect.sync(() => opened.close()),
     );
-    const tail: BackupSource["tail"] = (...asked) => running.tail(...asked);
+    const tail: BackupSource["tail"] = (...asked) => threads.tail(...asked);
     const isWitness = observer.witnesses.includes(node);
     observer.backup =
       backup && (yield* backup.run(data, { node, isWitness, recoveredThrough, snapshots, tail, onNotice }));
-    const started = new Node(config, { threads: running, observer, revoked }, backups, observedAt);
+    const started = new Node(config, { threads, observer, revoked }, backups, observedAt);
     started.#peer = options.peer;
     // The plan has only the first members, so it says nothing about the majority of members that change.
     if (config.quorums !== undefined || plan.joiners === undefined) started.#quorum = plan.leastAcceptors;

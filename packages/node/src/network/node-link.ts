@@ -8,7 +8,7 @@ import type { NodeStarts } from "@synod/actors/internal";
 import { homeOf, nodeOf, roleOf, type Address, type RoleStatus } from "@synod/protocol/internal";
 import { errorCode, errorMessage, StorageError } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
-import { NetworkTransport, Refused, type Place, type TlsKeys } from "@synod/transports/network";
+import { NetworkTransport, Refused, type Place } from "@synod/transports/network";
 import { endpointOfNode, networkEndpointOf, showPlace } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
@@ -237,7 +237,8 @@ export class NodeLink {
     this.traffic.countReceived(message.kind);
     if (this.#options.backup?.holdsClients[0] === 1) return false;
     if (homeOf(from) !== 0) return true;
-    if (this.isMigrating) return false;
+    // Clients repeat their calls of the store, but no plain message.
+    if (this.isMigrating && message.kind !== "Publish") return false;
     const client = this.#gate.clientAt(networkEndpointOf(from));
     return client !== undefined && maySend(client.may, message, this.#options.machine);
   }

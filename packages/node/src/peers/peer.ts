@@ -1,12 +1,11 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
-import { runPromise, type NoticeEvent } from "@synod/actors/internal";
+import type { NoticeEvent } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly, peerNames, type AnnouncedMember } from "@synod/machines/internal";
 import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
 import { errorMessage, isThere, StorageError } from "@synod/storage/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
-import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import type { PeerConfig } from "../config/node-config.ts";

@@ -1,8 +1,9 @@
 /** The threads of a node, seen from the main thread. */
 import { runPromise, Supervisor, type ActorError, type RoleReport, type SupervisorSettings } from "@synod/actors";
-import { rolesOfThread } from "@synod/actors/internal";
+import { pause, rolesOfThread, runFork } from "@synod/actors/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import Comlink, { type Remote } from "comlink";
+import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { remedyFor } from "../network/remedy.ts";
@@ -13,18 +14,16 @@ import { startService, type RunningService } from "./service.ts";
 export interface NodeThreadsSettings extends Omit<SupervisorSettings, "placement" | "separate"> {
   readonly node: number;
   readonly network: NodeNetwork;
-  /** The present keys for the network. */
-  readonly keys: () => TlsKeys | undefined;
+  /** The keys for the network. */
+  readonly keys: { readonly present: () => TlsKeys | undefined; readonly watch: (renewed: () => void) => void };
   readonly main: Omit<MainCalls, "notice">;
 }
 
 export class NodeThreads {
   readonly supervisor: Supervisor;
-  readonly #keys: NodeThreadsSettings["keys"];
 
-  private constructor(supervisor: Supervisor, keys: NodeThreadsSettings["keys"]) {
+  private constructor(supervisor: Supervisor) {
     this.supervisor = supervisor;
-    this.#keys = keys;
   }
 
   /** Starts the threads. When the scope closes, a leader hands over, and they stop. */
@@ -35,26 +34,28 @@ export class NodeThreads {
     main,
     ...settings
   }: NodeThreadsSettings): Effect.fn.Return<NodeThreads, ActorError, Scope.Scope> {
-    let threads: NodeThreads | undefined;
-    let given = keys();
-    // The keys may have been renewed while the threads read the log.
-    const started = Effect.suspend(() => (threads === undefined || given === keys() ? Effect.void : threads.renew));
+    const running = Deferred.makeUnsafe<NodeThreads>();
+    const renew = (): void =>
+      void runFork(Effect.flatMap(Deferred.await(running), (each) => each.#renew(keys.present())));
+    keys.watch(renew);
+    let given = keys.present();
     const supervisor = yield* Supervisor.start({
       ...settings,
       placement: "node",
       separate: {
         script: { name: "consensus-thread", beside: import.meta.url },
-        settings: () => ({ network: { ...network, tls: (given = keys()) } }),
+        settings: () => ({ network: { ...network, tls: (given = keys.present()) } }),
         calls: { ...main, notice: settings.onNotice } satisfies MainCalls,
         remedy: remedyFor(node, network),
-        started,
+        // The keys may have been renewed while the threads read the log.
+        started: () => given === keys.present() || renew(),
       },
     });
-    threads = new NodeThreads(supervisor, keys);
-    yield* started;
+    const threads = new NodeThreads(supervisor);
+    yield* Deferred.succeed(running, threads);
     // A thread that has ended, or is blocked, has nothing to hand over.
-    const handOver = Effect.timeoutOption(Effect.ignore(threads.#call((thread) => thread.handOver())), "3 seconds");
-    yield* Effect.addFinalizer(() => handOver);
+    const handOver = Effect.ignore(threads.#call((thread) => thread.handOver()));
+    yield* Effect.addFinalizer(() => Effect.raceFirst(handOver, pause(3000)));
     return threads;
   });
 
@@ -73,16 +74,6 @@ export class NodeThreads {
       const ofNetwork = { clients, connectedNodes: connectedNodes?.join(), differentNodes: differentNodes?.join() };
       return reports.flatMap(({ network: _, ...report }) => rolesOfThread({ ...report, ...ofNetwork }));
     });
-  }
-
-  /** Gives the present keys to the consensus thread. A later thread gets them when it starts. */
-  get renew(): Effect.Effect<void> {
-    return Effect.ignore(
-      this.#call(async (thread) => {
-        const tls = this.#keys();
-        if (tls !== undefined) await thread.renew(tls);
-      }),
-    );
   }
 
   /** Undefined while the threads do not run. */
@@ -104,6 +95,10 @@ export class NodeThreads {
       const served = Effect.catch(passed, ({ cause }) => (cause === undefined ? Effect.void : Effect.die(cause)));
       if ((await runPromise(served)) !== true) port.close();
     });
+  }
+
+  #renew(tls: TlsKeys | undefined): Effect.Effect<void> {
+    return tls === undefined ? Effect.void : Effect.ignore(this.#call((thread) => thread.renew(tls)));
   }
 
   #call<Answer>(

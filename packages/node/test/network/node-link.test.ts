@@ -1,7 +1,7 @@
 import { NodeStarts } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
 import { encodeClose } from "@synod/machines";
-import { addressOf, everyReplica, leaderAccess } from "@synod/protocol/internal";
+import { addressOf, clientOfNode, everyReplica, leaderAccess } from "@synod/protocol/internal";
 import { clientsOfProcess, endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/internal/network";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
@@ -304,7 +304,7 @@ test("nodes find out that they have applied different values, and stop if no maj
   for (const { link } of both) await link.open();
   const seen = (): readonly boolean[] =>
     both.map(({ link, notices }) => {
-      link.exchangeDigests();
+      void link.exchangeDigests();
       return notices.some((notice) => notice.startsWith("differs")) && link.report().differentNodes.length === 1;
     });
   await expect.poll(seen).toEqual([true, true]);
@@ -351,6 +351,11 @@ test("a client's request must be one whole command, because a leader joins it wi
     false,
     false,
   ]);
+  // While the store is converted, only plain messages and the sessions of nodes pass.
+  link.isMigrating = true;
+  expect(link.admits(client, { kind: "Request", command: whole })).toBe(false);
+  expect(link.admits(client, { kind: "Publish" })).toBe(true);
+  expect(link.admits(addressOf("client", clientOfNode(2, 0)), { kind: "Request", command: whole })).toBe(true);
   transport.close();
   await expect.poll(() => link.report().clients).toBe(0);
 });
