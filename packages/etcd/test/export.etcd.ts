@@ -156,3 +156,16 @@ test("a role loses no permission, and another lease with the same id is refused"
   await synod.store.grantLease({ id: BigInt(`0x${id}`), ttlSeconds: 3600 });
   await expect(exportToEtcd(synod.store, connection)).rejects.toThrow("different leases with the id");
 });
+
+test("a key with a deadline gets a lease for its remaining time, also if it is exported again with less", async () => {
+  await using synod = await startSynod();
+  await synod.store.transact({ success: [{ kind: "put", key: "session", value: "1", ttlMs: 3_600_000 }] });
+  const etcd = await RealEtcd.start();
+  using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
+  expect(await exportToEtcd(synod.store, connection)).toMatchObject({ keys: 1 });
+  const id = (await synod.store.range({ key: "session" })).records[0]?.lease ?? 0n;
+  const { ttlSeconds } = await synod.store.lease(id);
+  await vi.waitUntil(async () => (await synod.store.lease(id)).ttlSeconds < ttlSeconds, 10_000);
+  expect(await exportToEtcd(synod.store, connection)).toMatchObject({ keys: 1 });
+  expect(await etcd.ctl(`lease timetolive --keys ${id.toString(16)}`)).toMatch(/TTL\(3[56]\d\ds\).*\[session\]/);
+});
