@@ -15,6 +15,19 @@ export interface Script {
   readonly beside: string | undefined;
 }
 
+/** The thread of a node that runs alone in its process. */
+export interface SeparateThread {
+  readonly script: Script;
+  /** What the script needs beside the `ThreadSettings`. */
+  readonly settings: () => object;
+  /** The functions that the thread may call. */
+  readonly calls: object;
+  /** What an operator must do when the node has lost its promises. */
+  readonly remedy: string;
+  /** Called after each start of the thread. */
+  readonly started: () => void;
+}
+
 export const workerScript: Script = { name: "worker", beside: import.meta.url };
 
 /** @throws Error when the thread cannot be started, or a bundler has left its script out */

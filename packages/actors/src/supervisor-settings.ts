@@ -5,21 +5,8 @@ import type { Placement } from "./placement.ts";
 import type { Plan } from "./protocols/hosted.ts";
 import type { ClusterFolder } from "./child.ts";
 import type { SigningSettings } from "./signing.ts";
-import type { Script } from "./start-worker.ts";
+import type { SeparateThread } from "./start-worker.ts";
 import type { PathOptions } from "./wiring.ts";
-
-/** The thread of a node that runs alone in its process. */
-export interface SeparateThread {
-  readonly script: Script;
-  /** What the script needs beside the `ThreadSettings`. */
-  readonly settings: () => object;
-  /** The functions that the thread may call. */
-  readonly calls: object;
-  /** What an operator must do when the node has lost its promises. */
-  readonly remedy: string;
-  /** Called after each start of the thread. */
-  readonly started: () => void;
-}
 
 export interface SupervisorSettings {
   readonly plan: Plan;

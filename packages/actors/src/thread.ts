@@ -10,7 +10,7 @@ import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { RoleRecovery, ThreadReport, WorkerControl, WorkerMessage, WorkerSettings } from "./control.ts";
 import { ActorError } from "./errors.ts";
-import type { SeparateThread } from "./supervisor-settings.ts";
+import type { SeparateThread } from "./start-worker.ts";
 import { messageOf, WorkerHandle } from "./worker-handle.ts";
 
 export interface ActorThread {

@@ -7,8 +7,7 @@ import type { Worker } from "node:worker_threads";
 import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { pause } from "./real-time.ts";
-import { startWorker, workerScript } from "./start-worker.ts";
-import type { SeparateThread } from "./supervisor-settings.ts";
+import { startWorker, workerScript, type SeparateThread } from "./start-worker.ts";
 
 /** How long a thread may take to close the storage of a node before it is killed. */
 const stopTimeoutMs = 2000;

@@ -11,17 +11,16 @@ const [successorMs, maxMs] = [500, 2000];
  * Resolves when another node leads, or none can.
  *
  * @param status the status of this node's proposer
- * @param after the members with a higher number are asked first; with 0, those that have chosen the last slot, because they are near
  */
 export async function handOver(
   host: RoleHost,
   node: number,
   connected: readonly number[],
   status: () => RoleStatus,
-  after: number,
 ): Promise<void> {
   const listOf = (name: string): readonly number[] => String(status()[name]).split(",").map(Number);
-  const isFirst = (each: number): boolean => (after === 0 ? listOf("lastVoters").includes(each) : each > after);
+  // Those that have chosen the last slot are near.
+  const isFirst = (each: number): boolean => listOf("lastVoters").includes(each);
   const successors = listOf("members")
     .filter((each) => connected.includes(each) && !listOf("witnesses").includes(each))
     .toSorted((one, other) => Number(isFirst(other)) - Number(isFirst(one)));

@@ -25,6 +25,7 @@ import { KnownPlaces } from "./known-places.ts";
 import { Revocations } from "./revocations.ts";
 import type { NodeNetwork } from "./settings.ts";
 import { SlowConnections, type RoleHost } from "./slow/slow-connections.ts";
+import { StuckLeader } from "./stuck-leader.ts";
 import { MajorityWatch } from "./majority.ts";
 import { TrafficCounters, type NetworkReport } from "./traffic.ts";
 import { WaitingQuestions, type Question } from "./waiting-questions.ts";
@@ -85,6 +86,7 @@ export class NodeLink {
   #isComparing = false;
   #differentNodes: readonly number[] = [];
   readonly #questions = new WaitingQuestions();
+  readonly #stuck = new StuckLeader();
   readonly #watch = new MajorityWatch(() => this.#hasMajority());
   #timer: NodeJS.Timeout | undefined;
   #secondTimer: NodeJS.Timeout | undefined;
@@ -275,10 +277,19 @@ export class NodeLink {
     };
   }
 
-  /** Makes another member the leader, if this node leads. The nodes with a number above `after` are asked first. */
-  async handOver(after = 0): Promise<void> {
+  /** Called once a second. A follower tells the leader that its replica works, and a leader whose replica is stuck hands over. */
+  watchReplica(proposer: RoleStatus, learner: RoleStatus | undefined): void {
+    const { delivered, halted } = learner ?? {};
+    if (delivered !== undefined && halted !== true)
+      this.transport.say(endpointOfNode(Number(proposer["leader"] ?? 0)), JSON.stringify({ delivered }));
+    const successor = this.#stuck.look(proposer, learner);
+    if (successor !== undefined) void this.handOver([successor]);
+  }
+
+  /** Makes one of these nodes the leader, if this node leads. */
+  async handOver(nodes = this.connectedNodes): Promise<void> {
     const { host, node, proposer } = this.#options;
-    if (host !== undefined && proposer !== undefined) await handOver(host, node, this.connectedNodes, proposer, after);
+    if (host !== undefined && proposer !== undefined) await handOver(host, node, nodes, proposer);
   }
 
   /** The peer of this node has found other nodes at these addresses. */
@@ -317,7 +328,7 @@ export class NodeLink {
 
   /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, clientUrls, revoked, start, applied } = readSaid(text);
+    const { nodes, clientUrls, revoked, start, applied, delivered } = readSaid(text);
     this.revocations.add(revoked);
     this.#book.addHints(nodes);
     if (clientUrls !== undefined && this.clientUrls.hear(node, clientUrls, this.#book.numbers)) {
@@ -325,6 +336,7 @@ export class NodeLink {
       this.#options.changed?.();
     }
     this.#gate.reportedStart(node, start);
+    if (typeof delivered === "number") this.#stuck.working.set(node, delivered);
     if (applied !== undefined) this.#digests.set(node, applied);
   }
 

@@ -1,36 +1,44 @@
-/** Decides when a leader hands over because its replica does not work. Only the leader's replica ends leases and starts timers. */
+/**
+ * Decides when a leader hands over because its replica does not work, since only the leader's replica ends leases and starts timers.
+ * A long command stops all replicas alike, so only the time counts in which the replica of another node works.
+ */
 import type { RoleStatus } from "@synod/protocol";
 
-/** All replicas may be stuck, and would then pass the leadership around. So the pause doubles, up to this many seconds. */
-const maxPauseSeconds = 32;
-/** A long command delays the other replicas as well, so a replica counts as stuck only after this many seconds. */
+/** How long a replica that has not halted may stand still, in seconds. */
 const patienceSeconds = 5;
+/** A handover delays writes, and may fail. So the pause before the next one doubles, up to this many seconds. */
+const maxPauseSeconds = 32;
 
 export class StuckLeader {
   #pauseSeconds = 1;
   #waitedSeconds = 0;
-  /** The applied slot and the commit point at the previous look. */
-  #before = { delivered: 0, commitPoint: 0 };
+  #delivered = 0;
+  /** The applied slot of each other node that has reported it since the previous look. */
+  readonly working = new Map<number, number>();
 
   /**
-   * Called once a second. Returns true when the node should hand over.
+   * Called once a second. Returns the node that should lead in place of this one, if any.
    *
    * @param learner undefined if its thread has not answered since the previous look
    */
-  look(proposer: RoleStatus, learner: RoleStatus | undefined): boolean {
-    const before = this.#before;
-    const delivered = Number(learner?.["delivered"] ?? before.delivered);
-    this.#before = { delivered, commitPoint: Number(proposer["commitPoint"] ?? 0) };
+  look(proposer: RoleStatus, learner: RoleStatus | undefined): number | undefined {
+    const [[successor, slot] = [undefined, 0]] = [...this.working].sort(([, one], [, other]) => other - one);
+    this.working.clear();
+    const before = this.#delivered;
+    this.#delivered = Number(learner?.["delivered"] ?? before);
     const hasHalted = learner?.["halted"] === true;
-    const standsStill = delivered === before.delivered && delivered < before.commitPoint;
-    if (learner !== undefined && !hasHalted && !standsStill) {
+    if (
+      learner !== undefined &&
+      !hasHalted &&
+      (this.#delivered > before || before >= Number(proposer["commitPoint"] ?? 0))
+    ) {
       [this.#pauseSeconds, this.#waitedSeconds] = [1, 0];
-      return false;
+      return undefined;
     }
-    this.#waitedSeconds += 1;
+    if (successor === undefined || slot < before || proposer["state"] !== "leading") return undefined;
     const pauseSeconds = Math.max(this.#pauseSeconds, hasHalted ? 0 : patienceSeconds);
-    if (proposer["state"] !== "leading" || this.#waitedSeconds <= pauseSeconds) return false;
+    if (++this.#waitedSeconds <= pauseSeconds) return undefined;
     [this.#pauseSeconds, this.#waitedSeconds] = [Math.min(2 * pauseSeconds, maxPauseSeconds), 0];
-    return true;
+    return successor;
   }
 }

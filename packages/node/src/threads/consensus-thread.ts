@@ -14,7 +14,6 @@ import { clearInterval, setInterval } from "node:timers";
 import { workerData } from "node:worker_threads";
 import { NodeLink } from "../network/node-link.ts";
 import { Progress } from "../network/progress.ts";
-import { StuckLeader } from "../network/stuck-leader.ts";
 import type { ConsensusControl, ConsensusSettings, MainCalls } from "./calls.ts";
 import { StateHandle } from "./state-handle.ts";
 
@@ -126,12 +125,10 @@ async function startRoles({ roles, ...rest }: WorkerSettings): Promise<readonly 
 
 function lookEverySecond(): NodeJS.Timeout {
   const progress = new Progress(node, notice);
-  const stuck = new StuckLeader();
   return setInterval(() => {
     const proposer = thread.statusOf("proposer");
     progress.look(proposer, learner);
-    // The next node may be stuck, too, so they take turns.
-    if (stuck.look(proposer, learner)) void link.handOver(node);
+    link.watchReplica(proposer, learner);
     learner = undefined;
     void state.exchange();
   }, 1000);

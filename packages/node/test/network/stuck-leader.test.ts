@@ -1,40 +1,40 @@
 import { expect, test } from "vitest";
 import { StuckLeader } from "../../src/network/stuck-leader.ts";
 
-/** The seconds in which the node hands over. */
-function handovers(node: StuckLeader, seconds: number, state: string, halted: boolean): readonly number[] {
-  return Array.from({ length: seconds }, (_, at) => at + 1).filter(() => node.look({ state }, { halted }));
-}
-
-test("a leader with a halted replica hands over less and less often, until its replica works again", () => {
-  const node = new StuckLeader();
-  expect(handovers(node, 110, "leading", true)).toEqual([2, 5, 10, 19, 36, 69, 102]);
-  expect(handovers(node, 50, "leading", false)).toEqual([]);
-  expect(handovers(node, 3, "leading", true)).toEqual([2]);
-});
-
-test("a node with a halted replica hands over as soon as it is elected", () => {
-  const node = new StuckLeader();
-  expect(handovers(node, 50, "following", true)).toEqual([]);
-  expect(handovers(node, 1, "leading", true)).toEqual([1]);
-});
-
-/** The seconds in which a leader hands over. `at` gives its commit point, and the status of its learner. */
-function handoversBy(seconds: number, at: (second: number) => [number, object | undefined]): readonly number[] {
+/** The seconds in which a leader hands over. `at` gives the status of its learner, and the slot that node 2 reports, if any. */
+function handovers(seconds: number, at, state = "leading"): readonly number[] {
   const node = new StuckLeader();
   return Array.from({ length: seconds }, (_, index) => index + 1).filter((second) => {
-    const [commitPoint, learner] = at(second);
-    return node.look({ state: "leading", commitPoint }, learner);
+    const [learner, other] = at(second);
+    if (other !== undefined) node.working.set(2, other);
+    return node.look({ state, commitPoint: 99 }, learner) === 2;
   });
 }
 
 test.each([
-  ["does not answer", () => [0, undefined], [6, 17, 38]],
-  ["applies nothing that is chosen", () => [9, { delivered: 0 }], [7, 18, 39]],
-  ["has stopped", () => [9, {}], [7, 18, 39]],
-  ["is always a little behind", (second) => [10 * second, { delivered: second }], []],
-  ["is busy for four seconds at a time", (second) => [second, second % 5 ? undefined : { delivered: second }], []],
-  ["has nothing to do", () => [9, { delivered: 9 }], []],
+  ["does not answer", () => [undefined, 99], [6, 17, 38]],
+  ["applies nothing that is chosen", () => [{ delivered: 0 }, 99], [6, 17, 38]],
+  ["has stopped", () => [{}, 99], [6, 17, 38]],
+  ["has halted", () => [{ delivered: 99, halted: true }, 99], [2, 5, 10, 19, 36]],
+  ["has halted, like all others", () => [{ delivered: 99, halted: true }, undefined], []],
+  ["is busy like all others, and a little longer", (second) => [undefined, second > 35 ? 99 : undefined], []],
+  ["is stuck, but ahead of the others", () => [{ delivered: 50 }, 49], []],
+  ["is behind, but makes progress", (second) => [{ delivered: second }, 99], []],
+  ["is busy for four seconds at a time", (second) => [second % 5 ? undefined : { delivered: second }, 99], []],
+  ["has nothing to do", () => [{ delivered: 99 }, 99], []],
 ])("a leader whose replica %s", (_, at, expected) => {
-  expect(handoversBy(40, at)).toEqual(expected);
+  expect(handovers(40, at)).toEqual(expected);
+});
+
+test("a follower hands nothing over", () => {
+  expect(handovers(40, () => [undefined, 99], "following")).toEqual([]);
+});
+
+test("the node with the most slots takes over", () => {
+  const node = new StuckLeader();
+  const look = () => {
+    node.working.set(2, 7).set(3, 9).set(4, 8);
+    return node.look({ state: "leading" }, { halted: true });
+  };
+  expect([look(), look()]).toEqual([undefined, 3]);
 });
