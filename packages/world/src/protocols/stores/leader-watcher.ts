@@ -30,8 +30,9 @@ type Statement =
 export abstract class LeaderWatcher<Message, Entry, Delivery, Vote> implements Watcher<Message, Entry, Delivery> {
   protected readonly lives: Lives<Vote>;
   readonly #options: LeaderWatcherOptions;
-  /** The last message. If it goes to several receivers, it is examined only once. */
+  /** The last message and its sender. If it goes to several receivers, it is examined only once. */
   #seen: Message | undefined;
+  #seenFrom: Address = 0;
 
   constructor(options: LeaderWatcherOptions) {
     this.#options = options;
@@ -48,8 +49,10 @@ export abstract class LeaderWatcher<Message, Entry, Delivery, Vote> implements W
   }
 
   sent(from: Address, to: Address, message: Message): void {
-    if (message === this.#seen) return;
+    // A role may pass on the very message that it got from another role of its process.
+    if (message === this.#seen && from === this.#seenFrom) return;
     this.#seen = message;
+    this.#seenFrom = from;
     this.counts(from, message, to);
     switch (roleOf(from)) {
       case "client":
